@@ -12,6 +12,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 
 /**
  * Shares the threads of one port among its connections, for work that can be long: sending events, or reading a backlog
@@ -23,11 +24,20 @@ import java.util.function.BooleanSupplier;
  */
 public final class TimeSlices {
     private final int slicesPerIteration;
+    private final long maxNanos;
+    private final LongSupplier nanoTime;
     private final Map<ScheduledExecutorService, ThreadSlices> byThread = new ConcurrentHashMap<>();
 
     /** Creates it for a port whose threads run this many first slices, and as many further ones, in one iteration. */
     public TimeSlices(int slicesPerIteration) {
+        this(slicesPerIteration, Long.MAX_VALUE, () -> 0);
+    }
+
+    /** Creates it for slices of different lengths. In one iteration, none of a kind starts after {@code maxNanos}. */
+    public TimeSlices(int slicesPerIteration, long maxNanos, LongSupplier nanoTime) {
         this.slicesPerIteration = slicesPerIteration;
+        this.maxNanos = maxNanos;
+        this.nanoTime = nanoTime;
     }
 
     /** {@return an executor that runs each task of a connection in a slice of its own} */
@@ -105,10 +115,14 @@ public final class TimeSlices {
         }
 
         private void run(Queue<BooleanSupplier> slices) {
+            long startNanos = nanoTime.getAsLong();
             for (int i = 0; i < slicesPerIteration && !slices.isEmpty(); i++) {
                 BooleanSupplier slice = slices.remove();
                 if (slice.getAsBoolean()) {
                     further.add(slice);
+                }
+                if (nanoTime.getAsLong() - startNanos >= maxNanos) {
+                    return;
                 }
             }
         }

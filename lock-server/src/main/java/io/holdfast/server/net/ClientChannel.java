@@ -28,20 +28,21 @@ final class ClientChannel extends NioSocketChannel {
     static final int READS_PER_SLICE = 32;
 
     /**
-     * The time slices of one port. Each of the three queues has its part of each iteration, so none starves.
+     * The time slices of one port. The three queues have equal parts of each iteration, so none starves.
      *
      * @param ofBacklogs for sockets with many bytes
      * @param ofHolders for sockets with a few bytes whose clients have sent a renewal before
      * @param ofOthers for the other sockets with a few bytes
      */
     record ReadSlices(TimeSlices ofBacklogs, TimeSlices ofHolders, TimeSlices ofOthers) {
-        static final int SHORT_READS_PER_ITERATION = 16;
+        static final int SOCKETS_PER_ITERATION = 16;
 
-        ReadSlices() {
-            this(
-                    new TimeSlices(1),
-                    new TimeSlices(SHORT_READS_PER_ITERATION),
-                    new TimeSlices(SHORT_READS_PER_ITERATION));
+        ReadSlices(LongSupplier nanoTime) {
+            this(queue(nanoTime), queue(nanoTime), queue(nanoTime));
+        }
+
+        private static TimeSlices queue(LongSupplier nanoTime) {
+            return new TimeSlices(SOCKETS_PER_ITERATION, FairExecutor.TIME_SLICE.toNanos(), nanoTime);
         }
     }
 

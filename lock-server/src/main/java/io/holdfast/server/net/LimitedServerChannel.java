@@ -21,7 +21,7 @@ public class LimitedServerChannel extends NioServerSocketChannel {
     private final int maxConnections;
     private final ClientLimits.Port port;
     private final ClientLimits clients;
-    private final ClientChannel.ReadSlices readSlices = new ClientChannel.ReadSlices();
+    private final ClientChannel.ReadSlices readSlices;
 
     // Incremented by the accepting thread, decremented by the threads of the connections.
     private final AtomicInteger connections = new AtomicInteger();
@@ -39,6 +39,7 @@ public class LimitedServerChannel extends NioServerSocketChannel {
         this.maxConnections = maxConnections;
         this.port = port;
         this.clients = clients;
+        this.readSlices = new ClientChannel.ReadSlices(clients.nanoTime());
     }
 
     /**

@@ -124,9 +124,25 @@ class ClientChannelTest {
 
         awaitBytes(send(100, 100));
 
-        assertThat(reads.indexOf(CONNECTIONS - 1))
-                .isLessThanOrEqualTo(ClientChannel.ReadSlices.SHORT_READS_PER_ITERATION);
+        assertThat(reads.indexOf(CONNECTIONS - 1)).isLessThanOrEqualTo(ClientChannel.ReadSlices.SOCKETS_PER_ITERATION);
         awaitBytes(2 * send(100, 100));
+    }
+
+    @Test
+    void backlogs_that_need_little_time_get_as_many_turns_as_small_requests() {
+        workOfRead = Duration.ZERO;
+        int large = ClientChannel.ReadSlices.SOCKETS_PER_ITERATION;
+        thread.submit(() -> {
+                    for (int i = 0; i < CONNECTIONS; i++) {
+                        sockets.get(i).getOutputStream().write(new byte[i < large ? ClientChannel.READ_BYTES : 1]);
+                    }
+                    return true;
+                })
+                .syncUninterruptibly();
+
+        awaitBytes(large * ClientChannel.READ_BYTES + CONNECTIONS - large);
+
+        assertThat(reads.getLast()).as("a small request").isGreaterThanOrEqualTo(large);
     }
 
     @Test
