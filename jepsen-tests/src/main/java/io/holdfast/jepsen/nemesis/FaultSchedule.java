@@ -70,10 +70,10 @@ public final class FaultSchedule {
             postpone(timing, began);
             return;
         }
-        if (present.isEmpty()) {
+        if (present.isEmpty() && (ended.isEmpty() || !isLate(timing, began))) {
             targets.awaitService(lastRepairNanos);
         }
-        boolean isLate = millisSince(began) > timing.atMillis() + timing.lastsMillis();
+        boolean isLate = isLate(timing, began);
         if (isLate && !(present.isEmpty() && ended.isEmpty())) {
             return; // other faults took so long that this one would be over by now
         }
@@ -114,6 +114,10 @@ public final class FaultSchedule {
                                     absence)));
             progress.accept("");
         }));
+    }
+
+    private static boolean isLate(FaultTiming timing, long began) {
+        return millisSince(began) > timing.atMillis() + timing.lastsMillis();
     }
 
     private void postpone(FaultTiming timing, long began) {
