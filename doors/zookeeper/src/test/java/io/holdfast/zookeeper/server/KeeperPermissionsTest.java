@@ -118,7 +118,7 @@ class KeeperPermissionsTest {
     }
 
     private void useCertificateOf(String name) {
-        node.certificate = Optional.of(node.principals.get(name + "-token"));
+        node.certificate = Optional.ofNullable(node.principals.get(name + "-token"));
     }
 
     @Test
