@@ -60,6 +60,7 @@ final class ClientChannel extends NioSocketChannel {
     /** The calls of {@link #pause} without a {@link #resume}. */
     private int pauses;
 
+    private boolean hasRead;
     private boolean isInSlice;
     private long sliceEndNanos;
 
@@ -77,6 +78,7 @@ final class ClientChannel extends NioSocketChannel {
         if (pauses > 0 || (isInSlice ? nanoTime.getAsLong() - sliceEndNanos >= 0 : mustWaitForSlice())) {
             return 0;
         }
+        hasRead = true;
         int bytes = super.doReadBytes(buffer);
         sender.received(Math.max(0, bytes));
         return bytes;
@@ -93,7 +95,8 @@ final class ClientChannel extends NioSocketChannel {
         TimeSlices shortReads = client.hasRenewed() ? slices.ofHolders : slices.ofOthers;
         if (hasManyBytes()) {
             waitForSlice(slices.ofBacklogs, () -> runSlice(true));
-        } else if (!shortReads.tryRunNow(eventLoop())) {
+        } else if (hasRead && !shortReads.tryRunNow(eventLoop())) {
+            // The first read does not wait, because a new connection keeps its place in the handshake queue until then.
             waitForSlice(shortReads, () -> runSlice(false));
         }
         return needsSlice;

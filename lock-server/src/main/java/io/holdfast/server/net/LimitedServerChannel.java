@@ -80,8 +80,8 @@ public class LimitedServerChannel extends NioServerSocketChannel {
             warnOnce();
             return false;
         }
-        connections.incrementAndGet();
-        isFull = false;
+        // A full port would otherwise warn each time that one connection replaces another.
+        isFull &= connections.getAndIncrement() > maxConnections / 2;
         return true;
     }
 

@@ -118,6 +118,7 @@ class ClientChannelTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void clients_that_renew_and_other_clients_do_not_wait_for_all_small_requests_of_each_other(boolean lastRenews) {
+        useAllConnections();
         channels.stream()
                 .filter(it -> it.equals(channels.getLast()) == lastRenews)
                 .forEach(it -> ClientEntry.of(it).recordRenewal());
@@ -128,9 +129,27 @@ class ClientChannelTest {
         awaitBytes(2 * send(100, 100));
     }
 
+    private void useAllConnections() {
+        awaitBytes(send(1, 1));
+        received.set(0);
+        reads.clear();
+    }
+
+    @Test
+    void the_first_read_of_a_connection_does_not_wait_for_other_small_requests() {
+        awaitBytes(send(1, 0));
+        received.set(0);
+        reads.clear();
+
+        awaitBytes(send(100, 100));
+
+        assertThat(reads.indexOf(CONNECTIONS - 1)).isLessThanOrEqualTo(ClientChannel.ReadSlices.SOCKETS_PER_ITERATION);
+    }
+
     @Test
     void backlogs_that_need_little_time_get_as_many_turns_as_small_requests() {
         workOfRead = Duration.ZERO;
+        useAllConnections();
         int large = ClientChannel.ReadSlices.SOCKETS_PER_ITERATION;
         thread.submit(() -> {
                     for (int i = 0; i < CONNECTIONS; i++) {
