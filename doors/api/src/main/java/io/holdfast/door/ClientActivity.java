@@ -15,7 +15,7 @@ public interface ClientActivity {
     /** Counts a request. */
     default void request() {}
 
-    /** Records that the client has sent a renewal. Its later requests do not wait for clients that never renew. */
+    /** Records that the client has sent a renewal. Its socket then waits in a separate queue to be read. */
     default void recordRenewal() {}
 
     /** Counts an error in a reply. The usual "no" of a lock recipe is none. */

@@ -33,7 +33,7 @@ public final class TimeSlices {
         this(slicesPerIteration, Long.MAX_VALUE, () -> 0);
     }
 
-    /** Creates it for slices of different lengths. In one iteration, none of a kind starts after {@code maxNanos}. */
+    /** Creates it with a time limit: in one iteration, first slices get {@code maxNanos}, and so do further ones. */
     public TimeSlices(int slicesPerIteration, long maxNanos, LongSupplier nanoTime) {
         this.slicesPerIteration = slicesPerIteration;
         this.maxNanos = maxNanos;

@@ -103,8 +103,8 @@ public final class RecordChecks {
     }
 
     /**
-     * {@return the length of a beginning of a long string that has only bytes} The JDK converts quickly from the start,
-     * but a loop over a large reply would stop the log for long until the JVM has optimized it (invariant I11).
+     * {@return how many characters at the start of a string are known to be bytes} The conversions of the JDK are fast
+     * also in a new JVM. Our own loop is not, and would delay the log for a large reply (invariant I11).
      */
     static int checkedBytes(String value) {
         int checked = 0;

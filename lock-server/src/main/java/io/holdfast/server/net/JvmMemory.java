@@ -19,8 +19,8 @@ final class JvmMemory {
      * Collects garbage on a new thread, and then runs a task there. With the options of the launcher, the node
      * continues to work meanwhile.
      *
-     * <p>G1 frees an answer only with the old objects, if its request has waited long enough to become one. So large
-     * answers can fill the heap with garbage before G1 looks for it by itself.
+     * <p>A request that has waited long is in the old generation, and keeps its answer alive until G1 collects that
+     * generation. So large answers can fill the heap with garbage before G1 starts such a collection by itself.
      */
     static void afterCollection(Runnable task) {
         Thread.ofPlatform().name("holdfast-memory-guard").daemon().start(() -> {

@@ -56,7 +56,7 @@ final class ClusterAnswers {
         return Math.max(applied, answered.get());
     }
 
-    /** RabbitMQ asks before it logs in. Such a client learns nothing about the stored data. */
+    /** Answers also without credentials, because RabbitMQ asks before it logs in, but then without any sizes. */
     void status(EtcdCall call) {
         DoorCluster cluster = node.cluster();
         StatusResponse.Builder status = StatusResponse.newBuilder()
@@ -67,7 +67,7 @@ final class ClusterAnswers {
             call.answer(0, status.build().toByteString());
             return;
         }
-        var unused = call.caller();
+        var unused = call.caller(); // refuses an invalid token
         long bytes = node.readHere(HostedKeyspace::bytes);
         long appliedIndex = cluster.members().stream()
                 .filter(it -> it.id().equals(cluster.nodeId()))
