@@ -1,10 +1,12 @@
 package io.holdfast.jepsen.load;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
 
 import com.google.protobuf.Any;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.rpc.ErrorInfo;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
 import io.holdfast.jepsen.history.Answer;
@@ -34,13 +36,21 @@ import java.util.stream.Collectors;
  * Calls the nodes with gRPC directly. If a call fails and may be retried, it sends the same request to the next node.
  */
 public final class WireCaller implements LockCaller {
-    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(1);
+    private static final long MIN_ATTEMPT_NANOS = SECONDS.toNanos(1);
+    private static final long MAX_ATTEMPT_NANOS = SECONDS.toNanos(4);
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
     private static final long PAUSE_NANOS = MILLISECONDS.toNanos(50);
 
     private final List<WireConnection> nodes;
     private final Duplicates duplicates;
     private int present;
+
+    /** The time limit of an attempt. With a fixed one, the retries of many callers would keep a slow cluster slow. */
+    private volatile Duration attemptLimit = Duration.ofNanos(MIN_ATTEMPT_NANOS);
+
+    /** The attempts since the last answer that have reached their time limit. */
+    private int lateAttempts;
+
     private Optional<AcquireRequest> acquired = Optional.empty();
 
     /**
@@ -75,9 +85,10 @@ public final class WireCaller implements LockCaller {
                 .build();
         acquired = Optional.of(wire);
         Attempts attempts = new Attempts(TIMEOUT.plus(request.maxWait()));
-        Duration callTimeout = CALL_TIMEOUT.plus(request.ttl().dividedBy(3));
+        Duration block = request.ttl().dividedBy(3);
         while (true) {
-            var answered = attempts.call(node -> node.locks(callTimeout).acquire(wire));
+            var answered =
+                    attempts.call(node -> node.locks(attemptLimit.plus(block)).acquire(wire));
             if (answered.isEmpty()) {
                 return attempts.failure();
             }
@@ -130,7 +141,7 @@ public final class WireCaller implements LockCaller {
                 .setName(hold.getName())
                 .build();
         Attempts attempts = new Attempts(Duration.ofMillis(hold.getTtlMs()));
-        return attempts.call(node -> node.locks(CALL_TIMEOUT).renew(request))
+        return attempts.call(node -> node.locks(attemptLimit).renew(request))
                 .map(it -> it.answer().hasRenewed()
                         ? attempts.granted(it.answer().getRenewed(), it.sentNanos())
                         : Result.ended(Answer.NO, "NOT_HELD"))
@@ -146,7 +157,7 @@ public final class WireCaller implements LockCaller {
                 .setTag(WireConnection.newTag(hold.getTag().getIssuedAt()))
                 .build();
         Attempts attempts = new Attempts(TIMEOUT);
-        return attempts.call(node -> node.locks(CALL_TIMEOUT).release(request))
+        return attempts.call(node -> node.locks(attemptLimit).release(request))
                 .map(it ->
                         it.answer().hasReleased() ? Result.ended(Answer.YES, "") : Result.ended(Answer.NO, "NOT_HELD"))
                 .orElseGet(attempts::failure);
@@ -156,7 +167,7 @@ public final class WireCaller implements LockCaller {
     public Holders read(String lock) {
         GetLockRequest request = GetLockRequest.newBuilder().setName(lock).build();
         Attempts attempts = new Attempts(TIMEOUT);
-        return attempts.call(node -> node.locks(CALL_TIMEOUT).getLock(request))
+        return attempts.call(node -> node.locks(attemptLimit).getLock(request))
                 .map(it -> it.answer().getLock().getHoldersList())
                 .map(holders -> new Holders(
                         Answer.YES,
@@ -165,6 +176,11 @@ public final class WireCaller implements LockCaller {
                 // A read that failed has changed nothing.
                 .orElseGet(() ->
                         new Holders(Answer.FAILED, List.of(), attempts.failure().note()));
+    }
+
+    private void scaleAttemptLimit(double factor) {
+        long scaled = (long) (factor * attemptLimit.toNanos());
+        attemptLimit = Duration.ofNanos(Math.clamp(scaled, MIN_ATTEMPT_NANOS, MAX_ATTEMPT_NANOS));
     }
 
     private void tryNextNode() {
@@ -192,8 +208,16 @@ public final class WireCaller implements LockCaller {
                     isRepeated |= duplicates.maybeRepeat(() -> {
                         var unused = request.apply(another);
                     });
-                    return Optional.of(new Answered<>(request.apply(nodes.get(present)), sent));
+                    T answer = request.apply(nodes.get(present));
+                    lateAttempts = 0;
+                    if (System.nanoTime() - sent < attemptLimit.toNanos() / 4) {
+                        scaleAttemptLimit(0.75);
+                    }
+                    return Optional.of(new Answered<>(answer, sent));
                 } catch (StatusRuntimeException e) {
+                    if (e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED && ++lateAttempts >= nodes.size()) {
+                        scaleAttemptLimit(2);
+                    }
                     if (!mayRetry(e)) {
                         return Optional.empty();
                     }

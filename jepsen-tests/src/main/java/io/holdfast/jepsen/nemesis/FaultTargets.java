@@ -46,6 +46,11 @@ public record FaultTargets(
     /** The probe acquires so many locks in about two seconds. */
     private static final int ENOUGH_LOCKS = 30;
 
+    /**
+     * In a busy cluster, the probe needs seconds for each lock. From this time after a repair on, one lock suffices.
+     */
+    private static final long BUSY_NANOS = TimeUnit.SECONDS.toNanos(15);
+
     /** Repairs all other faults, before one of which there may be only one at a time. */
     void heal() {
         network.clear();
@@ -64,9 +69,13 @@ public record FaultTargets(
      */
     void awaitService(long repairedNanos) throws InterruptedException {
         long deadline = System.nanoTime() + SERVICE_TIMEOUT_NANOS;
-        while (probe.servedSince(repairedNanos) < ENOUGH_LOCKS && System.nanoTime() - deadline < 0) {
+        while (!hasServedEnough(repairedNanos) && System.nanoTime() - deadline < 0) {
             TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
         }
+    }
+
+    private boolean hasServedEnough(long repairedNanos) {
+        return probe.servedSince(repairedNanos) >= ENOUGH_LOCKS || probe.servedSince(repairedNanos + BUSY_NANOS) > 0;
     }
 
     /** {@return the running nodes in random order} */

@@ -37,6 +37,7 @@ public final class Router implements AutoCloseable {
     private final long maxQueueNanos;
 
     private final CallLimit calls;
+    private final TimeoutBackoff timeouts;
     private final SingleFlight leaseTimeRequest;
     private final NodeCalls nodes;
     private final ClusterView cluster;
@@ -65,6 +66,7 @@ public final class Router implements AutoCloseable {
         this.timeout = timeout;
         this.maxQueueNanos = includesQueue ? 0 : Long.MAX_VALUE;
         this.calls = new CallLimit(clock);
+        this.timeouts = new TimeoutBackoff(clock);
         this.leaseTimeRequest = new SingleFlight(clock, cluster::noNodeAnswered);
     }
 
@@ -132,14 +134,13 @@ public final class Router implements AutoCloseable {
         RetrySchedule schedule = new RetrySchedule(clock, blockNanos, leftNanos);
         String cause = "";
         int lateAttempts = 0;
-        long assumedNanos = 0;
         Context context = blockNanos > 0 ? waitingCalls : Context.ROOT;
         while (true) {
             nodes.requireOpen(context);
             String endpoint = cluster.target();
             // A lease counts from here (I3): before the request leaves, and after its wait in the queue of this client.
             ClientClock.Reading sent = clock.read();
-            long limit = schedule.begin(Math.max(calls.averageNanos(), assumedNanos));
+            long limit = schedule.begin(Math.max(calls.averageNanos(), timeouts.assumedNanos()));
             CallFailure failure;
             boolean isSent = false;
             try {
@@ -147,6 +148,7 @@ public final class Router implements AutoCloseable {
                 isSent = true;
                 R response = nodes.send(method, request, endpoint, limit, context);
                 calls.answered(endpoint, sent.nanos(), blockNanos > 0);
+                timeouts.answered(clock.nanoTime() - sent.nanos() - blockNanos);
                 cluster.refreshMembers(endpoint);
                 return new Answered<>(response, sent);
             } catch (StatusRuntimeException e) {
@@ -164,10 +166,8 @@ public final class Router implements AutoCloseable {
             if (!failure.isOverload() || !calls.overloaded(endpoint, sent.nanos())) {
                 cluster.skip(endpoint);
             }
-            // If all nodes are late, they are probably slow and not dead. So the time limit doubles, up to 4 s.
             if (failure.isLate() && ++lateAttempts % cluster.endpoints().size() == 0) {
-                assumedNanos =
-                        Math.min(RetrySchedule.ATTEMPT_NANOS, 2 * (limit - blockNanos) / RetrySchedule.ATTEMPT_FACTOR);
+                timeouts.allNodesWereLate();
             }
             OptionalLong pause = schedule.failed(isSent && failure.isIndefinite());
             if (pause.isEmpty()) {

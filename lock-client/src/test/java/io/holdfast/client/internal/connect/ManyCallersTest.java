@@ -174,6 +174,17 @@ class ManyCallersTest {
         assertThat(acquire().isHeld()).isTrue();
 
         assertThat(seconds).containsExactly(1L, 2L, 4L);
+
+        network.onRequest = (request, limit) -> {
+            if (request instanceof AcquireRequest) {
+                seconds.add(limit.toSeconds());
+            }
+        };
+        seconds.clear();
+        for (int i = 0; i < 5; i++) {
+            assertThat(acquire().isHeld()).isTrue();
+        }
+        assertThat(seconds).as("the limits of later calls with quick responses").containsExactly(3L, 2L, 1L, 1L, 1L);
     }
 
     @Test
