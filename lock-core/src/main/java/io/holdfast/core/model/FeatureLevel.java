@@ -79,5 +79,17 @@ public final class FeatureLevel {
     /** From this feature level on, an empty container of ZooKeeper stays for 25 s instead of 5 s. */
     public static final int LASTING_CONTAINERS = 10;
 
+    /** From this feature level on, an etcd key gets no gate for another etcd key. */
+    public static final int INDEPENDENT_ETCD_KEYS = 10;
+
+    /** From this feature level on, an etcd gate does not show a value that one of its contenders has too. */
+    public static final int HIDDEN_CONTENDER_VALUES = 10;
+
+    /** From this feature level on, a Redis script sees at most a second as the TTL of another protocol's lock. */
+    public static final int SHORT_TTL_IN_SCRIPTS = 10;
+
+    /** From this feature level on, a revocation can end the ZooKeeper session or the etcd lease of the holder. */
+    public static final int REVOKED_SESSIONS = 10;
+
     private FeatureLevel() {}
 }

@@ -34,6 +34,11 @@ record LevelRules(int featureLevel) {
         return featureLevel >= FeatureLevel.CLOSED_GATES;
     }
 
+    /** {@return whether a script sees only a short TTL for the lock of another protocol} */
+    boolean shortensTtlInScripts() {
+        return featureLevel >= FeatureLevel.SHORT_TTL_IN_SCRIPTS;
+    }
+
     LuaDialect dialect() {
         return hasLibraries() ? LuaDialect.FULL : LuaDialect.SUBSET;
     }

@@ -53,6 +53,12 @@ final class RedisRequest {
     /** A command that changes a value without a copy cannot be undone. It has one key, and fewer messages than this. */
     private static final int MESSAGES_OF_ONE_KEY = 16;
 
+    /**
+     * The longest TTL that a script sees for the lock of another protocol. Libraries such as Redisson sleep for the TTL
+     * unless their own release script wakes them.
+     */
+    private static final long MAX_OTHER_TTL_MILLIS = 1_000;
+
     private static final String NO_PERMISSION = "NOPERM this user has no permissions to ";
 
     final KeyspaceLimits limits;
@@ -531,7 +537,10 @@ final class RedisRequest {
             return OptionalLong.of(stored.deadlineMillis);
         }
         Optional<KeyHolds.OtherHold> other = holds.otherHold(name);
-        return other.isPresent() ? OptionalLong.of(nowMillis + other.get().remainingMillis()) : OptionalLong.empty();
+        long longest = inScript && rules.shortensTtlInScripts() ? MAX_OTHER_TTL_MILLIS : Long.MAX_VALUE;
+        return other.isPresent()
+                ? OptionalLong.of(nowMillis + Math.min(longest, other.get().remainingMillis()))
+                : OptionalLong.empty();
     }
 
     /** Changes when a key expires; a key whose time is over is deleted. Does nothing to a lock of another client. */
