@@ -100,7 +100,8 @@ function revoke(name, hold) {
   const who = ownerText(hold.owner, hold.ownerLabel, hold.origin)
   confirm({
     title: `Revoke the lock from ${who}?`,
-    risk: `Another client can get ${visible(name)} after the grace period, while ${who} may still be working. Only a storage that checks fencing tokens refuses its late writes.`,
+    risk: `Another client can get ${visible(name)} after the grace period, while ${who} may still be working. Only a storage that checks fencing tokens refuses its late writes.`
+      + (['etcd', 'zookeeper'].includes(hold.origin?.protocol) ? ' This client may not notice the revocation. To end its session or lease too, use the command holdfast revoke --end-session.' : ''),
     fields: [
       field('Reason', { name: 'reason', required: true, maxlength: 512, autocomplete: 'off' }, 'The holder and the history show it.'),
       field('Your name', { name: 'by', maxlength: 256, autocomplete: 'username' }),

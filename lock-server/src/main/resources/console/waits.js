@@ -5,11 +5,11 @@ import { h, lockName, ownerText } from './ui.js'
 export const ownerKey = owner => owner.id ?? `session ${owner.sessionId}`
 
 /** The edges that belong to deadlocks. Without them, each chain of waits ends at a client that can continue. */
-export const deadlocks = edges => cycles(edges.filter(it => it.waiterOrigin?.protocol !== 'etcd'))
+export const deadlocks = edges => cycles(edges.filter(it => it.blocking !== 'PROBABLE'))
 
-/** The keys of one etcd lease can be candidates of several elections, so their cycle is only a probable deadlock. */
+/** The edges of certain and of probable deadlocks. */
 export function cycles(edges) {
-  let rest = edges
+  let rest = edges.filter(it => it.blocking !== 'NONE')
   for (;;) {
     const waiters = new Set(rest.map(it => ownerKey(it.waiter)))
     const blockers = new Set(rest.map(it => ownerKey(it.blocker)))
@@ -44,7 +44,7 @@ export function deadlockNote(edges, probable = []) {
   const locked = deadlocks(edges)
   const [title, text, cycle] = locked.length > 0
     ? ['Deadlock. ', 'These clients wait for each other and cannot continue. Open a lock to find its holder. Stop that process, or else revoke the lock:', locked]
-    : ['Probable deadlock. ', 'These processes wait for each other, unless another thread of one of them releases its lock. Standbys in elections and members of groups look the same, and need no action:', probable.length > 0 ? probable : cycles(edges)]
+    : ['Probable deadlock. ', 'These processes wait for each other, unless another thread of one of them releases its lock. Standbys that wait for a lock to become leader look the same, and need no action:', probable.length > 0 ? probable : cycles(edges)]
   return cycle.length > 0 && h('section', { class: locked.length > 0 ? 'note bad' : 'note' },
     h('strong', null, title), text,
     h('ul', null, cycle.slice(0, 10).map(waitLine)))

@@ -80,4 +80,15 @@ public record Clients(List<Connection> connections, List<Total> totals, List<Gap
      * @param reason for people; continues a sentence that begins with the node
      */
     public record Gap(String node, String reason) {}
+
+    /**
+     * One kind of request that a member has refused as unsupported since its start.
+     *
+     * @param node the member
+     * @param kind for people, such as {@code setACL}
+     * @param count the number of such requests
+     * @param origin the client that has sent the latest one
+     * @param ago the time since the latest one
+     */
+    public record Unsupported(String node, String kind, long count, Origin origin, Duration ago) {}
 }

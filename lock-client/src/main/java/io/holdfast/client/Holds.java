@@ -1,6 +1,7 @@
 package io.holdfast.client;
 
 import com.google.errorprone.annotations.CheckReturnValue;
+import io.grpc.MethodDescriptor;
 import io.holdfast.client.internal.acquire.HoldCalls;
 import io.holdfast.client.internal.acquire.Uninterruptibly;
 import io.holdfast.client.internal.connect.RequestTags;
@@ -247,14 +248,44 @@ public final class Holds {
      */
     public Revocation revoke(String name, long token, Duration grace, String reason, String by)
             throws InterruptedException {
+        return revoke(LockServiceGrpc.getRevokeMethod(), name, token, grace, reason, by);
+    }
+
+    /**
+     * Does the same as {@link #revoke}, and also ends the ZooKeeper session or the etcd lease of the holder. Its
+     * renewals are refused at once, and {@linkplain Inspection#sessionKeys all its nodes or keys} are deleted at the
+     * latest after the grace period. Needs the permission to revoke all locks.
+     *
+     * @param name the lock
+     * @param token the token of the hold
+     * @param grace how long the holder has to stop, 0 to 24 h
+     * @param reason why, for people: 1 to 512 bytes
+     * @param by who revokes the lock, for people; up to 256 bytes
+     * @return revoked, about to be revoked, or that no hold has this token
+     * @throws HoldfastException if no leader answers in time, the request is invalid, or the feature level is below 10
+     * @throws InterruptedException if the thread is interrupted
+     */
+    public Revocation revokeWithSession(String name, long token, Duration grace, String reason, String by)
+            throws InterruptedException {
+        return revoke(LockServiceGrpc.getRevokeWithSessionMethod(), name, token, grace, reason, by);
+    }
+
+    private Revocation revoke(
+            MethodDescriptor<RevokeRequest, RevokeResponse> method,
+            String name,
+            long token,
+            Duration grace,
+            String reason,
+            String by)
+            throws InterruptedException {
         RevokeRequest.Builder request = RevokeRequest.newBuilder()
                 .setName(RequestFields.text("name", name))
                 .setIfToken(token)
                 .setGraceMs(grace.toMillis())
                 .setReason(RequestFields.text("reason", reason))
                 .setBy(RequestFields.text("by", by));
-        RevokeResponse response = tags.with(tag -> router.callLeader(
-                LockServiceGrpc.getRevokeMethod(), request.setTag(tag).build(), RevokeResponse::getHeader));
+        RevokeResponse response =
+                tags.with(tag -> router.callLeader(method, request.setTag(tag).build(), RevokeResponse::getHeader));
         return switch (response.getResultCase()) {
             case REVOKING -> new Revocation.Revoking(ResponseReader.holder(response.getRevoking()));
             case REVOKED -> new Revocation.Revoked(response.getRevoked().getToken());

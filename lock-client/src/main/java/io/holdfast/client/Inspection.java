@@ -12,7 +12,11 @@ import io.holdfast.v1.GetWaitResponse;
 import io.holdfast.v1.InspectServiceGrpc;
 import io.holdfast.v1.ListClientsRequest;
 import io.holdfast.v1.ListClientsResponse;
+import io.holdfast.v1.ListSessionKeysRequest;
+import io.holdfast.v1.ListSessionKeysResponse;
 import io.holdfast.v1.ListTopLocksRequest;
+import io.holdfast.v1.ListUnknownRecipesRequest;
+import io.holdfast.v1.ListUnknownRecipesResponse;
 import io.holdfast.v1.ListWaitsRequest;
 import io.holdfast.v1.ListWaitsResponse;
 import java.time.Duration;
@@ -221,6 +225,57 @@ public final class Inspection {
                 .map(it -> new Clients.Total(it.getProtocol(), it.getConnections(), it.getRequestsPerSecond()))
                 .toList();
         return new Clients(connections, totals, List.copyOf(gaps));
+    }
+
+    /**
+     * Lists what the ports for Redis, etcd and ZooKeeper clients have refused as unsupported. Needs no leader. Needs
+     * the permission to read all locks.
+     *
+     * @return the kinds of requests, for each member that answers
+     * @throws InterruptedException if the thread is interrupted
+     */
+    public List<Clients.Unsupported> unsupportedRequests() throws InterruptedException {
+        ListClientsRequest request = ListClientsRequest.newBuilder().setSize(1).build();
+        return router.call(InspectServiceGrpc.getListClientsMethod(), request).getUnsupportedList().stream()
+                .map(ResponseReader::unsupported)
+                .toList();
+    }
+
+    /**
+     * Searches the state of one node for names that two protocols use with an unknown recipe or in two spellings. Needs
+     * the permission to read all locks.
+     *
+     * @return the names that are in such use now
+     * @throws HoldfastException if no node answers in time, or the node has an older version
+     * @throws InterruptedException if the thread is interrupted
+     */
+    public UnknownRecipes unknownRecipes() throws InterruptedException {
+        ListUnknownRecipesResponse response = router.call(
+                InspectServiceGrpc.getListUnknownRecipesMethod(), ListUnknownRecipesRequest.getDefaultInstance());
+        return new UnknownRecipes(
+                response.getUsesList().stream()
+                        .map(it -> new UnknownRecipes.Use(it.getName(), it.getDescription()))
+                        .toList(),
+                response.getIsCut());
+    }
+
+    /**
+     * Tells what {@link Holds#revokeWithSession} would delete. Needs the permission to read all locks.
+     *
+     * @param name the lock
+     * @param token the token of the hold
+     * @return the nodes or keys; none if no ZooKeeper or etcd client has this hold
+     * @throws HoldfastException if no leader answers in time, it has an older version, or the request is invalid
+     * @throws InterruptedException if the thread is interrupted
+     */
+    public SessionKeys sessionKeys(String name, long token) throws InterruptedException {
+        ListSessionKeysRequest request = ListSessionKeysRequest.newBuilder()
+                .setName(RequestFields.text("name", name))
+                .setToken(token)
+                .build();
+        ListSessionKeysResponse response = router.callLeader(
+                InspectServiceGrpc.getListSessionKeysMethod(), request, ListSessionKeysResponse::getHeader);
+        return new SessionKeys(response.getKeysList(), response.getKeyCount());
     }
 
     private List<LockInfo> top(ListTopLocksRequest.Ranking by, int most) throws InterruptedException {

@@ -19,6 +19,7 @@ import java.util.Optional;
  *     host, process id and name
  * @param waiterOrigin the connection of the waiting client; only in a {@link WaitGraph}
  * @param blockerOrigin the connection of the blocker; only in a {@link WaitGraph}
+ * @param blocking whether the blocker keeps a thread of the waiting client from continuing
  */
 public record WaitEdge(
         String waiter,
@@ -32,7 +33,63 @@ public record WaitEdge(
         String waiterDescription,
         String blockerDescription,
         Optional<Origin> waiterOrigin,
-        Optional<Origin> blockerOrigin) {
+        Optional<Origin> blockerOrigin,
+        Blocking blocking) {
+    /** What the cluster knows about the thread of a waiting client. */
+    public enum Blocking {
+        /** The client has asked for a lock, which it gets only after the blocker. Older nodes report only this. */
+        CERTAIN,
+        /** The client looks like that of a lock, or another holder of a semaphore can release a permit for it. */
+        PROBABLE,
+        /** The client is a standby in an election, or follows no known recipe for locks. */
+        NONE
+    }
+
+    /**
+     * Creates a value for a client that is certainly blocked.
+     *
+     * @param waiter see the record
+     * @param waiterIsSession see the record
+     * @param waiterLabel see the record
+     * @param name see the record
+     * @param blocker see the record
+     * @param blockerIsSession see the record
+     * @param blockerLabel see the record
+     * @param isHolder see the record
+     * @param waiterDescription see the record
+     * @param blockerDescription see the record
+     * @param waiterOrigin see the record
+     * @param blockerOrigin see the record
+     */
+    public WaitEdge(
+            String waiter,
+            boolean waiterIsSession,
+            String waiterLabel,
+            String name,
+            String blocker,
+            boolean blockerIsSession,
+            String blockerLabel,
+            boolean isHolder,
+            String waiterDescription,
+            String blockerDescription,
+            Optional<Origin> waiterOrigin,
+            Optional<Origin> blockerOrigin) {
+        this(
+                waiter,
+                waiterIsSession,
+                waiterLabel,
+                name,
+                blocker,
+                blockerIsSession,
+                blockerLabel,
+                isHolder,
+                waiterDescription,
+                blockerDescription,
+                waiterOrigin,
+                blockerOrigin,
+                Blocking.CERTAIN);
+    }
+
     /**
      * Creates a value without an origin.
      *

@@ -1,5 +1,6 @@
 package io.holdfast.core;
 
+import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.LockName;
@@ -73,12 +74,15 @@ final class DeadlockDetector {
         for (Lock lock : state.locks.sorted().values()) {
             LeaseState ahead = null;
             for (QueuedWaiter waiter : lock.queue.all()) {
+                WaitForEdge.Blocking blocking = blocking(waiter, lock);
                 if (ahead != null) {
-                    edges.add(waiter.lease.waitsFor(ahead, lock.name, false));
+                    edges.add(waiter.lease.waitsFor(ahead, lock.name, false).with(blocking));
                 } else {
                     lock.holders.all().stream()
                             .limit(1L + maxEdges)
-                            .forEach(hold -> edges.add(waiter.lease.waitsFor(hold.lease, lock.name, true)));
+                            .forEach(hold -> edges.add(waiter.lease
+                                    .waitsFor(hold.lease, lock.name, true)
+                                    .with(blocking)));
                 }
                 ahead = waiter.lease;
                 if (edges.size() > maxEdges) {
@@ -87,6 +91,23 @@ final class DeadlockDetector {
             }
         }
         return new WaitForGraph(edges, false);
+    }
+
+    private WaitForEdge.Blocking blocking(QueuedWaiter waiter, Lock lock) {
+        if (!blocksThread(waiter)) {
+            return WaitForEdge.Blocking.NONE;
+        }
+        boolean isCertain = waiter.lease.keyspace().isEmpty() && (lock.capacity == 0 || lock.holders.size() <= 1);
+        return isCertain ? WaitForEdge.Blocking.CERTAIN : WaitForEdge.Blocking.PROBABLE;
+    }
+
+    /** {@return whether a waiter looks like the client of a lock} One that publishes a value is a standby. */
+    boolean blocksThread(QueuedWaiter waiter) {
+        HostedKeyspace host = state.keyspaces.get(waiter.lease.keyspace());
+        if (host != null && waiter.lease instanceof LeaseState.OfKey key) {
+            return host.blocksThread(waiter.firstName(), key.owner());
+        }
+        return waiter.termsOf(waiter.firstName()).value().isEmpty();
     }
 
     /**

@@ -36,9 +36,12 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -349,8 +352,8 @@ public final class LockTable {
     }
 
     /**
-     * Returns how long the oldest waiter of a protocol has waited. The candidates of elections do not count, because
-     * they wait for as long as their leader is healthy.
+     * Returns how long the oldest waiter of a protocol has waited. Standbys of elections and members of groups do not
+     * count, because they wait for as long as their program is healthy.
      *
      * @param keyspace the id of a keyspace; empty for the clients of the lock table itself
      * @return the time in ns; 0 if there is no such waiter among the oldest 10,000
@@ -358,36 +361,57 @@ public final class LockTable {
     public long longestWaitNanos(String keyspace) {
         return state.waiters.of(keyspace).stream()
                 .limit(MAX_EXAMINED_WAITERS)
-                .filter(waiter -> !isCandidate(waiter))
+                .filter(deadlocks::blocksThread)
                 .findFirst()
                 .map(waiter -> Math.max(0, viewNanos() - waiter.queuedAtNanos))
                 .orElse(0L);
     }
 
     /**
-     * Returns the owners that are known to wait as the standbys of an election.
+     * Returns the protocols that use a lock.
      *
      * @param name the lock
-     * @param maxWaiters how many of the first waiters are examined, ≥ 0
-     * @return the owners
+     * @return the keyspaces of its first holders and waiters; an empty id stands for the clients of the lock table
+     *     itself
      */
-    public List<LeaseOwner> candidates(LockName name, int maxWaiters) {
+    public SortedSet<String> keyspacesOf(LockName name) {
+        SortedSet<String> found = new TreeSet<>();
         Lock lock = state.lock(name);
-        return lock == null
-                ? List.of()
-                : lock.queue.all().stream()
-                        .limit(maxWaiters)
-                        .filter(this::isCandidate)
-                        .map(waiter -> waiter.lease.owner())
-                        .toList();
+        if (lock != null) {
+            lock.holders.all().stream().limit(MAX_EXAMINED_WAITERS).forEach(it -> found.add(it.lease.keyspace()));
+            lock.queue.all().stream().limit(MAX_EXAMINED_WAITERS).forEach(it -> found.add(it.lease.keyspace()));
+        }
+        return found;
     }
 
-    private boolean isCandidate(QueuedWaiter waiter) {
-        HostedKeyspace host = state.keyspaces.get(waiter.lease.keyspace());
-        if (host != null && waiter.lease instanceof LeaseState.OfKey key) {
-            return host.isCandidate(waiter.firstName(), key.owner());
-        }
-        return !waiter.termsOf(waiter.firstName()).value().isEmpty();
+    /**
+     * Asks each keyspace for {@linkplain HostedKeyspace#unknownRecipe unknown recipes}, if another protocol uses a
+     * lock.
+     *
+     * @param name the lock
+     * @return the first description
+     */
+    public Optional<String> unknownRecipe(LockName name) {
+        SortedSet<String> users = keyspacesOf(name);
+        return state.keyspaces.entrySet().stream()
+                .filter(it -> users.size() > (users.contains(it.getKey()) ? 1 : 0))
+                .flatMap(it -> it.getValue().unknownRecipe(name).stream())
+                .findFirst();
+    }
+
+    /**
+     * Asks the keyspace of a hold, see {@link HostedKeyspace#keysOfSession}.
+     *
+     * @param name the lock
+     * @param token the token of the hold
+     * @return a view that is valid until the next entry; empty if no keyspace has such a hold
+     */
+    public Collection<String> keysOfSession(LockName name, FencingToken token) {
+        Lock lock = state.lock(name);
+        Hold hold = lock == null ? null : lock.holders.of(token);
+        return hold != null && hold.lease instanceof LeaseState.OfKey key
+                ? Objects.requireNonNull(state.keyspaces.get(key.keyspace())).keysOfSession(name, key.owner())
+                : List.of();
     }
 
     /**

@@ -2,6 +2,7 @@ package io.holdfast.core;
 
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
+import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.model.EndReason;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
@@ -195,6 +196,10 @@ final class Requests {
                 command.request(),
                 new FinishedRequest(FinishedRequest.Answer.REVOKED, hold.token().value()));
         grants.revoke(hold, command.graceNanos(), command.reason(), command.by());
+        HostedKeyspace keyspace = state.keyspaces.get(hold.lease.keyspace());
+        if (command.endsSession() && keyspace != null && hold.lease instanceof LeaseState.OfKey key) {
+            keyspace.revokeSession(hold.name(), key.owner(), state.clockNanos() + command.graceNanos());
+        }
         if (!hold.isExpired(state.clockNanos())) {
             return new Outcome.Revoking(hold.view(state.clockNanos()));
         }

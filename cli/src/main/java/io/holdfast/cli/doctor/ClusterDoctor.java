@@ -58,6 +58,7 @@ final class ClusterDoctor {
         Finding locks = status.leader().isPresent()
                 ? new LockCheck(client, options).check()
                 : Finding.unknown("locks", "not known without a leader");
+        List<Finding> programs = status.leader().isPresent() ? ProgramsCheck.check(client) : List.of();
         long left = BETWEEN_READINGS.toNanos() - (System.nanoTime() - firstReading);
         Thread.sleep(Duration.ofNanos(Math.max(0, left)));
         List<Finding> findings = new ArrayList<>(List.of(
@@ -67,6 +68,7 @@ final class ClusterDoctor {
                 ClockCheck.check(status, client.admin().nodes()),
                 certificates(status),
                 locks));
+        findings.addAll(programs);
         slowNodes(status).ifPresent(findings::add);
         tokens(status).ifPresent(findings::add);
         AccessCheck.check(client, status, options).ifPresent(findings::add);

@@ -16,6 +16,7 @@ import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.LockInfo;
 import io.holdfast.client.Notice;
 import io.holdfast.client.Revocation;
+import io.holdfast.client.SessionKeys;
 import io.holdfast.client.TokenCheck;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.protocol.InvisibleCharacters;
@@ -38,11 +39,13 @@ import picocli.CommandLine.Spec;
             "",
             "With NAME alone, shows who holds the lock and how to revoke it. Without --yes, nothing is changed.",
             "The holder sees the notice and its reason at its next renewal, usually within a third of its TTL, and has the rest of --grace to stop. Then the next client in the queue gets the lock. Only the fencing token stops a holder that writes on.",
+            "Most ZooKeeper and etcd programs watch only their session or lease, and do not notice this. With --end-session, that can no longer be renewed, and all its nodes or keys are deleted at the latest after --grace. Run the command without --yes to see them.",
             "Exit code: 0 revoked or shown, 1 nobody holds the lock with that token.",
             "",
             "Examples:",
             "  holdfast revoke orders/42",
-            "  holdfast revoke orders/42 --if-token 1376256 --reason 'host replaced' --yes"
+            "  holdfast revoke orders/42 --if-token 1376256 --reason 'host replaced' --yes",
+            "  holdfast revoke app/leader --if-token 1376256 --reason stuck --end-session"
         })
 public final class RevokeCommand extends ClientCommand {
     private static final Duration LONGEST_LEASE = Duration.ofNanos(Bounds.MAX_TTL_NANOS);
@@ -76,14 +79,25 @@ public final class RevokeCommand extends ClientCommand {
     @Option(names = "--by", paramLabel = "TEXT", description = "Who revokes it, for people (default: user@host).")
     private @Nullable String by;
 
+    @Option(
+            names = "--end-session",
+            description = "Also end the ZooKeeper session or the etcd lease of the holder, with all its locks.")
+    private boolean endsSession;
+
     @Option(names = "--yes", description = "Revoke the lock; without it, only show the holder.")
     private boolean isConfirmed;
+
+    /** What ends with the session of the holder; empty without --end-session. */
+    private Optional<SessionKeys> sessionKeys = Optional.empty();
 
     @Override
     protected ExitCode run(HoldfastClient client) throws InterruptedException {
         name = NameConverter.existing(client, name);
         if (token == null || reason == null) {
             throw MissingHold.failure(client, name, spec, "revoke", this::missing);
+        }
+        if (endsSession) {
+            sessionKeys = Optional.of(client.inspect().sessionKeys(name, token));
         }
         if (!isConfirmed) {
             return show(token, client.get(name, false));
@@ -93,18 +107,22 @@ public final class RevokeCommand extends ClientCommand {
         Optional<Holder> before = grace.isZero() && client.check(name, token) instanceof TokenCheck.Current current
                 ? Optional.of(current.holder())
                 : Optional.empty();
-        return switch (client.holds().revoke(name, token, grace, reason, revoker)) {
+        Revocation result = endsSession
+                ? client.holds().revokeWithSession(name, token, grace, reason, revoker)
+                : client.holds().revoke(name, token, grace, reason, revoker);
+        return switch (result) {
             case Revocation.Revoking it -> {
                 Duration left = it.holder().notice().map(Notice::remaining).orElse(Duration.ZERO);
                 ExitCode shown = print(
                         json(token, "REVOKING").put("holder", LockJson.holder(it.holder())),
                         InvisibleCharacters.showName(name) + " is revoked; " + LockText.name(it.holder()) + " has "
-                                + Durations.text(left) + " to stop");
+                                + Durations.text(left) + " to stop" + sessionText());
                 noteNextRenewal(it.holder(), left);
                 yield shown;
             }
             case Revocation.Revoked it -> {
-                ExitCode shown = print(json(token, "REVOKED"), InvisibleCharacters.showName(name) + " is revoked");
+                ExitCode shown = print(
+                        json(token, "REVOKED"), InvisibleCharacters.showName(name) + " is revoked" + sessionText());
                 before.ifPresent(holder -> noteNextRenewal(holder, Duration.ZERO));
                 yield shown;
             }
@@ -113,9 +131,26 @@ public final class RevokeCommand extends ClientCommand {
         };
     }
 
+    private String sessionText() {
+        return sessionKeys.map(keys -> "\n" + describe(keys)).orElse("");
+    }
+
+    private String describe(SessionKeys keys) {
+        if (keys.count() == 0) {
+            return "the holder has no ZooKeeper session or etcd lease, so --end-session ends nothing else";
+        }
+        StringBuilder text = new StringBuilder(
+                "its session or lease " + (isConfirmed ? "ends" : "would end") + " too, with these nodes or keys:");
+        keys.first().forEach(key -> text.append("\n  ").append(InvisibleCharacters.escape(key)));
+        int more = keys.count() - keys.first().size();
+        return text + (more > 0 ? "\n  and " + more + " more" : "");
+    }
+
     private void noteNextRenewal(Holder holder, Duration left) {
-        warning(holder, left, spec.commandLine().getParseResult().hasMatchedOption("--grace"))
-                .ifPresent(Printer::note);
+        boolean hasChosenGrace = spec.commandLine().getParseResult().hasMatchedOption("--grace");
+        Optional<String> text =
+                endsSession ? renewalWarning(holder, left, hasChosenGrace) : warning(holder, left, hasChosenGrace);
+        text.ifPresent(Printer::note);
     }
 
     /**
@@ -124,13 +159,17 @@ public final class RevokeCommand extends ClientCommand {
     static Optional<String> warning(Holder holder, Duration left, boolean hasChosenGrace) {
         if (holder.ownerLabel().equals(ETCD_LABEL)) {
             return Optional.of("an etcd client is not told, because it loses its key and keeps its lease;"
-                    + " only the fencing token stops it");
+                    + " only the fencing token stops it. To end the lease too, use --end-session");
         }
         if (holder.ownerLabel().equals(ZOOKEEPER_LABEL)) {
             return Optional.of(
                     "a ZooKeeper client loses its node and keeps its session, so only a revocable Curator lock"
-                            + " notices this; the fencing token stops all others");
+                            + " notices this; the fencing token stops all others. To end the session too, use --end-session");
         }
+        return renewalWarning(holder, left, hasChosenGrace);
+    }
+
+    private static Optional<String> renewalWarning(Holder holder, Duration left, boolean hasChosenGrace) {
         boolean isTooShort = left.compareTo(holder.remaining()) < 0;
         if (!isTooShort && hasChosenGrace) {
             return Optional.empty();
@@ -155,7 +194,7 @@ public final class RevokeCommand extends ClientCommand {
         if (reason == null) {
             arguments.addAll(List.of("--reason", "WHY"));
         }
-        if (!isConfirmed) {
+        if (!isConfirmed && !endsSession) { // the user should first see what else ends
             arguments.add("--yes");
         }
         return arguments;
@@ -169,7 +208,7 @@ public final class RevokeCommand extends ClientCommand {
                 .orElseThrow(() -> notHeld(ifToken, holders.stream().findFirst()));
         ExitCode shown = print(
                 json(ifToken, "DRY_RUN").put("holder", LockJson.holder(holder)),
-                InvisibleCharacters.showName(name) + " is locked by " + LockText.holding(holder));
+                InvisibleCharacters.showName(name) + " is locked by " + LockText.holding(holder) + sessionText());
         Printer.note("nothing was changed; add --yes to revoke it, with a grace of " + Durations.text(grace));
         noteNextRenewal(holder, grace);
         return shown;
@@ -184,6 +223,13 @@ public final class RevokeCommand extends ClientCommand {
     }
 
     private JsonObject json(long ifToken, String state) {
-        return new JsonObject().put("name", name).put("token", ifToken).put("state", state);
+        return new JsonObject()
+                .put("name", name)
+                .put("token", ifToken)
+                .put("state", state)
+                .putIfPresent(
+                        "session",
+                        sessionKeys.map(
+                                it -> new JsonObject().put("keys", it.first()).put("keyCount", it.count())));
     }
 }

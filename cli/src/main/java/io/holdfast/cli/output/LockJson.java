@@ -108,7 +108,8 @@ public final class LockJson {
                 .put("blocker", edge.blocker())
                 .put("blockerLabel", edge.blockerDescription())
                 .putIfPresent("blockerOrigin", edge.blockerOrigin().map(LockJson::origin))
-                .put("isHolder", edge.isHolder());
+                .put("isHolder", edge.isHolder())
+                .put("blocking", edge.blocking().name());
     }
 
     /** A session, without its locks. */

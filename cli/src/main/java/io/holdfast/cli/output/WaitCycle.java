@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  * Clients that wait for each other.
  *
  * @param edges the cycle in its order
- * @param isProbable whether it is a cycle of processes or etcd leases, whose threads need not be blocked
+ * @param isProbable whether the cycle can still end by itself, or its threads need not be blocked
  */
 public record WaitCycle(List<WaitEdge> edges, boolean isProbable) {
     /** {@return a deadlock in a graph; a certain one if there is any} */
@@ -31,15 +31,15 @@ public record WaitCycle(List<WaitEdge> edges, boolean isProbable) {
     }
 
     private static Stream<WaitCycle> all(WaitGraph graph) {
-        // The keys of one etcd lease can be candidates of several elections, or entries of a registry.
         List<WaitEdge> blocked = graph.edges().stream()
-                .filter(edge -> edge.waiterOrigin()
-                        .filter(it -> it.protocol().equals("etcd"))
-                        .isEmpty())
+                .filter(it -> it.blocking() != WaitEdge.Blocking.NONE)
+                .toList();
+        List<WaitEdge> certain = blocked.stream()
+                .filter(it -> it.blocking() == WaitEdge.Blocking.CERTAIN)
                 .toList();
         return Stream.of(
-                        new WaitCycle(in(blocked), false),
-                        new WaitCycle(in(graph.edges()), true),
+                        new WaitCycle(in(certain), false),
+                        new WaitCycle(in(blocked), true),
                         new WaitCycle(graph.probableDeadlock(), true))
                 .filter(it -> !it.edges.isEmpty());
     }
@@ -48,7 +48,7 @@ public record WaitCycle(List<WaitEdge> edges, boolean isProbable) {
     public List<String> lines() {
         String head = isProbable
                 ? "probable deadlock: these processes wait for each other, unless another thread of one of them releases its lock."
-                        + " Standbys in elections and members of groups look the same, and need no action"
+                        + " Standbys that wait for a lock to become leader look the same, and need no action"
                 : "deadlock: these clients wait for each other until one of them releases a lock or gives up";
         return Stream.concat(Stream.of(head), edges.stream().map(LockText::edge))
                 .toList();

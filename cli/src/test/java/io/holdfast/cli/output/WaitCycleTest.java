@@ -7,6 +7,7 @@ import io.holdfast.client.WaitEdge;
 import io.holdfast.client.WaitGraph;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -26,16 +27,18 @@ class WaitCycleTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"grpc, false", "etcd, true"})
-    void a_cycle_of_etcd_leases_is_only_probable(String protocol, boolean isProbable) {
-        WaitGraph graph = new WaitGraph(List.of(edge("a", "b", protocol), edge("b", "a", protocol)), false);
+    @CsvSource({"CERTAIN, false", "PROBABLE, true", "NONE,"})
+    void a_cycle_is_as_certain_as_its_weakest_edge(WaitEdge.Blocking blocking, @Nullable Boolean isProbable) {
+        WaitGraph graph =
+                new WaitGraph(List.of(edge("a", "b", WaitEdge.Blocking.CERTAIN), edge("b", "a", blocking)), false);
 
-        assertThat(WaitCycle.of(graph).orElseThrow().isProbable()).isEqualTo(isProbable);
+        assertThat(WaitCycle.of(graph).map(WaitCycle::isProbable)).isEqualTo(Optional.ofNullable(isProbable));
     }
 
-    private static WaitEdge edge(String waiter, String blocker, String protocol) {
-        Optional<Origin> origin = Optional.of(new Origin(protocol, "10.0.0.1:1", "", ""));
-        return new WaitEdge(waiter, false, "", "lock of " + blocker, blocker, false, "", true, "", "", origin, origin);
+    private static WaitEdge edge(String waiter, String blocker, WaitEdge.Blocking blocking) {
+        Optional<Origin> none = Optional.empty();
+        return new WaitEdge(
+                waiter, false, "", "lock of " + blocker, blocker, false, "", true, "", "", none, none, blocking);
     }
 
     private static WaitEdge edge(String waiter, String blocker) {

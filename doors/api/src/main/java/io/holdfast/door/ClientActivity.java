@@ -21,6 +21,13 @@ public interface ClientActivity {
     /** Counts an error in a reply. The usual "no" of a lock recipe is none. */
     default void error() {}
 
+    /**
+     * Records a request that the original server has, and this port does not.
+     *
+     * @param kind names the request for the log and for {@code doctor}; must contain no key, value or secret
+     */
+    default void recordUnsupported(String kind) {}
+
     /** Records what the client calls itself. Any text is allowed. */
     default void setName(String name) {}
 

@@ -39,7 +39,7 @@ public sealed interface Command {
             case Convert it -> 2;
             case Proclaim it -> 2;
             case HandOff it -> 2;
-            case Revoke it -> 2;
+            case Revoke it -> it.endsSession ? FeatureLevel.REVOKED_SESSIONS : 2;
             case AcquireAll it -> 2;
             case GiveUpAll it -> 2;
             case ReleaseAll it -> 2;
@@ -409,6 +409,7 @@ public sealed interface Command {
      * @param graceNanos the time that the holder has to release the lock itself, 0 to 24 h, in ns of lease time
      * @param reason the reason, for people
      * @param by a description of the person or program that revokes it; may be empty
+     * @param endsSession whether the ZooKeeper session or the etcd lease of the holder ends too
      */
     record Revoke(
             LockName name,
@@ -416,8 +417,20 @@ public sealed interface Command {
             RequestIdentity.Identified request,
             long graceNanos,
             String reason,
-            String by)
+            String by,
+            boolean endsSession)
             implements Command {
+        /** Revokes only the hold. */
+        public Revoke(
+                LockName name,
+                FencingToken token,
+                RequestIdentity.Identified request,
+                long graceNanos,
+                String reason,
+                String by) {
+            this(name, token, request, graceNanos, reason, by, false);
+        }
+
         /** Refuses values that {@link Bounds} does not allow. */
         public Revoke {
             RecordChecks.grace(graceNanos);

@@ -25,7 +25,8 @@ public final class RequestContent {
             case Command.HandOff it ->
                 of(4, List.of(it.name()), it.token()).add(it.to()).add(it.ttlNanos());
             case Command.Revoke it ->
-                of(5, List.of(it.name()), Optional.of(it.token())).add(it.graceNanos());
+                of(it.endsSession() ? 6 : 5, List.of(it.name()), Optional.of(it.token()))
+                        .add(it.graceNanos());
             case Command.SetLimit it -> new Digest().add(it.limit().name()).add(it.most());
             default -> null;
         };

@@ -4,6 +4,7 @@ import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -118,15 +119,48 @@ public interface HostedKeyspace {
     }
 
     /**
-     * Tells whether a waiting request is the candidate of an election. This is only shown, and changes nothing.
+     * Tells whether a waiting request follows a known recipe for locks, so that a thread of its client waits. A standby
+     * in an election, a member of a group and an entry of a registry do not. This is only shown, and changes nothing.
      *
      * @param name the lock
      * @param owner the name of the request
-     * @return by default, whether it publishes a value
+     * @return by default, whether it publishes no value
      */
-    default boolean isCandidate(LockName name, LeaseOwner.OneShot owner) {
-        return valueOf(name, owner).length() > 0;
+    default boolean blocksThread(LockName name, LeaseOwner.OneShot owner) {
+        return valueOf(name, owner).length() == 0;
     }
+
+    /**
+     * Looks for a use of a name that is no known recipe, and so may not exclude other protocols. This is only shown,
+     * changes nothing, and takes little time.
+     *
+     * @param name a lock that another protocol uses
+     * @return a description for people; empty if there is no such use
+     */
+    default Optional<String> unknownRecipe(LockName name) {
+        return Optional.empty();
+    }
+
+    /**
+     * Returns what would end with the session of a request. Changes nothing.
+     *
+     * @param name the lock
+     * @param owner the name of the request
+     * @return a view of the names of all keys of the session, with one character per byte; empty if it has no session
+     */
+    default Collection<String> keysOfSession(LockName name, LeaseOwner.OneShot owner) {
+        return List.of();
+    }
+
+    /**
+     * Refuses all further renewals of the session of a request, so that its client learns of a revocation. Does nothing
+     * if the request has no session. Must not change the lock table.
+     *
+     * @param name the lock
+     * @param owner the name of the request
+     * @param deadlineNanos the lease time at which the session expires at the latest, in ns
+     */
+    default void revokeSession(LockName name, LeaseOwner.OneShot owner, long deadlineNanos) {}
 
     /**
      * Adapts the stored data to the rules of a higher feature level. Called once for each raise, after it.

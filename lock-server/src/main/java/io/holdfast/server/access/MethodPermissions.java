@@ -69,6 +69,8 @@ public final class MethodPermissions {
         on(READ, InspectServiceGrpc.getListClientsMethod(), it -> it.getLock());
         onAll(READ, InspectServiceGrpc.getListWaitsMethod());
         onAll(READ, InspectServiceGrpc.getListTopLocksMethod());
+        onAll(READ, InspectServiceGrpc.getListSessionKeysMethod());
+        onAll(READ, InspectServiceGrpc.getListUnknownRecipesMethod());
         onAll(READ, ClusterServiceGrpc.getListLimitsMethod());
 
         on(WATCH, WatchServiceGrpc.getWatchMethod(), it -> it.hasName() ? it.getName() : it.getPrefix());
@@ -90,6 +92,7 @@ public final class MethodPermissions {
         onEach(ACQUIRE, SessionServiceGrpc.getKeepAliveMethod(), (KeepAliveRequest it) -> names(it.getLeases()));
 
         on(REVOKE, LockServiceGrpc.getRevokeMethod(), it -> it.getName());
+        onAll(REVOKE, LockServiceGrpc.getRevokeWithSessionMethod()); // the session can hold any lock
 
         onAll(ADMIN, SessionServiceGrpc.getListSessionsMethod());
         onAll(ADMIN, ClusterServiceGrpc.getAddMemberMethod());

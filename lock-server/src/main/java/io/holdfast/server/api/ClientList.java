@@ -10,6 +10,7 @@ import io.holdfast.server.api.convert.ViewMapper;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.net.ClientEntry;
 import io.holdfast.server.net.ClientRegistry;
+import io.holdfast.server.net.UnsupportedRequests;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.routing.Cluster;
 import io.holdfast.server.routing.LeaderRouter;
@@ -157,7 +158,7 @@ final class ClientList {
         Map<String, ListClientsResponse.Total> totals = new TreeMap<>();
         for (ListClientsResponse part : parts) {
             connections.addAll(part.getConnectionsList());
-            all.addAllGaps(part.getGapsList());
+            all.addAllGaps(part.getGapsList()).addAllUnsupported(part.getUnsupportedList());
             part.getTotalsList()
                     .forEach(it -> totals.merge(
                             it.getProtocol(),
@@ -238,10 +239,25 @@ final class ClientList {
                 .setProtocol(protocol)
                 .setConnections(number)
                 .setRequestsPerSecond((int) Math.round(rates.getOrDefault(protocol, 0.0)))));
+        if (request.getLock().isEmpty()) { // otherwise the caller may have the permission for only that lock
+            registry.unsupported()
+                    .filter(it -> matches(request, it.origin()))
+                    .forEach(it -> response.addUnsupported(describe(it)));
+        }
         if (counts.isPartial) {
             response.addGaps(gap(nodeId, "has too many locks to count them all, so its numbers of locks are too low"));
         }
         return page(request, connections, false, response);
+    }
+
+    private ListClientsResponse.Unsupported describe(UnsupportedRequests.Seen seen) {
+        return ListClientsResponse.Unsupported.newBuilder()
+                .setNode(nodeId)
+                .setKind(seen.kind())
+                .setCount(seen.count())
+                .setOrigin(ViewMapper.origin(seen.origin()))
+                .setAgoMs(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - seen.nanos()))
+                .build();
     }
 
     private static boolean matches(ListClientsRequest request, ClientOrigin origin) {

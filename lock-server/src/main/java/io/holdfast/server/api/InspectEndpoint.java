@@ -5,7 +5,9 @@ import io.holdfast.core.LockTable;
 import io.holdfast.core.history.HeldAt;
 import io.holdfast.core.history.HistoryView;
 import io.holdfast.core.model.Bounds;
+import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.ClientOrigin;
+import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.view.WaitExplanation;
@@ -28,8 +30,12 @@ import io.holdfast.v1.GetWaitResponse;
 import io.holdfast.v1.InspectServiceGrpc;
 import io.holdfast.v1.ListClientsRequest;
 import io.holdfast.v1.ListClientsResponse;
+import io.holdfast.v1.ListSessionKeysRequest;
+import io.holdfast.v1.ListSessionKeysResponse;
 import io.holdfast.v1.ListTopLocksRequest;
 import io.holdfast.v1.ListTopLocksResponse;
+import io.holdfast.v1.ListUnknownRecipesRequest;
+import io.holdfast.v1.ListUnknownRecipesResponse;
 import io.holdfast.v1.ListWaitsRequest;
 import io.holdfast.v1.ListWaitsResponse;
 import io.holdfast.v1.Lock;
@@ -37,6 +43,7 @@ import io.holdfast.v1.PastHold;
 import io.holdfast.v1.TopLock;
 import io.holdfast.v1.WaitEdge;
 import io.holdfast.v1.WatchEvent;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -51,6 +58,8 @@ final class InspectEndpoint extends InspectServiceGrpc.InspectServiceImplBase {
     private static final int DEFAULT_TOP = 10;
     private static final int DEFAULT_EVENTS = 100;
     private static final int MAX_EVENTS = 1_000;
+    private static final int MAX_SESSION_KEYS = 100;
+    private static final int MAX_KEY_BYTES = 600;
     private static final long NANOS_PER_MILLI = 1_000_000;
 
     private final ReplicatedStore store;
@@ -58,6 +67,7 @@ final class InspectEndpoint extends InspectServiceGrpc.InspectServiceImplBase {
     private final ResponseMapper responses;
     private final GrpcConfig limits;
     private final TopLocks topLocks;
+    private final RecipeSearch recipes;
     private final ClientList clients;
 
     InspectEndpoint(
@@ -72,6 +82,7 @@ final class InspectEndpoint extends InspectServiceGrpc.InspectServiceImplBase {
         this.responses = responses;
         this.limits = limits;
         this.topLocks = new TopLocks(store, router::readHere);
+        this.recipes = new RecipeSearch(store, router);
     }
 
     @Override
@@ -136,6 +147,37 @@ final class InspectEndpoint extends InspectServiceGrpc.InspectServiceImplBase {
     @Override
     public void listClients(ListClientsRequest request, StreamObserver<ListClientsResponse> out) {
         LeaderRouter.answer(InspectServiceGrpc.getListClientsMethod(), out, clients.list(request));
+    }
+
+    @Override
+    public void listUnknownRecipes(ListUnknownRecipesRequest request, StreamObserver<ListUnknownRecipesResponse> out) {
+        LeaderRouter.answer(InspectServiceGrpc.getListUnknownRecipesMethod(), out, recipes.run());
+    }
+
+    @Override
+    public void listSessionKeys(ListSessionKeysRequest request, StreamObserver<ListSessionKeysResponse> out) {
+        router.read(
+                InspectServiceGrpc.getListSessionKeysMethod(), request, out, InspectEndpoint::query, this::sessionKeys);
+    }
+
+    private static Function<LockTable, ListSessionKeysResponse.Builder> query(ListSessionKeysRequest request) {
+        RequestValidator fields = new RequestValidator();
+        fields.bound("name", Bounds.name(request.getName()));
+        fields.bound("token", Bounds.token(request.getToken()));
+        fields.done();
+        return table -> {
+            Collection<String> keys =
+                    table.keysOfSession(new LockName(request.getName()), new FencingToken(request.getToken()));
+            List<String> shown = keys.stream()
+                    .limit(MAX_SESSION_KEYS)
+                    .map(key -> Bytes.decodeUtf8(key.substring(0, Math.min(key.length(), MAX_KEY_BYTES))))
+                    .toList();
+            return ListSessionKeysResponse.newBuilder().addAllKeys(shown).setKeyCount(keys.size());
+        };
+    }
+
+    private ListSessionKeysResponse sessionKeys(Answer<ListSessionKeysResponse.Builder> answer) {
+        return answer.value().setHeader(responses.header(answer)).build();
     }
 
     @Override

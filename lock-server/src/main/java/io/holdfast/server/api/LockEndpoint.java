@@ -279,6 +279,16 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
     }
 
     @Override
+    public void revokeWithSession(RevokeRequest request, StreamObserver<RevokeResponse> out) {
+        router.submit(
+                LockServiceGrpc.getRevokeWithSessionMethod(),
+                request,
+                out,
+                commands::revokeWithSession,
+                responses::revoked);
+    }
+
+    @Override
     public void checkToken(CheckTokenRequest request, StreamObserver<CheckTokenResponse> out) {
         router.read(LockServiceGrpc.getCheckTokenMethod(), request, out, LockEndpoint::query, this::response);
     }

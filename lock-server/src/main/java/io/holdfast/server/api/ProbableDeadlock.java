@@ -18,13 +18,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 
 /**
  * Finds processes that wait for each other, although each of their locks has an owner of its own.
  *
  * <p>The threads of busy processes form such cycles all the time, and resolve them. So only waits and holds count that
  * have lasted for a while, and a process that waits for itself does not count. Neither does a semaphore, of which any
- * holder can release a permit, nor the standby of an election.
+ * holder can release a permit, nor a waiter that blocks no thread.
  */
 final class ProbableDeadlock {
     static final long MIN_AGE_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -43,17 +44,19 @@ final class ProbableDeadlock {
     static List<BlockedLock> locksOf(WaitForGraph graph, LockTable table) {
         List<LockName> names =
                 graph.edges().stream().map(WaitForEdge::name).distinct().toList();
+        Map<LockName, Set<LeaseOwner>> blocked = graph.edges().stream()
+                .filter(it -> it.blocking() != WaitForEdge.Blocking.NONE)
+                .collect(Collectors.groupingBy(
+                        WaitForEdge::name, Collectors.mapping(WaitForEdge::waiter, Collectors.toSet())));
         return names.subList(0, Math.max(0, names.size() - (graph.isTruncated() ? 1 : 0))).stream()
                 .flatMap(name -> table.lock(name, graph.edges().size()).stream())
-                .map(lock -> withoutStandbys(lock, table))
+                .map(lock -> withWaiters(lock, blocked.getOrDefault(lock.name(), Set.of())))
                 .toList();
     }
 
-    private static BlockedLock withoutStandbys(LockView lock, LockTable table) {
-        Set<LeaseOwner> standbys =
-                Set.copyOf(table.candidates(lock.name(), lock.waiters().size()));
+    private static BlockedLock withWaiters(LockView lock, Set<LeaseOwner> owners) {
         List<WaiterView> blocked = lock.waiters().stream()
-                .filter(it -> !standbys.contains(it.owner()))
+                .filter(it -> owners.contains(it.owner()))
                 .toList();
         return new BlockedLock(lock.name(), lock.holders(), blocked);
     }
@@ -113,7 +116,13 @@ final class ProbableDeadlock {
                 holders.forEach((other, hold) -> {
                     if (!other.equals(process)) {
                         WaitForEdge edge = new WaitForEdge(
-                                waiter.owner(), waiter.label(), lock.name(), hold.owner(), hold.label(), true);
+                                waiter.owner(),
+                                waiter.label(),
+                                lock.name(),
+                                hold.owner(),
+                                hold.label(),
+                                true,
+                                WaitForEdge.Blocking.PROBABLE);
                         steps.computeIfAbsent(process, it -> new ArrayList<>()).add(new Step(edge, process, other));
                     }
                 });

@@ -90,6 +90,11 @@ public final class ClientEntry implements ClientActivity {
         port.errors.increment();
     }
 
+    @Override
+    public void recordUnsupported(String kind) {
+        port.unsupported.record(kind, listed().origin());
+    }
+
     /** Records the duration of a request that began at this {@link System#nanoTime}. */
     public void answered(long startNanos) {
         port.latency.accept(System.nanoTime() - startNanos);

@@ -29,6 +29,7 @@ public final class ClientRegistry {
         final String protocol;
         final LongAdder requests = new LongAdder();
         final LongAdder errors = new LongAdder();
+        final UnsupportedRequests unsupported = new UnsupportedRequests();
         volatile LongConsumer latency = nanos -> {};
         private final Set<ClientEntry> open = ConcurrentHashMap.newKeySet();
 
@@ -83,6 +84,11 @@ public final class ClientRegistry {
     /** {@return the open connections of all ports, without those of other nodes} */
     public Stream<ClientEntry> clients() {
         return ports.values().stream().flatMap(Traffic::clients);
+    }
+
+    /** {@return the kinds of unsupported requests at all ports since the start of this node} */
+    public Stream<UnsupportedRequests.Seen> unsupported() {
+        return ports.values().stream().flatMap(port -> port.unsupported.all().stream());
     }
 
     /** Keeps the rates of requests up to date. Must be called regularly, by one thread at a time. */

@@ -185,8 +185,11 @@ class ModesTest {
         assertThat(InspectServiceGrpc.newBlockingStub(door.channel)
                         .listWaits(ListWaitsRequest.getDefaultInstance())
                         .getEdgesList())
-                .map(it ->
-                        it.toBuilder().clearWaiterOrigin().clearBlockerOrigin().build())
+                .map(it -> it.toBuilder()
+                        .clearWaiterOrigin()
+                        .clearBlockerOrigin()
+                        .clearBlocking()
+                        .build())
                 .containsExactly(refused.getCycle(1));
         assertThat(door.locks()
                         .acquire(inSession(two, "a", 60_000)

@@ -51,6 +51,7 @@ final class OpenApiDocument {
             /v1/locks {'prefix': 'orders/', 'pageSize': 100}
             /v1/lock {*'name': 'orders/42'}
             /v1/lock/check {*'name': 'orders/42', *'token': '1835008'}
+            /v1/lock/session-keys {*'name': 'orders/42', *'token': '1835008'}
             /v1/lock/wait {*'name': 'orders/42'}
             /v1/lock/history {*'name': 'orders/42'}
             /v1/lock/past-holders {*'name': 'orders/42', 'agoMs': '60000'}
@@ -62,6 +63,7 @@ final class OpenApiDocument {
             /v1/lock/proclaim {*'name': 'services/billing', *'owner': OWNER, 'value': '10.0.3.49:8080'}
             /v1/lock/hand-off {*'name': 'orders/42', *'owner': OWNER, *'to': {'id': 'worker-8'}, 'ttlMs': '30000'}
             /v1/lock/revoke {*'name': 'orders/42', *'ifToken': '1835008', 'graceMs': '30000', *'reason': 'it hangs'}
+            /v1/lock/revoke-with-session {*'name': 'orders/42', *'ifToken': '1835008', 'graceMs': '30000', *'reason': 'it hangs'}
             /v1/locks/acquire {*'wants': [{'name': 'accounts/1'}, {'name': 'accounts/2'}], *'owner': OWNER}
             /v1/locks/give-up {*'names': ['accounts/1', 'accounts/2'], *'owner': OWNER}
             /v1/locks/release {*'names': ['accounts/1', 'accounts/2'], 'owner': OWNER}

@@ -369,7 +369,8 @@ final class CommandCodec {
                 .setRequest(identified(revoke.request()))
                 .setGraceNanos(revoke.graceNanos())
                 .setReason(text(revoke.reason()))
-                .setBy(text(revoke.by()));
+                .setBy(text(revoke.by()))
+                .setEndsSession(revoke.endsSession());
     }
 
     private static Command revoke(RevokeRecord revoke) {
@@ -379,7 +380,8 @@ final class CommandCodec {
                 identified(revoke.getRequest()),
                 revoke.getGraceNanos(),
                 revoke.getReason(),
-                revoke.getBy());
+                revoke.getBy(),
+                revoke.getEndsSession());
     }
 
     private static SetLimitRecord.Builder setLimit(Command.SetLimit set) {

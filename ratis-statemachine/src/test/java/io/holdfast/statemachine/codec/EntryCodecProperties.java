@@ -161,7 +161,14 @@ class EntryCodecProperties {
         Arbitrary<FencingToken> tokens = Arbitraries.longs().greaterOrEqual(1).map(FencingToken::new);
         Arbitrary<Long> graces = Arbitraries.longs().between(0, Bounds.MAX_GRACE_NANOS);
         Arbitrary<String> reasons = texts(Bounds.MAX_REASON_BYTES).filter(it -> !it.isEmpty());
-        return Combinators.combine(names(), tokens, identified(), graces, reasons, texts(Bounds.MAX_LABEL_BYTES))
+        return Combinators.combine(
+                        names(),
+                        tokens,
+                        identified(),
+                        graces,
+                        reasons,
+                        texts(Bounds.MAX_LABEL_BYTES),
+                        Arbitraries.of(false, true))
                 .as(Command.Revoke::new);
     }
 

@@ -26,6 +26,10 @@ public record EtcdError(EtcdCode code, String text) {
     public static final EtcdError NO_AUTHENTICATION =
             etcd(EtcdCode.FAILED_PRECONDITION, "authentication is not enabled");
     public static final EtcdError LEASE_NOT_FOUND = etcd(EtcdCode.NOT_FOUND, "requested lease not found");
+
+    /** Is in the message of the error for a put that no gate can make wait. */
+    public static final String NO_GATE = "the put was refused, because a key with a lease is a lock";
+
     public static final EtcdError LEASE_EXISTS = etcd(EtcdCode.FAILED_PRECONDITION, "lease already exists");
     public static final EtcdError TTL_TOO_LARGE = etcd(EtcdCode.OUT_OF_RANGE, "too large lease TTL");
     public static final EtcdError COMPACTED = etcd(EtcdCode.OUT_OF_RANGE, "mvcc: required revision has been compacted");

@@ -32,6 +32,8 @@ import io.holdfast.etcd.v1.StoredKeyValue;
 import io.holdfast.etcd.v1.Turn;
 import io.holdfast.etcd.v1.TxnRequest;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -361,10 +363,42 @@ public final class EtcdKeyspace implements HostedKeyspace {
 
     @Override
     public Optional<RequestLease> leaseOf(LockName name, LeaseOwner.OneShot owner) {
-        return lockKeys.find(name, owner)
-                .map(stored -> state.lease(stored.getKv().getLease()))
+        return findLease(name, owner)
                 .map(it ->
                         new RequestLease(it.getTtlSeconds() * LeaseRequests.NANOS_PER_SECOND, it.getDeadlineNanos()));
+    }
+
+    private Optional<LeaseRecord> findLease(LockName name, LeaseOwner.OneShot owner) {
+        return lockKeys.find(name, owner)
+                .map(stored -> state.lease(stored.getKv().getLease()));
+    }
+
+    @Override
+    public Collection<String> keysOfSession(LockName name, LeaseOwner.OneShot owner) {
+        return findLease(name, owner).map(it -> state.keysOf(it.getId())).orElseGet(Collections::emptySortedSet);
+    }
+
+    @Override
+    public void revokeSession(LockName name, LeaseOwner.OneShot owner, long deadlineNanos) {
+        findLease(name, owner)
+                .ifPresent(lease -> state.setLease(
+                        lease.getId(),
+                        lease.toBuilder()
+                                .setIsRevoked(true)
+                                .setDeadlineNanos(Math.min(deadlineNanos, lease.getDeadlineNanos()))
+                                .build()));
+    }
+
+    @Override
+    public boolean blocksThread(LockName name, LeaseOwner.OneShot owner) {
+        return lockKeys.find(name, owner)
+                .filter(it -> KeyRecipes.blocksThread(state, it))
+                .isPresent();
+    }
+
+    @Override
+    public Optional<String> unknownRecipe(LockName name) {
+        return KeyRecipes.unknownUse(state, name);
     }
 
     /**

@@ -3,8 +3,10 @@ package io.holdfast.etcd.keyspace;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
+import io.holdfast.core.history.Digest;
 import io.holdfast.core.keyspace.StoreShare;
 import io.holdfast.core.keyspace.UnsavedRecords;
+import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.Hex;
 import io.holdfast.etcd.v1.HistoryRecord;
@@ -65,6 +67,9 @@ final class EtcdState {
 
     private final SortedMap<String, NavigableSet<Place>> queueGates = new TreeMap<>();
     private final SortedSet<String> gates = new TreeSet<>();
+
+    /** The number of queue keys with a value, by the {@link #hash} of their lock and value. */
+    private final SortedMap<Long, Integer> queueValues = new TreeMap<>();
 
     /** The {@linkplain DormantKeys dormant keys} of each lock. */
     private final NavigableMap<String, NavigableSet<String>> dormant = new TreeMap<>();
@@ -136,6 +141,12 @@ final class EtcdState {
                     new Place(stored.getKv().getCreateRevision(), key),
                     isAdded);
         }
+        if (role == Role.QUEUE_KEY && valueBytes > 0) {
+            queueValues.merge(
+                    hash(LockKeyNames.lockOf(key, role), stored.getKv().getValue()),
+                    isAdded ? 1 : -1,
+                    (count, change) -> count + change == 0 ? null : count + change);
+        }
         Role dormantRole = LockKeyNames.missingRole(key, stored);
         if (dormantRole != Role.DATA) {
             index(dormant, LockKeyNames.lockOf(key, dormantRole), key, isAdded);
@@ -185,6 +196,16 @@ final class EtcdState {
     /** {@return the same without the queue keys} */
     NavigableSet<Place> gates(String lock) {
         return queueGates.getOrDefault(lock, Collections.emptyNavigableSet());
+    }
+
+    /** {@return a hash of a lock and the value of a contender} It ignores the part that no gate can show. */
+    static long hash(String lock, ByteString value) {
+        String shown = KeyRange.latin1(value.substring(0, Math.min(value.size(), Bounds.MAX_VALUE_BYTES + 1)));
+        return new Digest().add(lock).add(shown).value();
+    }
+
+    boolean hasQueueKeyWith(long hash) {
+        return queueValues.containsKey(hash);
     }
 
     boolean endsWithGate(String lock) {

@@ -9,16 +9,27 @@ import io.holdfast.door.GateValues;
 import io.holdfast.door.OwnerPseudonyms;
 import io.holdfast.etcd.keyspace.EtcdState.Place;
 import io.holdfast.etcd.v1.KeyValue;
+import io.holdfast.etcd.v1.PutRequest;
+import io.holdfast.etcd.v1.RequestOp;
 import io.holdfast.etcd.v1.StoredKeyValue;
 import io.holdfast.etcd.v1.StoredKeyValue.Role;
+import io.holdfast.etcd.v1.TxnRequest;
 import java.util.Iterator;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Creates, updates and deletes gates: the keys that show an etcd client who is ahead of it. */
+/**
+ * Creates, updates and deletes gates: the keys that show an etcd client who is ahead of it.
+ *
+ * <p>Some recipes recognize their own key by its value. A gate therefore shows only a pseudonym if the value of the
+ * leader is also that of a contender.
+ */
 final class KeyGates {
+    /** The contenders for a single key store nothing, so its gate remembers this many of their latest values. */
+    private static final int MAX_CONTENDERS = 16;
+
     private final EtcdState state;
     private final KeyspaceLocks locks;
 
@@ -34,39 +45,109 @@ final class KeyGates {
         return ahead.hasNext() ? Optional.of(ahead.next()) : Optional.empty();
     }
 
-    /** Creates a gate in place of a single key. */
-    void createSingle(String key, EtcdRequest request) {
-        create(key, Role.SINGLE_GATE, request);
+    /** Creates a gate in place of a single key that a contender wants to put with a value. */
+    void createSingle(String key, ByteString ofContender, EtcdRequest request) {
+        create(key, Role.SINGLE_GATE, ofContender, request);
     }
 
-    /** Creates a gate at the end of a queue. */
-    void createInQueue(String lock, EtcdRequest request) {
+    /** Creates a gate at the end of a queue, before the key of a contender with a value. */
+    void createInQueue(String lock, ByteString ofContender, EtcdRequest request) {
         KeyWrites writes = request.writes();
         // A client can have created a key with the name of the gate.
         while (state.key(lock + "/holdfast-" + writes.openRevision()) != null) {
             writes.endRevision();
         }
-        create(lock + "/holdfast-" + writes.openRevision(), Role.QUEUE_GATE, request);
+        create(lock + "/holdfast-" + writes.openRevision(), Role.QUEUE_GATE, ofContender, request);
     }
 
     /** A gate has a revision of its own, because a client holds a lock if no key has a <em>lower</em> one. */
-    private void create(String key, Role role, EtcdRequest request) {
+    private void create(String key, Role role, ByteString ofContender, EtcdRequest request) {
         KeyWrites writes = request.writes();
         String lock = LockKeyNames.lockOf(key, role);
+        StoredKeyValue.Builder stored = StoredKeyValue.newBuilder().setRole(role);
+        if (role == Role.SINGLE_GATE && hidesContenders()) {
+            stored.addContenders(EtcdState.hash(lock, ofContender));
+        }
         ByteString value = locks.featureLevel() < FeatureLevel.CLOSED_GATES
                 ? valueOfEarlierLevels(lock, request.sender())
-                : leaderShownBy(lock, role)
-                        .or(() -> directlyAhead(lock))
-                        .map(this::valueOf)
-                        .orElseThrow();
+                : firstValue(lock, stored.build(), ofContender);
         KeyValue.Builder gate = KeyValue.newBuilder()
                 .setKey(KeyRange.bytes(key))
                 .setValue(value)
                 .setCreateRevision(writes.openRevision())
                 .setModRevision(writes.openRevision())
                 .setVersion(1);
-        writes.write(key, StoredKeyValue.newBuilder().setKv(gate).setRole(role).build());
+        writes.write(key, stored.setKv(gate).build());
         writes.endRevision();
+    }
+
+    /** Only the oldest gate of a queue is kept up to date, so the later ones begin with a pseudonym. */
+    private ByteString firstValue(String lock, StoredKeyValue gate, ByteString ofContender) {
+        Participant shown = leaderShownBy(lock, gate.getRole())
+                .or(() -> directlyAhead(lock))
+                .orElseThrow();
+        ByteString value = valueOf(shown, lock, gate);
+        boolean isLater =
+                gate.getRole() == Role.QUEUE_GATE && !state.gates(lock).isEmpty();
+        return hidesContenders() && (isLater || value.equals(ofContender)) ? pseudonym(shown) : value;
+    }
+
+    private boolean hidesContenders() {
+        return locks.featureLevel() >= FeatureLevel.HIDDEN_CONTENDER_VALUES;
+    }
+
+    /**
+     * Removes the values that a txn can put, in any branch, from the gates of their keys. Call it before the txn reads.
+     */
+    void hideValuesOf(TxnRequest txn, EtcdRequest request) {
+        if (!state.hasGates() || !hidesContenders()) {
+            return;
+        }
+        for (List<RequestOp> branch : List.of(txn.getSuccessList(), txn.getFailureList())) {
+            for (RequestOp operation : branch) {
+                if (operation.hasRequestPut()) {
+                    hideValueOf(operation.getRequestPut(), request);
+                } else if (operation.hasRequestTxn()) {
+                    hideValuesOf(operation.getRequestTxn(), request);
+                }
+            }
+        }
+    }
+
+    private void hideValueOf(PutRequest put, EtcdRequest request) {
+        String key = KeyRange.latin1(put.getKey());
+        StoredKeyValue single = request.find(key);
+        if (single != null && single.getRole() == Role.SINGLE_GATE) {
+            request.budget().chargeWork(EtcdRequest.WORK_PER_WRITE);
+            request.writes().replace(key, withContender(single, EtcdState.hash(key, put.getValue())));
+            hide(key, key, put.getValue(), request);
+        }
+        String lock = key.substring(0, Math.max(0, key.lastIndexOf('/')));
+        if (!state.gates(lock).isEmpty()) {
+            hide(lock, state.gates(lock).first().key(), put.getValue(), request);
+        }
+    }
+
+    private static StoredKeyValue withContender(StoredKeyValue gate, long hash) {
+        List<Long> others = gate.getContendersList().stream()
+                .filter(it -> it != hash)
+                .limit(MAX_CONTENDERS - 1)
+                .toList();
+        return gate.toBuilder()
+                .clearContenders()
+                .addContenders(hash)
+                .addAllContenders(others)
+                .build();
+    }
+
+    private void hide(String lock, String gate, ByteString ofContender, EtcdRequest request) {
+        if (state.existing(gate).getKv().getValue().equals(ofContender)) {
+            request.budget().chargeWork(EtcdRequest.WORK_PER_WRITE);
+            locks.queues()
+                    .leader(LockKeyNames.nameOf(lock))
+                    .ifPresent(it -> show(gate, pseudonym(it), request.writes()));
+            request.writes().endRevision();
+        }
     }
 
     private ByteString valueOfEarlierLevels(String lock, KeyPermissions sender) {
@@ -87,20 +168,31 @@ final class KeyGates {
                 .filter(it -> role == Role.SINGLE_GATE || !LockKeyNames.isQueueKey(it));
     }
 
-    private ByteString valueOf(Participant other) {
-        return ByteString.copyFromUtf8(GateValues.of(other, locks.freeBytes()));
+    private ByteString valueOf(Participant other, String lock, StoredKeyValue gate) {
+        ByteString value = ByteString.copyFromUtf8(GateValues.of(other, locks.freeBytes()));
+        long hash = EtcdState.hash(lock, value);
+        boolean isOfContender = gate.getRole() == Role.SINGLE_GATE
+                ? gate.getContendersList().contains(hash)
+                : state.hasQueueKeyWith(hash);
+        return hidesContenders() && isOfContender ? pseudonym(other) : value;
+    }
+
+    private static ByteString pseudonym(Participant other) {
+        return ByteString.copyFromUtf8(GateValues.pseudonym(other));
     }
 
     /** Shows the current leader of a lock in the gates that observers take for the leader. */
     void showLeader(String lock, KeyWrites writes) {
         StoredKeyValue single = state.key(lock);
         if (single != null && single.getRole() == Role.SINGLE_GATE) {
-            leaderShownBy(lock, Role.SINGLE_GATE).ifPresent(leader -> show(lock, valueOf(leader), writes));
+            leaderShownBy(lock, Role.SINGLE_GATE)
+                    .ifPresent(leader -> show(lock, valueOf(leader, lock, single), writes));
         }
         NavigableSet<Place> gates = state.gates(lock);
         if (!gates.isEmpty()) {
+            String first = gates.first().key();
             leaderShownBy(lock, Role.QUEUE_GATE)
-                    .ifPresent(leader -> show(gates.first().key(), valueOf(leader), writes));
+                    .ifPresent(leader -> show(first, valueOf(leader, lock, state.existing(first)), writes));
         }
     }
 
@@ -109,9 +201,7 @@ final class KeyGates {
         for (String key : state.allGates()) {
             LockName name = LockKeyNames.lockName(key, state.existing(key).getRole());
             KeyWrites writes = new KeyWrites(state, locks);
-            locks.queues()
-                    .leader(name)
-                    .ifPresent(it -> show(key, ByteString.copyFromUtf8(GateValues.pseudonym(it)), writes));
+            locks.queues().leader(name).ifPresent(it -> show(key, pseudonym(it), writes));
             writes.publish();
         }
         for (String key : state.allGates()) {

@@ -27,6 +27,7 @@ final class KeyTxn {
     private final EtcdRequest request;
     private final NewLockKeys newLockKeys;
     private final KeyReads reads;
+    private final KeyGates gates;
 
     // What the comparisons select. As in etcd, all of them see the keys before the txn, also those of nested txns.
     private final List<Boolean> branches = new ArrayList<>();
@@ -37,6 +38,7 @@ final class KeyTxn {
         this.request = request;
         this.newLockKeys = lockKeys.isClosed() ? new LeasedKeys(request, lockKeys) : new TestedKeys(request, lockKeys);
         this.reads = new KeyReads(request);
+        this.gates = lockKeys.gates();
     }
 
     ResponseOp run(RequestOp.Builder operation) {
@@ -49,6 +51,7 @@ final class KeyTxn {
      */
     TxnResponse run(TxnRequest txn) {
         new TxnChecks(request.sender(), request.budget()).check(txn);
+        gates.hideValuesOf(txn, request);
         do {
             branches.clear();
             operations.clear();
@@ -68,8 +71,8 @@ final class KeyTxn {
         }
         boolean succeeds = txn.getCompareList().stream().allMatch(reads::isTrue);
         branches.add(succeeds);
-        if (!succeeds && request.restores() > 0) {
-            txn.getSuccessList().forEach(it -> refuseLeaseFromBackup(it.getRequestPut()));
+        if (!succeeds) {
+            txn.getSuccessList().forEach(it -> refuseEndingLease(it.getRequestPut()));
         }
         for (RequestOp operation : succeeds ? txn.getSuccessList() : txn.getFailureList()) {
             request.budget().chargeWork(1);
@@ -81,8 +84,11 @@ final class KeyTxn {
         }
     }
 
-    /** Go's {@code Mutex} takes a key that exists for a new grant. One from a backup has too low a token for that. */
-    private void refuseLeaseFromBackup(PutRequest put) {
+    /**
+     * Go's {@code Mutex} takes a key that exists for a new grant. That is wrong if its lease is revoked or from a
+     * backup.
+     */
+    private void refuseEndingLease(PutRequest put) {
         if (request.liveLease(put.getLease()) != null && request.usableLease(put.getLease()) == null) {
             throw EtcdError.LEASE_NOT_FOUND.exception();
         }

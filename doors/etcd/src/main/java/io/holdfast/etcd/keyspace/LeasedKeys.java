@@ -1,5 +1,6 @@
 package io.holdfast.etcd.keyspace;
 
+import com.google.protobuf.ByteString;
 import io.holdfast.core.keyspace.KeyspaceQueues.Participant;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.LockName;
@@ -20,8 +21,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The port cannot know the recipe of a client. If another protocol uses the lock, a key is therefore written only
  * behind a gate that its txn looks at; every other put is refused. If only etcd clients use the lock, each put succeeds
- * as in etcd. The one exception: a single key and a queue key exclude each other if the txns of both test that they do
- * not exist, because both are then locks, and one name is one lock.
+ * as in etcd.
  */
 final class LeasedKeys implements NewLockKeys {
     private static final int WORK_PER_PARTICIPANT = 20;
@@ -48,16 +48,6 @@ final class LeasedKeys implements NewLockKeys {
 
         LockName name() {
             return LockKeyNames.lockName(key, role);
-        }
-
-        /** {@return whether this key must wait for a key of the other kind} A client never waits for its own lease. */
-        boolean waitsFor(@Nullable StoredKeyValue other) {
-            return isTested
-                    && other != null
-                    && LockKeyNames.isRequest(other)
-                    && other.getRole() != role
-                    && !other.getIsUntested()
-                    && other.getKv().getLease() != lease;
         }
     }
 
@@ -86,7 +76,9 @@ final class LeasedKeys implements NewLockKeys {
                 NewKey created = new NewKey(key, role, put.getLease(), isTested, seesGate);
                 requirePermission(created);
                 planned.put(key, created);
-                hasCreated |= role == Role.SINGLE_KEY ? gateSingleKey(created) : seesGate && gateQueueKey(created);
+                hasCreated |= role == Role.SINGLE_KEY
+                        ? gateSingleKey(created, put.getValue())
+                        : seesGate && gateQueueKey(created, put.getValue());
             }
         }
         return hasCreated;
@@ -112,16 +104,16 @@ final class LeasedKeys implements NewLockKeys {
         return false;
     }
 
-    private boolean gateSingleKey(NewKey created) {
+    private boolean gateSingleKey(NewKey created, ByteString value) {
         if (!isBlocked(created)) {
             return false;
         }
-        lockKeys.gates().createSingle(created.key, request);
+        lockKeys.gates().createSingle(created.key, value, request);
         return true;
     }
 
     /** A queue key directly ahead has a gate for all that is ahead of it, unless it is from before the upgrade. */
-    private boolean gateQueueKey(NewKey created) {
+    private boolean gateQueueKey(NewKey created, ByteString value) {
         String lock = created.lock();
         boolean isBehindOther = lockKeys.gates()
                 .directlyAhead(lock)
@@ -129,10 +121,10 @@ final class LeasedKeys implements NewLockKeys {
                 .isPresent();
         boolean needsGate = isBehindOther
                 ? !request.state().endsWithGate(lock)
-                : created.waitsFor(request.find(lock))
+                : waitsForOtherKey(created, request.find(lock))
                         && request.state().gates(lock).isEmpty();
         if (needsGate) {
-            lockKeys.gates().createInQueue(lock, request);
+            lockKeys.gates().createInQueue(lock, value, request);
         }
         return needsGate;
     }
@@ -146,7 +138,7 @@ final class LeasedKeys implements NewLockKeys {
                 return true;
             }
             StoredKeyValue other = lockKeys.find(name, ahead);
-            if (created.waitsFor(other)) {
+            if (waitsForOtherKey(created, other)) {
                 return true;
             }
             if (!created.isTested && other != null && other.getIsAheadOfOthers()) {
@@ -154,6 +146,20 @@ final class LeasedKeys implements NewLockKeys {
             }
         }
         return false;
+    }
+
+    /**
+     * The rule of feature level 9: a single key and a queue key with two leases exclude each other if the txns of both
+     * test that they do not exist.
+     */
+    private boolean waitsForOtherKey(NewKey created, @Nullable StoredKeyValue other) {
+        return !lockKeys.areKeysIndependent()
+                && created.isTested
+                && other != null
+                && LockKeyNames.isRequest(other)
+                && other.getRole() != created.role
+                && !other.getIsUntested()
+                && other.getKv().getLease() != created.lease;
     }
 
     private static boolean isInConflict(@Nullable StoredKeyValue stored) {
@@ -239,8 +245,8 @@ final class LeasedKeys implements NewLockKeys {
     private static EtcdError.Thrown inUse(LockName name) {
         return EtcdError.own(
                         EtcdCode.FAILED_PRECONDITION,
-                        "the put was refused, because a key with a lease is a lock, and another client"
-                                + " uses the lock " + name + "; try again when it is free, or use another name")
+                        EtcdError.NO_GATE + ", and another client uses the lock " + name
+                                + "; try again when it is free, or use another name")
                 .exception();
     }
 }

@@ -54,6 +54,11 @@ final class LockKeys {
         return locks.featureLevel() >= FeatureLevel.CLOSED_GATES;
     }
 
+    /** {@return whether a single key and the queue keys of the same name ignore each other, as in etcd} */
+    boolean areKeysIndependent() {
+        return locks.featureLevel() >= FeatureLevel.INDEPENDENT_ETCD_KEYS;
+    }
+
     // ---- before a txn creates a lock key
 
     boolean isFree(String lock) {

@@ -1,5 +1,6 @@
 package io.holdfast.etcd.keyspace;
 
+import com.google.protobuf.ByteString;
 import io.holdfast.etcd.v1.Compare;
 import io.holdfast.etcd.v1.PutRequest;
 import io.holdfast.etcd.v1.RequestOp;
@@ -44,7 +45,7 @@ final class TestedKeys implements NewLockKeys {
         for (String key : roles.keySet()) {
             request.budget().chargeWork(2 * EtcdRequest.WORK_PER_WRITE);
             if (roles.get(key) == Role.SINGLE_KEY && !lockKeys.isFree(key)) {
-                lockKeys.gates().createSingle(key, request);
+                lockKeys.gates().createSingle(key, ByteString.EMPTY, request);
                 hasCreated = true;
             }
         }
@@ -71,7 +72,7 @@ final class TestedKeys implements NewLockKeys {
                             .filter(it -> !LockKeyNames.isQueueKey(it))
                             .isPresent()
                     && !request.state().endsWithGate(lock)) {
-                lockKeys.gates().createInQueue(lock, request);
+                lockKeys.gates().createInQueue(lock, ByteString.EMPTY, request);
             }
         });
     }

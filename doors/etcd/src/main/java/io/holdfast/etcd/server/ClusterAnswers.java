@@ -80,6 +80,7 @@ final class ClusterAnswers {
     /** There are no alarms: a full store accepts writes again as soon as it has room. */
     void alarms(EtcdCall call, AlarmRequest request) {
         if (request.getAction() != AlarmRequest.Action.GET) {
+            call.connection().recordUnsupported("changing an alarm");
             throw EtcdMethods.unsupported("changing an alarm");
         }
         call.answer(localRevision(), ByteString.EMPTY);

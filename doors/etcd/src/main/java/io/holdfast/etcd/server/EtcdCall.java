@@ -514,6 +514,9 @@ final class EtcdCall {
                     connection.limits().activity().request(); // it was refused before it was read
                 }
                 connection.limits().activity().error();
+                if (error.text().contains(EtcdError.NO_GATE)) {
+                    connection.recordUnsupported("a put of an unknown recipe for a lock that another protocol uses");
+                }
             }
             close();
             transport.end(error);

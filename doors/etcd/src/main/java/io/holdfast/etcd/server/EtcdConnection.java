@@ -175,4 +175,8 @@ final class EtcdConnection {
         }
         return client.fork();
     }
+
+    void recordUnsupported(String kind) {
+        limits().activity().recordUnsupported(kind);
+    }
 }

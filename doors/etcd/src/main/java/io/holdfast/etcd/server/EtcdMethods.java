@@ -1,6 +1,7 @@
 package io.holdfast.etcd.server;
 
 import com.google.protobuf.Message;
+import io.holdfast.door.ClientActivity;
 import io.holdfast.etcd.keyspace.EtcdCode;
 import io.holdfast.etcd.keyspace.EtcdError;
 import io.holdfast.etcd.server.EtcdMethod.Kind;
@@ -44,12 +45,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The RPCs that the door serves. gRPC and the JSON gateway share this table. */
 final class EtcdMethods {
     private static final int MAX_SHOWN_PATH = 100;
+
+    /** The other paths that etcd can have. All remaining ones count as one kind of unsupported request. */
+    private static final Pattern PATH_OF_ETCD =
+            Pattern.compile("/(etcdserverpb\\.|grpc\\.|v3|metrics|debug/|livez/|readyz/)[\\w./]{0,70}");
 
     static final List<EtcdMethod> ALL = List.of(
             unary(
@@ -220,18 +226,23 @@ final class EtcdMethods {
     private EtcdMethods() {}
 
     /** {@return the method with a gRPC path} Throws {@link EtcdError.Thrown} if there is none. */
-    static EtcdMethod grpc(String path) {
-        return find(BY_GRPC_PATH, path);
+    static EtcdMethod grpc(String path, ClientActivity from) {
+        return find(BY_GRPC_PATH, path, from);
     }
 
     /** {@return the method with a path of the JSON gateway} Throws {@link EtcdError.Thrown} if there is none. */
-    static EtcdMethod json(String path) {
-        return find(BY_JSON_PATH, path);
+    static EtcdMethod json(String path, ClientActivity from) {
+        return find(BY_JSON_PATH, path, from);
     }
 
-    private static EtcdMethod find(Map<String, EtcdMethod> methods, String path) {
+    private static EtcdMethod find(Map<String, EtcdMethod> methods, String path, ClientActivity from) {
         EtcdMethod method = methods.get(path);
         if (method == null) {
+            // A path of the v2 API contains a key.
+            from.recordUnsupported(
+                    path.startsWith("/v2/")
+                            ? "the v2 API"
+                            : PATH_OF_ETCD.matcher(path).matches() ? path : "an unknown path");
             throw unsupported(path.substring(0, Math.min(path.length(), MAX_SHOWN_PATH)));
         }
         return method;

@@ -94,7 +94,8 @@ final class GrpcStream extends ChannelInboundHandlerAdapter {
             connection.calledBy(() -> headers.get(HttpHeaderNames.USER_AGENT, ""));
             call = new EtcdCall(
                     connection,
-                    EtcdMethods.grpc(String.valueOf(headers.path())),
+                    EtcdMethods.grpc(
+                            String.valueOf(headers.path()), connection.limits().activity()),
                     responses,
                     headers.get(TOKEN, headers.get(HttpHeaderNames.AUTHORIZATION, ""))
                             .toString(),
@@ -132,11 +133,12 @@ final class GrpcStream extends ChannelInboundHandlerAdapter {
         });
     }
 
-    private static boolean hasRequest(EtcdCall call, ByteBuf input) {
+    private boolean hasRequest(EtcdCall call, ByteBuf input) {
         if (input.readableBytes() < PREFIX_BYTES) {
             return false;
         }
         if (input.getByte(input.readerIndex()) != 0) {
+            connection.recordUnsupported("compression");
             throw EtcdError.own(EtcdCode.UNIMPLEMENTED, "compressed requests are not supported; switch compression off")
                     .exception();
         }

@@ -183,7 +183,7 @@ final class JsonGateway extends SimpleChannelInboundHandler<HttpObject> {
             } else if (path.equals("/readyz")) {
                 answerCheck(connection.node().cluster().isServing());
             } else {
-                startCall(EtcdMethods.json(path), request);
+                startCall(EtcdMethods.json(path, connection.limits().activity()), request);
             }
         }
 

@@ -15,6 +15,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.LeaseOwner;
@@ -145,7 +146,23 @@ class LeasedKeysTest {
     }
 
     @Test
-    void a_single_key_and_a_queue_key_of_two_lock_clients_exclude_each_other() {
+    void a_mutex_and_a_key_of_one_name_are_independent_and_each_excludes_other_protocols() {
+        store.run(createIfMissing("job", 10));
+        assertThat(store.run(enqueue("job", 11, 1), Turn.parser()).getToken()).isPositive();
+        store.run(delete("job"));
+        assertThat(store.run(createIfMissing("job", 10), TxnResponse.parser()).getSucceeded())
+                .isTrue();
+        assertThat(store.keys("job")).containsExactly("job/b", "job");
+
+        store.apply(store.acquireCommand("job", "java"));
+        store.run(delete("job/b"));
+        assertThat(holder().owner()).hasToString("etcd-key:a");
+    }
+
+    @Test
+    void at_level_9_a_single_key_and_a_queue_key_of_two_lock_clients_exclude_each_other() {
+        EtcdTable store = new EtcdTable(FeatureLevel.CLOSED_GATES);
+        List.of(10L, 11L).forEach(id -> store.grant(id, 60));
         store.run(createIfMissing("job", 10));
         Turn waiting = store.run(enqueue("job", 11, 1), Turn.parser());
         assertThat(waiting.getToken()).isZero();
@@ -273,6 +290,37 @@ class LeasedKeysTest {
                 .hasSize(2)
                 .allMatch(it -> it.getModRevision() > before);
         assertThat(store.read("job/")).map(KeyValue::getModRevision).isSorted();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"job, true", "job, false", "job/b, true", "job/b, false"})
+    void a_gate_never_shows_the_value_of_a_contender(String key, boolean gateExists) {
+        store.apply(elect("first", "10.0.0.5"), elect("second", "10.0.0.6"), elect("third", "10.0.0.5"));
+        if (gateExists) {
+            store.run(createIfMissing(key.replace("/b", "/a"), 10));
+            assertThat(values()).startsWith("10.0.0.5");
+        }
+        EtcdCommand.Builder contend = createIfMissing(key, 11);
+        RequestOp.Builder read = RequestOp.newBuilder().setRequestRange(prefix("job"));
+        contend.getTxnBuilder()
+                .addSuccess(read)
+                .addFailure(read)
+                .getSuccessBuilder(0)
+                .getRequestPutBuilder()
+                .setValue(bytes("10.0.0.5"));
+
+        KeyValue seen = store.run(contend, TxnResponse.parser())
+                .getResponsesList()
+                .getLast()
+                .getResponseRange()
+                .getKvs(0);
+
+        assertThat(seen.getValue().toStringUtf8()).startsWith("holdfast:");
+        store.restart();
+        store.apply(store.releaseCommand("job", "first"));
+        assertThat(values()).startsWith("10.0.0.6");
+        store.apply(store.releaseCommand("job", "second"));
+        assertThat(values().getFirst()).startsWith("holdfast:");
     }
 
     @Test

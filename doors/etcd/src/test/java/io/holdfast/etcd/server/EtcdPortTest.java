@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import io.holdfast.door.ClientActivity;
 import io.holdfast.door.DoorCaller;
 import io.holdfast.door.FrontDoor.Refusal;
 import io.holdfast.etcd.keyspace.EtcdError;
@@ -703,7 +704,7 @@ class EtcdPortTest {
 
     private Responses health(String method, String service) {
         return client.open(
-                EtcdMethods.grpc("/grpc.health.v1.Health/" + method),
+                EtcdMethods.grpc("/grpc.health.v1.Health/" + method, ClientActivity.NONE),
                 HealthRequest.newBuilder().setService(service).build());
     }
 
@@ -766,7 +767,7 @@ class EtcdPortTest {
     @EnumSource
     void unknown_methods_and_large_requests_are_refused(Protocol protocol) {
         use(protocol);
-        EtcdMethod put = EtcdMethods.json("/v3/kv/put");
+        EtcdMethod put = EtcdMethods.json("/v3/kv/put", ClientActivity.NONE);
         EtcdMethod unknown = new EtcdMethod(
                 "/etcdserverpb.Auth/UserAdd",
                 List.of("auth/user/add"),

@@ -13,6 +13,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.protobuf.ProtoUtils;
+import io.holdfast.door.ClientActivity;
 import io.netty.buffer.Unpooled;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -72,7 +73,7 @@ final class EtcdTestClient implements AutoCloseable {
     }
 
     Responses open(String path, Message... requests) {
-        return open(EtcdMethods.json("/v3/" + path), requests);
+        return open(EtcdMethods.json("/v3/" + path, ClientActivity.NONE), requests);
     }
 
     Responses open(EtcdMethod method, Message... requests) {

@@ -35,7 +35,9 @@ final class RandomRequests {
 
     static final long TTL = 3600;
 
-    private static final List<String> KEYS = List.of("a", "a/1", "a/2", "a\0", "b", "c\u00ff");
+    /** Some are prefixes of others, and some end with one of the {@link #LEASES}. */
+    private static final List<String> KEYS = List.of("a", "a/1", "a/2", "a/a", "a/a/1b", "a\0", "b", "c\u00ff");
+
     private static final long FUTURE = Long.MAX_VALUE / 2;
 
     private final Random random;
@@ -66,12 +68,12 @@ final class RandomRequests {
     }
 
     Request next() {
-        return switch (random.nextInt(25)) {
+        return switch (random.nextInt(28)) {
             case 0, 1, 2, 3 -> new Request("kv/put", put(true));
             case 4, 5, 6 -> new Request("kv/range", range());
             case 7 -> new Request("kv/deleterange", delete(true));
             case 8, 9, 10, 11, 12 -> new Request("kv/txn", txn(0));
-            case 13, 14 -> new Request("kv/txn", mutex());
+            case 13, 14, 25, 26, 27 -> new Request("kv/txn", mutex());
             case 15 ->
                 new Request(
                         "lease/grant",
@@ -237,14 +239,16 @@ final class RandomRequests {
         };
     }
 
-    /** The txn of the Go mutex. */
+    /** The txn of the Go mutex, or the same for a single key with the name of a mutex. */
     private TxnRequest mutex() {
         long lease = pick(LEASES);
-        ByteString key = bytes("q/" + Long.toString(lease, 16));
+        String name = pick(List.of("q", "q", "q/a", "a", "l" + (names + 1)));
+        boolean isSingle = random.nextInt(3) == 0 || name.startsWith("l"); // the next Lock call must not wait
+        ByteString key = bytes(isSingle ? name : name + "/" + Long.toString(lease, 16));
         RequestOp.Builder oldest = RequestOp.newBuilder()
                 .setRequestRange(RangeRequest.newBuilder()
-                        .setKey(bytes("q/"))
-                        .setRangeEnd(bytes("q0"))
+                        .setKey(bytes(name + "/"))
+                        .setRangeEnd(bytes(name + "0"))
                         .setSortTarget(RangeRequest.SortTarget.CREATE)
                         .setSortOrder(RangeRequest.SortOrder.ASCEND)
                         .setLimit(1));

@@ -61,8 +61,9 @@ final class ReplyQueue {
         }
 
         private void keep(RedisReply result) {
-            if (result instanceof RedisReply.ErrorReply) {
+            if (result instanceof RedisReply.ErrorReply error) {
                 limits.activity().error();
+                UnsupportedCommands.kindOf(error).ifPresent(limits.activity()::recordUnsupported);
             }
             reply = result;
             bytes = RedisReply.bytes(result);

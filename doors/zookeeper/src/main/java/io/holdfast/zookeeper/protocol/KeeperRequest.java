@@ -77,6 +77,9 @@ public sealed interface KeeperRequest {
     /** A request that only gets this error. */
     record Invalid(int error) implements KeeperRequest {}
 
+    /** An operation that this port does not have. It only gets this error. */
+    record Unsupported(int opCode, int error) implements KeeperRequest {}
+
     /** Reads an opcode and the request after it. Never fails: a malformed request is {@link Invalid}. */
     static KeeperRequest read(JuteReader in) {
         try {
@@ -118,9 +121,10 @@ public sealed interface KeeperRequest {
                 new FindWatch(in.readString(), in.readInt(), opCode == OpCode.REMOVE_WATCHES);
             case OpCode.SET_ACL -> {
                 var unusedPath = in.readString();
-                yield new Invalid(Grant.isOpen(readAcl(in)) ? KeeperError.UNIMPLEMENTED : KeeperError.INVALID_ACL);
+                yield new Unsupported(
+                        opCode, Grant.isOpen(readAcl(in)) ? KeeperError.UNIMPLEMENTED : KeeperError.INVALID_ACL);
             }
-            default -> new Invalid(KeeperError.UNIMPLEMENTED);
+            default -> new Unsupported(opCode, KeeperError.UNIMPLEMENTED);
         };
     }
 

@@ -7,6 +7,7 @@ import io.holdfast.door.ListedClient;
 import io.holdfast.zookeeper.tree.TreeKeyspace;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.stream.Collectors;
 
@@ -14,6 +15,10 @@ import java.util.stream.Collectors;
 final class FourLetterWords {
     /** The version of ZooKeeper whose protocol the door speaks. Clients choose features by it. */
     private static final String VERSION = "3.9.5-holdfast";
+
+    /** The commands of ZooKeeper that this port does not have. */
+    static final Set<String> UNSUPPORTED =
+            Set.of("conf", "crst", "dirs", "dump", "gtmk", "hash", "srst", "stmk", "wchc", "wchp", "wchs");
 
     private FourLetterWords() {}
 

@@ -149,6 +149,8 @@ final class KeeperConnection extends ChannelInboundHandlerAdapter {
         }
         Optional<String> word = input.word();
         if (word.isPresent()) {
+            word.filter(FourLetterWords.UNSUPPORTED::contains)
+                    .ifPresent(client.limits().activity()::recordUnsupported);
             String answer = word.get().equals("cons") ? FourLetterWords.connections(client) : door.answer(word.get());
             client.limits().add(answer.length()); // until the connection is closed
             var unused = channel.writeAndFlush(Unpooled.copiedBuffer(answer, ISO_8859_1))

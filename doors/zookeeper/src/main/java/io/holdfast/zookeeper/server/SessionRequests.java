@@ -56,6 +56,7 @@ final class SessionRequests {
     private static final int PING_XID = -2;
     private static final int MAX_AUDITED_CHARS = 256;
     private static final String PING = new JuteWriter().addInt(OpCode.PING).toString();
+    private static final String NULL_TOKEN = new JuteWriter().addInt(-1).toString();
 
     private final KeeperConnections door;
     private final DoorClient client;
@@ -63,6 +64,7 @@ final class SessionRequests {
     private final ConnectionWatches watches;
     private final long session;
     private final long connection;
+    private final boolean isResumed;
     private final Runnable readMore;
 
     // Only the thread of the connection uses these.
@@ -151,7 +153,8 @@ final class SessionRequests {
         this.readRenewals = new ReadRenewals(door, output, session, connection);
         this.connection = connection;
         this.readMore = readMore;
-        this.canHoldLocks = !handshake.isNewSession();
+        this.isResumed = !handshake.isNewSession();
+        this.canHoldLocks = isResumed;
         this.lastZxid = handshake.seenZxid();
     }
 
@@ -175,6 +178,10 @@ final class SessionRequests {
         JuteReader in = new JuteReader(frame);
         int xid = in.readInt();
         KeeperRequest request = KeeperRequest.read(in);
+        if (request instanceof KeeperRequest.Unsupported it && it.opCode() == OpCode.SASL) {
+            refuseSasl(xid);
+            return;
+        }
         if (request instanceof KeeperRequest.Auth auth) {
             if (auth.scheme().equals("ip")) {
                 output.sendReply(xid, 0, KeeperError.OK, ""); // as in ZooKeeper, it changes nothing
@@ -207,10 +214,24 @@ final class SessionRequests {
         } else if (frame.length() > door.settings.maxRequestBytes()
                 || frame.length() + from.access.size() + COMMAND_BYTES > door.node.maxCommandBytes()) {
             client.limits().tooLarge();
+            client.limits().activity().recordUnsupported("a request above zookeeper.max-request-bytes");
             submit(xid, new KeeperRequest.Invalid(KeeperError.BAD_ARGUMENTS), PING, from, 0);
         } else {
             submit(xid, request, frame.substring(Integer.BYTES), from, frame.length());
         }
+    }
+
+    /**
+     * Answers as ZooKeeper does after a failed login. The Java client ignores the error, and reports AuthFailed only
+     * for a null token. A resumed session can hold locks, so it is only disconnected.
+     */
+    private void refuseSasl(int xid) {
+        client.limits().activity().error();
+        client.limits().activity().recordUnsupported(UnsupportedOperations.nameOf(OpCode.SASL));
+        if (!isResumed) {
+            output.sendReply(xid, 0, KeeperError.AUTH_FAILED, NULL_TOKEN);
+        }
+        output.end();
     }
 
     /** The credentials are {@code principal:token}. A cluster without access tokens accepts any, like ZooKeeper. */
@@ -220,6 +241,9 @@ final class SessionRequests {
         Optional<String> principal = Optional.of(user).filter(it -> !it.isEmpty() && !it.equals("default"));
         if (auth.scheme().equals("digest") && (client.login(principal, parts[parts.length - 1]) || client.isOpen())) {
             return true;
+        }
+        if (!auth.scheme().equals("digest")) {
+            client.limits().activity().recordUnsupported("credentials of another scheme than digest");
         }
         client.auditRefusal(
                 Optional.empty(), "auth", Map.of("scheme", shortened(auth.scheme()), "user", shortened(user)));
@@ -473,10 +497,13 @@ final class SessionRequests {
             case KeeperRequest.FindWatch it -> error = watches.find(it);
             case KeeperRequest.SetWatches it -> watches.restore(it, pending.sender.access, door.node);
             case KeeperRequest.Invalid it -> error = it.error();
+            case KeeperRequest.Unsupported it -> error = it.error();
             default -> {}
         }
         if (!KeeperError.isUsual(error)) {
             client.limits().activity().error();
+            UnsupportedOperations.kindOf(pending.request, error)
+                    .ifPresent(client.limits().activity()::recordUnsupported);
         }
         if (reply.isDenied() || error == KeeperError.NO_AUTH) {
             audit(pending, details(pending.request));

@@ -116,10 +116,7 @@ final class LockNodeNames {
      */
     static Optional<String> respectedGatePrefix(String prefix, boolean hasMoreWords) {
         String name = ZnodePaths.nameOf(prefix);
-        String word = SEPARATOR
-                .matcher(MARKED_ID.matcher(name).replaceAll(""))
-                .replaceAll("")
-                .toLowerCase(Locale.ROOT);
+        String word = wordOf(name);
         if (!WORDS.contains(word) && !(hasMoreWords && MORE_WORDS.contains(word))) {
             return Optional.empty();
         }
@@ -129,6 +126,19 @@ final class LockNodeNames {
         return lower.contains(PLAIN_READER) || lower.contains("rlock")
                 ? Optional.empty()
                 : Optional.of(prefix.substring(0, prefix.length() - name.length()) + gate);
+    }
+
+    /** {@return the start of the name of a sequential node without its ids and separators, in lower case} */
+    static String wordOf(String name) {
+        return SEPARATOR
+                .matcher(MARKED_ID.matcher(name).replaceAll(""))
+                .replaceAll("")
+                .toLowerCase(Locale.ROOT);
+    }
+
+    /** {@return the path of a sequential node without its number} */
+    static String prefixOf(String path) {
+        return path.substring(0, path.length() - DIGITS);
     }
 
     /** {@return a prefix without the ids that are recognized, and with the marks of Curator's and kazoo's writers} */

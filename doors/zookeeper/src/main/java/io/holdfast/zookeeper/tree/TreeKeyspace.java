@@ -17,6 +17,8 @@ import io.holdfast.zookeeper.protocol.KeeperError;
 import io.holdfast.zookeeper.protocol.KeeperRequest;
 import io.holdfast.zookeeper.protocol.ZnodeEvent;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -301,17 +303,33 @@ public final class TreeKeyspace implements HostedKeyspace {
 
     @Override
     public Optional<RequestLease> leaseOf(LockName name, LeaseOwner.OneShot owner) {
-        return tree.claimedBy(owner).stream()
-                .flatMap(node -> Stream.ofNullable(sessions.get(node.session())))
-                .findFirst()
-                .map(session -> new RequestLease(session.timeoutNanos(), session.deadlineNanos));
+        return sessionOf(owner).map(session -> new RequestLease(session.timeoutNanos(), session.deadlineNanos));
     }
 
-    /** Curator's locks have data too, so only the name of a node shows an election: that of a LeaderLatch. */
-    @Override
-    public boolean isCandidate(LockName name, LeaseOwner.OneShot owner) {
+    private Optional<TreeSession> sessionOf(LeaseOwner.OneShot owner) {
         return tree.claimedBy(owner).stream()
-                .anyMatch(node -> node.path().indexOf("latch-", node.path().lastIndexOf('/')) >= 0);
+                .flatMap(node -> Stream.ofNullable(sessions.get(node.session())))
+                .findFirst();
+    }
+
+    @Override
+    public Collection<String> keysOfSession(LockName name, LeaseOwner.OneShot owner) {
+        return sessionOf(owner).map(it -> tree.ephemerals(it.id)).orElseGet(Collections::emptyNavigableSet);
+    }
+
+    @Override
+    public void revokeSession(LockName name, LeaseOwner.OneShot owner, long deadlineNanos) {
+        sessionOf(owner).ifPresent(session -> sessions.revoke(session, deadlineNanos));
+    }
+
+    @Override
+    public boolean blocksThread(LockName name, LeaseOwner.OneShot owner) {
+        return tree.claimedBy(owner).stream().anyMatch(NodeRecipes::blocksThread);
+    }
+
+    @Override
+    public Optional<String> unknownRecipe(LockName name) {
+        return NodeRecipes.unknownUse(tree, name);
     }
 
     /** The data of a node whose ACL hides it is no value, because all who can read the lock would see that. */

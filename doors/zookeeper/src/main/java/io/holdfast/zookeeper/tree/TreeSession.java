@@ -9,8 +9,8 @@ final class TreeSession {
 
     final long id;
 
-    /** The hash of its password. */
-    final String secret;
+    /** The hash of its password; empty if an operator has revoked the session. */
+    String secret;
 
     final int timeoutMillis;
 

@@ -101,7 +101,7 @@ final class TreeSessions {
 
     private Result resume(SessionStep.Handshake handshake, long nowNanos) {
         TreeSession session = live(handshake.session(), nowNanos);
-        if (session == null || !session.secret.equals(handshake.secret())) {
+        if (session == null || session.secret.isEmpty() || !session.secret.equals(handshake.secret())) {
             return Result.EXPIRED;
         }
         if (handshake.seenZxid() > session.zxid && !handshake.isSeenAfterRestore()) {
@@ -135,6 +135,19 @@ final class TreeSessions {
         session.caller = command.access().caller();
         renew(session, nowNanos);
         return true;
+    }
+
+    /**
+     * Takes a session from its connection for good. Its client is told that it has expired, but its nodes stay until
+     * the deadline, so that the client can stop its work first.
+     */
+    void revoke(TreeSession session, long deadlineNanos) {
+        session.secret = "";
+        move(session, ++session.handshakes); // no connection has this number
+        byDeadline.remove(session);
+        session.deadlineNanos = Math.min(session.deadlineNanos, deadlineNanos);
+        byDeadline.add(session);
+        unsaved.changed(session.id, true);
     }
 
     /** Records the zxid of the reply to a command that was just accepted. */

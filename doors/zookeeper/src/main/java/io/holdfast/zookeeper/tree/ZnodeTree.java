@@ -185,6 +185,12 @@ final class ZnodeTree {
         return below(path, '\0');
     }
 
+    /** {@return a view of the siblings of a path whose names begin with its name} */
+    Collection<Znode> siblingsStartingWith(String path) {
+        return nodes.subMap(key(path), false, key(path) + Character.MAX_VALUE, false)
+                .values();
+    }
+
     /** {@return a view of all nodes below the children of a node} */
     Collection<Znode> belowChildren(String path) {
         return below(path, '/');

@@ -19,6 +19,7 @@ import io.holdfast.v1.AcquireResponse;
 import io.holdfast.v1.Ended;
 import io.holdfast.v1.GetPastHoldersResponse;
 import io.holdfast.v1.Hold;
+import io.holdfast.v1.ListClientsResponse;
 import io.holdfast.v1.Lock;
 import io.holdfast.v1.NotHeld;
 import io.holdfast.v1.OpenConnection;
@@ -188,7 +189,21 @@ public final class ResponseReader {
                 edge.getWaiterLabel(),
                 edge.getBlockerLabel(),
                 origin(edge.getWaiterOrigin()),
-                origin(edge.getBlockerOrigin()));
+                origin(edge.getBlockerOrigin()),
+                switch (edge.getBlocking()) {
+                    case CERTAIN, BLOCKING_UNSPECIFIED -> WaitEdge.Blocking.CERTAIN;
+                    case PROBABLE, UNRECOGNIZED -> WaitEdge.Blocking.PROBABLE;
+                    case NONE -> WaitEdge.Blocking.NONE;
+                });
+    }
+
+    public static Clients.Unsupported unsupported(ListClientsResponse.Unsupported seen) {
+        return new Clients.Unsupported(
+                seen.getNode(),
+                seen.getKind(),
+                seen.getCount(),
+                origin(seen.getOrigin()).orElseThrow(),
+                Duration.ofMillis(seen.getAgoMs()));
     }
 
     public static PastHolders pastHolders(GetPastHoldersResponse response, Optional<Instant> time) {

@@ -202,6 +202,14 @@ public final class CommandMapper {
     }
 
     public Command.Revoke revoke(RevokeRequest request) {
+        return revoke(request, false);
+    }
+
+    public Command.Revoke revokeWithSession(RevokeRequest request) {
+        return revoke(request, true);
+    }
+
+    private Command.Revoke revoke(RevokeRequest request, boolean endsSession) {
         RequestValidator fields = new RequestValidator();
         fields.bound("name", Bounds.name(request.getName()));
         fields.bound("if_token", Bounds.token(request.getIfToken()));
@@ -216,7 +224,8 @@ public final class CommandMapper {
                 identified(request.getTag()),
                 request.getGraceMs() * NANOS_PER_MILLI,
                 request.getReason(),
-                request.getBy());
+                request.getBy(),
+                endsSession);
     }
 
     public Command.RenewHold renew(RenewRequest request) {

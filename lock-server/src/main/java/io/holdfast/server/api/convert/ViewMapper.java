@@ -128,7 +128,8 @@ public final class ViewMapper {
     }
 
     public static WaitEdge edgeWithOrigins(io.holdfast.core.view.WaitForEdge edge) {
-        WaitEdge.Builder shown = edge(edge).toBuilder();
+        WaitEdge.Builder shown = edge(edge).toBuilder()
+                .setBlocking(WaitEdge.Blocking.valueOf(edge.blocking().name()));
         origin(edge.waiterLabel()).ifPresent(shown::setWaiterOrigin);
         origin(edge.blockerLabel()).ifPresent(shown::setBlockerOrigin);
         return shown.build();

@@ -18,6 +18,7 @@ import io.holdfast.etcd.v1.EtcdReply;
 import io.holdfast.etcd.v1.KeyValue;
 import io.holdfast.etcd.v1.LeaseGrantRequest;
 import io.holdfast.etcd.v1.LeaseId;
+import io.holdfast.etcd.v1.LeaseResponse;
 import io.holdfast.etcd.v1.PutRequest;
 import io.holdfast.etcd.v1.QueuedCall;
 import io.holdfast.etcd.v1.RangeRequest;
@@ -38,16 +39,20 @@ record EtcdClients(SharedTable table) implements ProtocolClients {
         String queueKey = lock + "/" + lease;
         LeaseId.Builder id = LeaseId.newBuilder().setID(lease);
         run(command().setGrant(LeaseGrantRequest.newBuilder().setID(lease).setTTL(SharedTable.TTL)));
-        switch (random.nextInt(16)) {
+        int choice = random.nextInt(16);
+        // As in etcd, a single key and a queue key do not exclude each other, so a client does not mix them.
+        RangeRequest.Builder otherKind =
+                choice < 8 ? queue(lock) : RangeRequest.newBuilder().setKey(bytes(lock));
+        if (choice >= 6 && read(otherKind).stream().anyMatch(it -> it.getLease() != 0)) {
+            return;
+        }
+        switch (choice) {
             case 0 -> run(command().setRevoke(id));
             case 1 -> run(command().setKeepAlive(id));
             case 2, 3 -> run(command().setDeleteRange(delete(queueKey)));
             case 4 -> run(command().setDeleteRange(delete(lock)));
             case 5 -> run(command().setDeleteRange(delete(queueKey).setRangeEnd(bytes(lock + "0"))));
-            case 6, 7 -> { // a single key does not wait for a queue key with the same lease
-                run(command().setGrant(LeaseGrantRequest.newBuilder().setID(6).setTTL(SharedTable.TTL)));
-                run(command().setTxn(createIfMissing(lock, 6)));
-            }
+            case 6, 7 -> run(command().setTxn(createIfMissing(lock, lease)));
             case 8, 9 ->
                 run(command()
                         .setEnqueue(Enqueue.newBuilder()
@@ -75,6 +80,23 @@ record EtcdClients(SharedTable table) implements ProtocolClients {
         TxnRequest.Builder create = createIfMissing(lock + "/" + lease, lease);
         create.getSuccessBuilder(0).getRequestPutBuilder().setValue(bytes(value));
         run(command().setTxn(create));
+    }
+
+    /** Puts a key without a txn. The lease can be 0. */
+    void put(String key, long lease) {
+        run(command()
+                .setGrant(
+                        LeaseGrantRequest.newBuilder().setID(Math.max(1, lease)).setTTL(SharedTable.TTL)));
+        run(command().setPut(PutRequest.newBuilder().setKey(bytes(key)).setLease(lease)));
+    }
+
+    boolean renew(long lease) {
+        return parse(
+                                LeaseResponse.parser(),
+                                run(command().setKeepAlive(LeaseId.newBuilder().setID(lease)))
+                                        .getResponse())
+                        .getTTL()
+                > 0;
     }
 
     /** The Go mutex holds the lock at once if its txn sees its own key as the oldest. */

@@ -2,11 +2,12 @@ package io.holdfast.server.doors.mixed;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.core.model.LockName;
+import io.holdfast.core.view.WaitForEdge;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** The longest wait of each protocol counts those who wait for a lock, and not the candidates of an election. */
+/** Only those who wait for a lock count as blocked, and not standbys, members or the nodes of unknown recipes. */
 class WaitsOfDoorsTest {
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
@@ -17,6 +18,10 @@ class WaitsOfDoorsTest {
         EtcdClients clients = new EtcdClients(table);
         clients.enqueue("leader", 1, "host-a");
         clients.enqueue("leader", 2, "host-b");
+        clients.put("registry/5", 5);
+        clients.put("registry/6", 6);
+        clients.put("same-name", 7);
+        clients.enqueue("same-name", 8, "");
         table.pass(SECOND);
         clients.enqueue("job", 3, "");
         clients.enqueue("job", 4, "");
@@ -27,8 +32,10 @@ class WaitsOfDoorsTest {
     @Test
     void zookeeper() {
         ZooKeeperClients clients = new ZooKeeperClients(table);
-        clients.enqueue("leader", "latch");
-        clients.enqueue("leader", "latch");
+        for (String word : List.of("latch", "member", "LOCK-SHARED")) {
+            clients.enqueue(word, word);
+            clients.enqueue(word, word);
+        }
         table.pass(SECOND);
         clients.enqueue("job", "lock");
         clients.enqueue("job", "lock");
@@ -39,10 +46,15 @@ class WaitsOfDoorsTest {
     private void assertOnlyTheLockCounts(String keyspace) {
         table.pass(2 * SECOND);
 
-        assertThat(table.table.waiterCount()).isEqualTo(2);
+        assertThat(table.table.waiterCount()).isEqualTo(4);
         assertThat(table.table.longestWaitNanos(keyspace)).isEqualTo(2 * SECOND);
         assertThat(table.table.longestWaitNanos("")).isZero();
-        assertThat(table.table.candidates(new LockName("leader"), 10)).hasSize(1);
-        assertThat(table.table.candidates(new LockName("job"), 10)).isEmpty();
+        assertThat(table.table.waitForGraph(10).edges())
+                .hasSize(4)
+                .allSatisfy(it -> assertThat(it.blocking())
+                        .isEqualTo(
+                                it.name().value().equals("job")
+                                        ? WaitForEdge.Blocking.PROBABLE
+                                        : WaitForEdge.Blocking.NONE));
     }
 }

@@ -17,6 +17,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.UUID;
 import java.util.stream.Stream;
 
 /** ZooKeeper clients with Curator's read-write lock, and with plain ephemeral nodes. Each requests a lock once. */
@@ -80,7 +81,27 @@ final class ZooKeeperClients implements ProtocolClients {
     void enqueue(String lock, String word) {
         Client client = new Client();
         client.create("/" + lock, CONTAINER);
-        client.create("/" + lock + "/_c_" + lastSession + "-" + word + "-", EPHEMERAL_SEQUENTIAL);
+        client.create("/" + lock + "/_c_" + new UUID(0, lastSession) + "-" + word + "-", EPHEMERAL_SEQUENTIAL);
+    }
+
+    /**
+     * Lets the first client create an ephemeral node and its parent. It is sequential if the path ends with a hyphen.
+     */
+    void create(String path) {
+        clients.getFirst().create(path.substring(0, path.lastIndexOf('/')), CONTAINER);
+        clients.getFirst().create(path, path.endsWith("-") ? EPHEMERAL_SEQUENTIAL : EPHEMERAL);
+    }
+
+    /** {@return whether the first client can continue its session, with a ping or else with a new connection} */
+    boolean renew() {
+        Client client = clients.getFirst();
+        return Stream.of(
+                        new SessionStep.Renewal(client.session, 1, 0),
+                        new SessionStep.Handshake(client.session, "secret", 0, 0, true))
+                .anyMatch(step -> client.run(new TreeCommand.Steps(List.of(step)))
+                        .results()
+                        .getFirst()
+                        .isLive());
     }
 
     /** {@return the nodes whose clients believe that they hold the lock} */
@@ -178,7 +199,7 @@ final class ZooKeeperClients implements ProtocolClients {
                 session = ++lastSession;
                 commands = 0;
                 run(new TreeCommand.Steps(
-                        List.of(new SessionStep.Handshake(session, "", SharedTable.TTL * 1_000, 0, true))));
+                        List.of(new SessionStep.Handshake(session, "secret", SharedTable.TTL * 1_000, 0, true))));
                 reply = run(new TreeCommand.OfSession(session, 1, commands++, ANYBODY, request));
             }
             assertThat(reply.error()).isNotEqualTo(KeeperError.SYSTEM_ERROR);
