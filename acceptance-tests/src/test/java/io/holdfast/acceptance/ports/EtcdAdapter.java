@@ -31,6 +31,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
+import io.holdfast.acceptance.ports.PortProgram.Holding;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Queue;
@@ -53,6 +54,11 @@ final class EtcdAdapter implements PortAdapter {
     @Override
     public String title() {
         return "etcd";
+    }
+
+    @Override
+    public boolean usesHttp2() {
+        return true;
     }
 
     @Override
@@ -111,7 +117,9 @@ final class EtcdAdapter implements PortAdapter {
         WatchStream(Login login) {
             channel = Grpc.newChannelBuilder(login.address(), InsecureChannelCredentials.create())
                     .build();
-            headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), login.token());
+            if (!login.principal().isEmpty()) {
+                headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), login.token());
+            }
         }
 
         synchronized void add(String name) {
@@ -235,6 +243,13 @@ final class EtcdAdapter implements PortAdapter {
                     Thread.sleep(RETRY_PAUSE);
                 }
             }
+        }
+
+        @Override
+        public Holding lockAndOnlyRenew(String name) throws ExecutionException, InterruptedException {
+            Held held = (Held) lock(name, "");
+            held.watcher.close();
+            return held;
         }
 
         private static boolean isUnavailable(ExecutionException error) {

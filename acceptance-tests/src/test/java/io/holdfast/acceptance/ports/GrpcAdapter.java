@@ -24,6 +24,7 @@ import io.holdfast.client.spi.ClientPorts;
 import io.holdfast.client.spi.Endpoints;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.Callable;
@@ -45,6 +46,16 @@ final class GrpcAdapter implements PortAdapter {
     }
 
     @Override
+    public boolean usesHttp2() {
+        return true;
+    }
+
+    @Override
+    public Map<PortRule, String> exceptions() {
+        return Map.of(PortRule.OWN_ID, "There are no gates, because the answer to an acquire says who holds the lock");
+    }
+
+    @Override
     public PortProgram connect(Login login) {
         return new Program(login);
     }
@@ -53,7 +64,9 @@ final class GrpcAdapter implements PortAdapter {
         ClientBuilder builder =
                 HoldfastClient.builder().endpoints(List.of(login.address())).timeout(Duration.ofMinutes(1));
         if (login.isRelayed()) {
-            Endpoints channels = new Channels(InsecureChannelCredentials.create(), Optional.of(login::token));
+            Endpoints channels = new Channels(
+                    InsecureChannelCredentials.create(),
+                    login.principal().isEmpty() ? Optional.empty() : Optional.of(login::token));
             builder.ports(new ClientPorts(
                     ClientClock.SYSTEM,
                     Agenda.thread(),

@@ -34,6 +34,11 @@ final class HttpAdapter implements PortAdapter {
     }
 
     @Override
+    public Map<PortRule, String> exceptions() {
+        return Map.of(PortRule.OWN_ID, "There are no gates, because the answer to an acquire says who holds the lock");
+    }
+
+    @Override
     public PortProgram connect(Login login) {
         return new Program(login);
     }
@@ -229,7 +234,7 @@ final class HttpAdapter implements PortAdapter {
             }
             // The client of the JDK cannot pipeline requests.
             String request = "GET /v1/locks?prefix=" + name + " HTTP/1.1\r\nHost: " + login.address()
-                    + "\r\nAuthorization: Bearer " + login.token() + "\r\n\r\n";
+                    + (login.principal().isEmpty() ? "" : "\r\nAuthorization: Bearer " + login.token()) + "\r\n\r\n";
             Socket socket = new Socket(login.host(), login.port());
             Thread.startVirtualThread(new FutureTask<>(() -> {
                 try (socket) {

@@ -3,6 +3,8 @@ package io.holdfast.acceptance.ports;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import javax.net.ssl.SSLContext;
 
 /** Connects the contract to one port. A new door needs an adapter in {@link #ALL}. */
 @SuppressWarnings("ClassInitializationDeadlock") // adapters are only reached through ALL
@@ -18,8 +20,15 @@ interface PortAdapter {
      * @param principal empty for a program without credentials
      * @param token the access token of the principal
      * @param ttl of its leases or its session
+     * @param certificate if present, a {@link Relay} must show it to the node, and the program sends no token
      */
-    record Login(String address, boolean isRelayed, String principal, String token, Duration ttl) {
+    record Login(
+            String address,
+            boolean isRelayed,
+            String principal,
+            String token,
+            Duration ttl,
+            Optional<SSLContext> certificate) {
         String host() {
             return address.substring(0, address.lastIndexOf(':'));
         }
@@ -29,11 +38,16 @@ interface PortAdapter {
         }
 
         Login through(Relay relay) {
-            return new Login(relay.address(), true, principal, token, ttl);
+            Login relayed = new Login(relay.address(), true, principal, token, ttl, Optional.empty());
+            return certificate.isPresent() ? relayed.withoutPrincipal(Optional.empty()) : relayed;
         }
 
-        Login withoutCredentials() {
-            return new Login(address, isRelayed, "", "", ttl);
+        Login withToken(String other) {
+            return new Login(address, isRelayed, principal, other, ttl, certificate);
+        }
+
+        Login withoutPrincipal(Optional<SSLContext> ofNoPrincipal) {
+            return new Login(address, isRelayed, "", "", ttl, ofNoPrincipal);
         }
     }
 
@@ -51,6 +65,11 @@ interface PortAdapter {
     /** {@return whether a waiting client is in the queue of the lock, and does not poll} */
     default boolean hasQueue() {
         return true;
+    }
+
+    /** {@return whether its client asks for HTTP/2 in a TLS handshake} */
+    default boolean usesHttp2() {
+        return false;
     }
 
     PortProgram connect(Login login) throws Exception;

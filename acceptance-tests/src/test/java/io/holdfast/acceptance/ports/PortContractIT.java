@@ -1,5 +1,14 @@
 package io.holdfast.acceptance.ports;
 
+import static io.holdfast.acceptance.ports.PortScenarios.MAX_WAIT;
+import static io.holdfast.acceptance.ports.PortScenarios.all;
+import static io.holdfast.acceptance.ports.PortScenarios.atPort;
+import static io.holdfast.acceptance.ports.PortScenarios.await;
+import static io.holdfast.acceptance.ports.PortScenarios.eachPair;
+import static io.holdfast.acceptance.ports.PortScenarios.eachPort;
+import static io.holdfast.acceptance.ports.PortScenarios.forEachPort;
+import static io.holdfast.acceptance.ports.PortScenarios.inBackground;
+import static io.holdfast.acceptance.ports.PortScenarios.result;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -9,6 +18,9 @@ import static org.junit.jupiter.api.Assertions.assertAll;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.acceptance.ports.PortAdapter.Login;
 import io.holdfast.acceptance.ports.PortProgram.Holding;
+import io.holdfast.acceptance.ports.PortScenarios.PairScenario;
+import io.holdfast.acceptance.ports.PortScenarios.Preparation;
+import io.holdfast.acceptance.ports.PortScenarios.Step;
 import io.holdfast.client.Acquisition;
 import io.holdfast.client.Grant;
 import io.holdfast.client.HoldfastClient;
@@ -19,21 +31,22 @@ import io.holdfast.client.Owner;
 import io.holdfast.client.PrincipalInfo;
 import io.holdfast.client.TokenCheck;
 import io.holdfast.jepsen.process.NodeProcess;
+import io.holdfast.jepsen.process.RealCluster;
 import io.holdfast.jepsen.wire.WireConnection;
 import io.holdfast.v1.GetLockRequest;
+import java.io.IOException;
 import java.io.OutputStream;
 import java.net.Socket;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
@@ -46,24 +59,26 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Stream;
-import org.awaitility.Awaitility;
-import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
- * States each {@link PortRule} once, and runs it at every port. The ports run at the same time, because most scenarios
- * wait for a lease.
+ * States each {@link PortRule} once, and runs it at every port with access tokens. The ports run at the same time,
+ * because most scenarios wait for a lease.
  */
 @Timeout(600)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@ResourceLock("port-contract") // the ten nodes of this class and its subclass would overload a small machine
 class PortContractIT {
-    private static final Duration MAX_WAIT = Duration.ofSeconds(60);
+
+    private static final Duration MAX_WAKE_UP = Duration.ofSeconds(2);
 
     /** For scenarios that last longer than a lease. */
     private static final Duration SHORT_TTL = Duration.ofSeconds(8);
@@ -74,37 +89,50 @@ class PortContractIT {
     private static final String SLOW_ELECTIONS = "raft:\n  election-timeout-min: 2s\n  election-timeout-max: 4s\n";
 
     private static final int REQUESTS_PER_SECOND = 20;
-    private static final String[] PERMISSIONS = {"acquire=orders/", "watch=orders/"};
+    private static final String[] PERMISSIONS = {
+        "acquire=orders/", "watch=orders/", "acquire=redisson_unlock_latch:{orders/"
+    };
     private static final AtomicInteger NUMBERS = new AtomicInteger();
 
-    private static final List<ProtectedCluster> CLUSTERS = new CopyOnWriteArrayList<>();
-    private static ProtectedCluster three;
+    private final List<ProtectedCluster> clusters = new CopyOnWriteArrayList<>();
+
+    private ProtectedCluster three;
 
     /** For scenarios with a {@link Relay}, or which stop the whole cluster. */
-    private static ProtectedCluster single;
+    private ProtectedCluster single;
 
-    private static ProtectedCluster rateLimited;
+    private ProtectedCluster rateLimited;
 
     private final List<AutoCloseable> opened = new CopyOnWriteArrayList<>();
 
-    @BeforeAll
-    static void start(@TempDir Path folder) throws Exception {
-        // On a busy machine, a node that starts needs more than the default to catch up.
-        three = start(folder.resolve("three"), 3, "grpc:\n  leader-wait: 30s\n");
-        single = start(folder.resolve("single"), 1, "audit:\n  file: audit.log\n");
-        rateLimited = start(
-                folder.resolve("limited"), 1, "clients:\n  max-requests-per-second: " + REQUESTS_PER_SECOND + "\n");
+    /** They are closed after the programs, which need them to close their sessions. */
+    private final List<Relay> relays = new CopyOnWriteArrayList<>();
+
+    boolean usesCertificates() {
+        return false;
     }
 
-    private static ProtectedCluster start(Path folder, int nodes, String settings) throws Exception {
+    @BeforeAll
+    void start(@TempDir Path folder) {
+        String tls = usesCertificates() ? RealCluster.WITH_CLIENT_CERTIFICATES : "";
+        // On a busy machine, a node that starts needs more than the default to catch up.
+        three = start(folder.resolve("three"), 3, tls + "grpc:\n  leader-wait: 30s\n");
+        single = start(folder.resolve("single"), 1, tls + "audit:\n  file: audit.log\n");
+        rateLimited = start(
+                folder.resolve("limited"),
+                1,
+                tls + "clients:\n  max-requests-per-second: " + REQUESTS_PER_SECOND + "\n");
+    }
+
+    private ProtectedCluster start(Path folder, int nodes, String settings) {
         ProtectedCluster cluster = ProtectedCluster.start(folder, nodes, SLOW_ELECTIONS + settings);
-        CLUSTERS.add(cluster);
+        clusters.add(cluster);
         return cluster;
     }
 
     @AfterAll
-    static void stop() {
-        assertAll(CLUSTERS.stream().map(cluster -> cluster::close));
+    void stop() {
+        assertAll(clusters.stream().map(cluster -> cluster::close));
     }
 
     @AfterEach
@@ -117,6 +145,11 @@ class PortContractIT {
         for (Future<?> each : closing) {
             result(each);
         }
+        for (Relay relay : relays) {
+            relay.close();
+        }
+        opened.clear();
+        relays.clear();
     }
 
     @TestFactory
@@ -126,22 +159,22 @@ class PortContractIT {
         return all(
                 eachPair(PortRule.EXCLUSION, PortRule.EXCLUSION, (from, to) -> {
                     String name = freshName();
-                    Holding first = of(firsts, from).tryLock(name).orElseThrow();
-                    assertThat(of(seconds, to).tryLock(name))
+                    Holding first = atPort(firsts, from).tryLock(name).orElseThrow();
+                    assertThat(atPort(seconds, to).tryLock(name))
                             .as("a second holder")
                             .isEmpty();
-                    Future<Holding> second = waiting(three, to, of(seconds, to), name, "");
+                    Future<Holding> second = waiting(three, to, atPort(seconds, to), name, "");
                     assertThat(second).isNotDone();
 
                     first.release();
                     assertThat(result(second).token()).isGreaterThan(first.token());
-                    assertThat(of(firsts, from).tryLock(name))
+                    assertThat(atPort(firsts, from).tryLock(name))
                             .as("a second holder")
                             .isEmpty();
                 }),
                 eachPort(PortRule.TAKEOVER, port -> {
                     String name = freshName();
-                    PortProgram.Takeover tokens = of(firsts, port).takeOver(name);
+                    PortProgram.Takeover tokens = atPort(firsts, port).takeOver(name);
 
                     assertThat(tokens.after()).isGreaterThan(tokens.before());
                     assertThat(isCurrent(three, name, tokens.before()))
@@ -153,13 +186,13 @@ class PortContractIT {
                 }),
                 eachPort(PortRule.CHECK, port -> {
                     String name = freshName();
-                    Holding atOnce = of(firsts, port).tryLock(name).orElseThrow();
+                    Holding atOnce = atPort(firsts, port).tryLock(name).orElseThrow();
                     assertThat(isCurrent(three, name, atOnce.token())).isTrue();
                     atOnce.release();
                     assertThat(isCurrent(three, name, atOnce.token())).isFalse();
 
                     Grant other = grant(three, LockRequest.of(name));
-                    Future<Holding> waiter = waiting(three, port, of(firsts, port), name, "");
+                    Future<Holding> waiter = waiting(three, port, atPort(firsts, port), name, "");
                     var unused = three.operator().release(other);
                     Holding afterWait = result(waiter);
                     assertThat(isCurrent(three, name, afterWait.token())).isTrue();
@@ -185,9 +218,9 @@ class PortContractIT {
                 }),
                 eachPair(PortRule.VALUE_PUBLISHED, PortRule.VALUE_SEEN, (from, to) -> {
                     String name = freshName();
-                    Holding leader = of(firsts, from).lock(name, "host-a:1");
-                    Future<Holding> successor = waiting(three, from, of(firsts, from), name, "host-b:1");
-                    PortProgram observer = of(seconds, to);
+                    Holding leader = atPort(firsts, from).lock(name, "host-a:1");
+                    Future<Holding> successor = waiting(three, from, atPort(firsts, from), name, "host-b:1");
+                    PortProgram observer = atPort(seconds, to);
                     var unused = waiting(three, to, observer, name, "observer");
                     assertThat(observer.leader(name)).isEqualTo("host-a:1");
 
@@ -197,7 +230,71 @@ class PortContractIT {
                     leader.release();
                     result(successor);
                     assertThat(observer.leader(name)).isEqualTo("host-b:1");
+                }),
+                eachPair(PortRule.VALUE_PUBLISHED, PortRule.OWN_ID, (from, to) -> {
+                    String name = freshName();
+                    // A leader of the same protocol needs no gate, so another protocol leads then.
+                    Holding leader = atPort(firsts, from.equals(to) ? PortAdapter.ALL.getFirst() : from)
+                            .lock(name, "10.0.0.5");
+                    PortProgram contender = atPort(seconds, to);
+                    var unused = waiting(three, to, contender, name, "10.0.0.5");
+                    assertThat(contender.leader(name)).startsWith("holdfast:");
+
+                    leader.proclaim("10.0.0.6");
+                    leader.proclaim("10.0.0.5");
+                    assertThat(contender.leader(name)).startsWith("holdfast:");
                 }));
+    }
+
+    @TestFactory
+    List<DynamicTest> quiet_clients_are_not_forgotten() throws Exception {
+        Preparation<PortProgram> connected = port -> {
+            PortProgram program = connect(port, login(three, port, LONG_TTL));
+            program.lockWithLibrary(freshName()).close();
+            return program;
+        };
+        Map<PortAdapter, PortProgram> holders = forEachPort(connected);
+        Map<PortAdapter, PortProgram> waiters = forEachPort(connected);
+        return all(
+                // A busy machine can delay one attempt, but a waiter that sleeps for the lease is late in each.
+                eachPair(
+                        PortRule.WAKE_UP,
+                        PortRule.WAKE_UP,
+                        (from, to) -> await("a quick hand-over")
+                                .until(
+                                        () -> wakeUpTime(atPort(holders, from), atPort(waiters, to)),
+                                        it -> it.compareTo(MAX_WAKE_UP) < 0)),
+                eachPort(PortRule.RECONNECT, port -> {
+                    Duration ttl = SHORT_TTL.plusSeconds(4);
+                    List<NodeProcess> nodes = three.nodes().nodes();
+                    Login login = login(three, nodes.getFirst(), port, ttl, PERMISSIONS);
+                    Relay network = relay(port, login);
+                    String name = freshName();
+                    Holding held = connect(port, login.through(network)).lockAndOnlyRenew(name);
+
+                    network.moveTo(URI.create("//" + three.address(nodes.getLast(), port.bindKey()))
+                            .getPort());
+                    Thread.sleep(ttl.multipliedBy(
+                            2)); // the scenario: handshakes alone can keep a session for nearly so long
+
+                    assertThat(isCurrent(three, name, held.token()))
+                            .as("the store has the hold")
+                            .isTrue();
+                    assertThat(held.isLost()).as("the program has given up").isFalse();
+                }));
+    }
+
+    private static Duration wakeUpTime(PortProgram holder, PortProgram waiter) throws Exception {
+        String name = freshName();
+        AutoCloseable held = holder.lockWithLibrary(name);
+        Future<AutoCloseable> next = inBackground(() -> waiter.lockWithLibrary(name));
+        assertThatThrownBy(() -> next.get(2, TimeUnit.SECONDS)).isInstanceOf(TimeoutException.class);
+        held.close();
+        long released = System.nanoTime();
+        AutoCloseable granted = result(next);
+        Duration took = Duration.ofNanos(System.nanoTime() - released);
+        granted.close();
+        return took;
     }
 
     @TestFactory
@@ -205,7 +302,7 @@ class PortContractIT {
         return all(
                 eachPort(PortRule.EXPIRY, port -> {
                     Login login = login(single, port, SHORT_TTL);
-                    Relay network = closedLater(new Relay(login));
+                    Relay network = relay(port, login);
                     reachesTheProgram(single, connect(port, login.through(network)), (name, held) -> {
                         network.stall(true);
                         await("the expiry").until(() -> !isCurrent(single, name, held.token()));
@@ -214,12 +311,23 @@ class PortContractIT {
                 }),
                 eachPort(PortRule.REMOVED_CREDENTIALS, port -> {
                     Login login = login(three, port, SHORT_TTL);
-                    reachesTheProgram(three, connect(port, login), (name, held) -> removeToken(login.principal()));
+                    reachesTheProgram(
+                            three, connect(port, login), (name, held) -> removeCredentials(login.principal()));
                 }),
-                eachPort(PortRule.EXPIRED_CREDENTIALS, this::endsWithItsToken),
+                usesCertificates() ? List.of() : eachPort(PortRule.EXPIRED_CREDENTIALS, this::endsWithItsToken),
+                eachPort(PortRule.REVOKED_SESSION, port -> {
+                    String name = freshName();
+                    Holding held = connect(port, login(three, port, SHORT_TTL)).lockAndOnlyRenew(name);
+                    assertThat(held.isLost()).as("lost too early").isFalse();
+                    var unused =
+                            three.operator().holds().revokeWithSession(name, held.token(), Duration.ZERO, "stuck", "");
+                    assertThat(isCurrent(three, name, held.token())).isFalse();
+                    await("the program learns of the loss").until(held::isLost);
+                }),
                 eachPort(PortRule.CLOSED_ELSEWHERE, port -> {
                     Login login = login(three, port, SHORT_TTL);
-                    reachesTheProgram(three, connect(port, login), (name, held) -> held.closeElsewhere(login));
+                    reachesTheProgram(
+                            three, connect(port, login), (name, held) -> held.closeElsewhere(withTls(port, login)));
                 }),
                 eachPort(
                         PortRule.REVOKE,
@@ -241,8 +349,7 @@ class PortContractIT {
             String name = freshName();
             Future<Prepared> preparation = inBackground(() -> {
                 String token = single.access().addToken(lasting.principal(), end);
-                PortProgram program =
-                        connect(port, new Login(lasting.address(), false, lasting.principal(), token, SHORT_TTL));
+                PortProgram program = connect(port, lasting.withToken(token));
                 program.subscribe(topic);
                 awaitEvent(program, witness, topic);
                 return new Prepared(program, program.tryLock(name).orElseThrow());
@@ -281,7 +388,11 @@ class PortContractIT {
         await("the program learns of the loss").until(held::isLost);
     }
 
-    private static void removeToken(String principal) throws InterruptedException {
+    private void removeCredentials(String principal) throws InterruptedException {
+        if (usesCertificates()) {
+            three.access().delete(principal);
+            return;
+        }
         for (PrincipalInfo each : three.access().principals()) {
             if (each.name().equals(principal)) {
                 assertThat(three.access()
@@ -305,7 +416,7 @@ class PortContractIT {
             var unused = single.operator().admin().backup(Optional.empty(), out, (bytes, total) -> {});
         }
         Map<PortAdapter, Holding> holds =
-                forEachPort(port -> of(programs, port).tryLock(freshName()).orElseThrow());
+                forEachPort(port -> atPort(programs, port).tryLock(freshName()).orElseThrow());
         assertThat(holds.values()).noneMatch(Holding::isLost);
 
         NodeProcess node = single.nodes().leader();
@@ -315,7 +426,7 @@ class PortContractIT {
 
         return eachPort(
                 PortRule.RESTORE,
-                port -> await("the program learns of the loss").until(of(holds, port)::isLost));
+                port -> await("the program learns of the loss").until(atPort(holds, port)::isLost));
     }
 
     @TestFactory
@@ -323,7 +434,7 @@ class PortContractIT {
         return all(
                 eachPort(PortRule.BACK_PRESSURE, port -> {
                     Login login = login(single, port, SHORT_TTL);
-                    try (Relay network = new Relay(login)) {
+                    try (Relay network = new Relay(port, login)) {
                         PortProgram program = connect(port, login.through(network));
                         Callable<?> request = program.storeLargeValue(freshName());
                         outlastsItsTtl(single, program, () -> {
@@ -370,8 +481,7 @@ class PortContractIT {
 
     /** The limit is for the principal, so its requests at the client port leave few for the other ports. */
     private void useUpRequests(Login login) {
-        WireConnection wire =
-                closedLater(new WireConnection(rateLimited.nodes().endpoints(), Optional.of(login.token())));
+        WireConnection wire = closedLater(rateLimited.nodes().leader().connect(Optional.of(login.token())));
         GetLockRequest request =
                 GetLockRequest.newBuilder().setName(freshName()).build();
         AtomicBoolean isOverLimit = new AtomicBoolean();
@@ -433,7 +543,7 @@ class PortContractIT {
         node.start();
 
         return eachPort(PortRule.RESTART, port -> {
-            Clients clients = of(before, port);
+            Clients clients = atPort(before, port);
             await("the port is open")
                     .pollInterval(Duration.ofMillis(5))
                     .ignoreExceptions()
@@ -457,7 +567,7 @@ class PortContractIT {
             Holding held = connect(port, owner).tryLock(name).orElseThrow();
 
             // The ZooKeeper client reports no refusal when it closes a session.
-            Throwable refusal = catchThrowable(() -> held.closeElsewhere(login(single, port, LONG_TTL)));
+            Throwable refusal = catchThrowable(() -> held.closeElsewhere(withTls(port, login(single, port, LONG_TTL))));
 
             assertThat(isCurrent(single, name, held.token()))
                     .as("the hold exists after %s", refusal)
@@ -466,7 +576,7 @@ class PortContractIT {
                     .ignoreExceptions()
                     .until(() -> {
                         if (isCurrent(single, name, held.token())) {
-                            held.closeElsewhere(owner);
+                            held.closeElsewhere(withTls(port, owner));
                         }
                         return !isCurrent(single, name, held.token());
                     });
@@ -481,9 +591,10 @@ class PortContractIT {
         try {
             spies = forEachPort(port -> {
                 Login login = login(single, port, LONG_TTL);
-                Relay network = closedLater(new Relay(login));
+                Relay network = relay(port, login);
                 PortProgram program = connect(port, login.through(network));
-                PortProgram anonymous = connect(port, login.withoutCredentials());
+                PortProgram anonymous =
+                        connect(port, login.withoutPrincipal(single.certificate(RealCluster.CLIENT_NAME)));
                 String owner = "secret-" + UUID.randomUUID();
                 String session = single.operator().sessions().open(MAX_WAIT, "").id();
                 List<Grant> planted = new ArrayList<>();
@@ -512,7 +623,7 @@ class PortContractIT {
         }
 
         return eachPort(PortRule.SECRET_IDS, port -> {
-            Spy spy = of(spies, port);
+            Spy spy = atPort(spies, port);
             for (Grant planted : spy.planted()) {
                 assertThat(spy.program().tryLock(planted.name())).isEmpty();
                 spy.program().probe(planted.name());
@@ -563,13 +674,24 @@ class PortContractIT {
     private static Login login(
             ProtectedCluster cluster, NodeProcess node, PortAdapter port, Duration ttl, String... permissions)
             throws InterruptedException {
-        String principal = "program-" + NUMBERS.incrementAndGet();
+        String principal = "program-" + (1_000 + NUMBERS.incrementAndGet());
         String token = cluster.createPrincipal(principal, permissions);
-        return new Login(cluster.address(node, port.bindKey()), false, principal, token, ttl);
+        return new Login(
+                cluster.address(node, port.bindKey()), false, principal, token, ttl, cluster.certificate(principal));
     }
 
     private PortProgram connect(PortAdapter port, Login login) throws Exception {
-        return closedLater(port.connect(login));
+        return closedLater(port.connect(withTls(port, login)));
+    }
+
+    private Login withTls(PortAdapter port, Login login) throws IOException {
+        return login.certificate().isPresent() ? login.through(relay(port, login)) : login;
+    }
+
+    private Relay relay(PortAdapter port, Login login) throws IOException {
+        Relay relay = new Relay(port, login);
+        relays.add(relay);
+        return relay;
     }
 
     private <T extends AutoCloseable> T closedLater(T resource) {
@@ -597,79 +719,6 @@ class PortContractIT {
         return waiter;
     }
 
-    private interface Step {
-        void run() throws Exception;
-    }
-
-    private interface Scenario {
-        void run(PortAdapter port) throws Exception;
-    }
-
-    private interface PairScenario<A, B> {
-        void run(A first, B second) throws Exception;
-    }
-
-    private interface Preparation<T> {
-        T run(PortAdapter port) throws Exception;
-    }
-
-    private static <T> Map<PortAdapter, T> forEachPort(Preparation<T> preparation) throws Exception {
-        Map<PortAdapter, Future<T>> running = new HashMap<>();
-        PortAdapter.ALL.forEach(port -> running.put(port, inBackground(() -> preparation.run(port))));
-        Map<PortAdapter, T> results = new HashMap<>();
-        for (PortAdapter port : PortAdapter.ALL) {
-            results.put(port, result(of(running, port)));
-        }
-        return results;
-    }
-
-    private static <T> T of(Map<PortAdapter, T> values, PortAdapter port) {
-        return Objects.requireNonNull(values.get(port));
-    }
-
-    private static Stream<PortAdapter> keeping(PortRule rule) {
-        return PortAdapter.ALL.stream().filter(port -> !port.exceptions().containsKey(rule));
-    }
-
-    private static List<DynamicTest> eachPort(PortRule rule, Scenario scenario) {
-        return keeping(rule)
-                .map(port -> started(rule + " at " + port.title(), () -> scenario.run(port)))
-                .toList();
-    }
-
-    private static List<DynamicTest> eachPair(
-            PortRule ofFirst, PortRule ofSecond, PairScenario<PortAdapter, PortAdapter> scenario) {
-        return keeping(ofFirst)
-                .flatMap(from -> keeping(ofSecond)
-                        .map(to -> started(
-                                ofFirst + " from " + from.title() + " to " + to.title(), () -> scenario.run(from, to))))
-                .toList();
-    }
-
-    @SafeVarargs
-    private static List<DynamicTest> all(List<DynamicTest>... groups) {
-        List<DynamicTest> tests = new ArrayList<>();
-        for (List<DynamicTest> group : groups) {
-            tests.addAll(group);
-        }
-        return tests;
-    }
-
-    /** Starts a scenario now, and returns a test that waits for its end. */
-    private static DynamicTest started(String title, Step scenario) {
-        Future<String> running = inBackground(() -> {
-            scenario.run();
-            return title;
-        });
-        return DynamicTest.dynamicTest(title, () -> {
-            try {
-                running.get(3 * MAX_WAIT.toSeconds(), TimeUnit.SECONDS);
-            } catch (ExecutionException e) {
-                throw new AssertionError(title + ": " + e.getCause(), e.getCause());
-            }
-        });
-    }
-
     /** Repeats a step until the test ends, also if it fails. */
     private void repeat(Duration pause, Step step) {
         Future<?> loop = inBackground(() -> {
@@ -683,24 +732,5 @@ class PortContractIT {
             }
         });
         opened.add(() -> loop.cancel(true));
-    }
-
-    /** Uses a platform thread, because Curator waits inside {@code synchronized}. */
-    private static <T> Future<T> inBackground(Callable<T> call) {
-        FutureTask<T> task = new FutureTask<>(call);
-        Thread.ofPlatform().daemon().start(task);
-        return task;
-    }
-
-    private static <T> T result(Future<T> future) throws Exception {
-        return future.get(MAX_WAIT.toSeconds(), TimeUnit.SECONDS);
-    }
-
-    private static ConditionFactory await(String what) {
-        return Awaitility.await(what)
-                .atMost(MAX_WAIT)
-                .pollDelay(Duration.ZERO)
-                .pollInterval(Duration.ofMillis(100))
-                .dontCatchUncaughtExceptions();
     }
 }

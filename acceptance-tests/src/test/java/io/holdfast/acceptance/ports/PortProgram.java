@@ -33,6 +33,18 @@ interface PortProgram extends AutoCloseable {
     /** Waits for a lock, also while its node restarts. */
     Holding lock(String name, String value) throws Exception;
 
+    /** Takes a lock, and then sends nothing but renewals. The program does not watch its key or node. */
+    default Holding lockAndOnlyRenew(String name) throws Exception {
+        return lock(name, "");
+    }
+
+    /**
+     * Waits for a lock as the usual library of the protocol does, without a loop of the program. Returns its release.
+     */
+    default AutoCloseable lockWithLibrary(String name) throws Exception {
+        return lock(name, "")::release;
+    }
+
     /** {@return the value of the holder of a lock for which this program waits} */
     String leader(String name) throws Exception;
 

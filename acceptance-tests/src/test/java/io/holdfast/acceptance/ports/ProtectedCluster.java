@@ -3,6 +3,7 @@ package io.holdfast.acceptance.ports;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.client.AccessAdmin;
+import io.holdfast.client.ClientBuilder;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.PermissionInfo;
 import io.holdfast.jepsen.process.ClassArchive;
@@ -10,40 +11,37 @@ import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RealCluster;
 import io.holdfast.jepsen.process.TestPrincipals;
 import io.holdfast.jepsen.wire.HarnessToken;
-import io.holdfast.statemachine.port.Ports;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.Proxy;
 import java.net.URI;
 import java.net.URLConnection;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
+import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.SSLContext;
 
 /** Real nodes with all ports, which require credentials, and a client of their administrator. */
 public final class ProtectedCluster implements AutoCloseable {
-    private static final int MAX_STARTS = 5;
 
     private final RealCluster nodes;
-    private final Map<String, String> httpAddresses;
+    private final Optional<ClientCertificates> certificates;
     private final HoldfastClient operator;
 
-    private ProtectedCluster(RealCluster nodes, Map<String, String> httpAddresses) {
+    private ProtectedCluster(RealCluster nodes) {
         this.nodes = nodes;
-        this.httpAddresses = httpAddresses;
+        this.certificates = nodes.authority().map(it -> new ClientCertificates(nodes.folder()));
         this.operator = client(HarnessToken.VALUE);
     }
 
     /** {@return a new client with an access token, which the caller must close} */
     HoldfastClient client(String token) {
-        return HoldfastClient.builder()
-                .endpoints(List.of(nodes.endpoints().split(",", -1)))
+        ClientBuilder builder = HoldfastClient.builder();
+        certificates.ifPresent(it -> builder.tls(it.ofHarness()));
+        return builder.endpoints(List.of(nodes.endpoints().split(",", -1)))
                 .accessToken(token)
                 .timeout(Duration.ofMinutes(1))
                 .build();
@@ -54,29 +52,22 @@ public final class ProtectedCluster implements AutoCloseable {
      *
      * @param settings lines of the configuration file, the same for all nodes
      */
-    public static ProtectedCluster start(Path folder, int count, String settings) throws IOException {
-        for (int tries = 1; ; tries++) {
-            RealCluster nodes = RealCluster.prepare(folder, count, ClassArchive.quickJava());
-            Map<String, String> http = new HashMap<>();
-            for (NodeProcess node : nodes.nodes()) {
-                String address = "127.0.0.1:" + Ports.free();
-                http.put(node.id(), address);
-                // The configuration ends with the section "bind".
-                Files.writeString(node.config(), "  http: " + address + "\n" + settings, StandardOpenOption.APPEND);
-            }
-            try {
-                nodes.heal();
-                TestPrincipals.requireCredentials(nodes);
-                return new ProtectedCluster(nodes, http);
-            } catch (RuntimeException e) {
-                String report = nodes.report();
-                nodes.close();
-                // Another process can take a port that was free.
-                if (tries == MAX_STARTS || !report.contains("in use")) {
-                    throw new IllegalStateException(report, e);
-                }
-            }
+    public static ProtectedCluster start(Path folder, int count, String settings) {
+        RealCluster nodes =
+                RealCluster.start(folder, count, ClassArchive.quickJava(), RealCluster.WITH_HTTP_PORT + settings);
+        try {
+            TestPrincipals.requireCredentials(nodes);
+            return new ProtectedCluster(nodes);
+        } catch (RuntimeException e) {
+            String report = nodes.report();
+            nodes.close();
+            throw new IllegalStateException(report, e);
         }
+    }
+
+    /** {@return TLS with a certificate for a name; empty if the nodes want none} */
+    Optional<SSLContext> certificate(String name) {
+        return certificates.map(it -> it.issue(name));
     }
 
     public RealCluster nodes() {
@@ -112,16 +103,19 @@ public final class ProtectedCluster implements AutoCloseable {
     String address(NodeProcess node, String bindKey) {
         return switch (bindKey) {
             case "client" -> node.address().endpoint();
-            case "http" -> Objects.requireNonNull(httpAddresses.get(node.id()));
+            case "http" -> node.httpAddress();
             default -> node.address().doorAddress(bindKey);
         };
     }
 
     /** {@return the metrics of a node, as an administrator reads them} */
     String metrics(NodeProcess node) throws IOException {
-        URLConnection request = URI.create("http://" + address(node, "http") + "/metrics")
+        URLConnection request = URI.create(
+                        (certificates.isPresent() ? "https://" : "http://") + address(node, "http") + "/metrics")
                 .toURL()
                 .openConnection(Proxy.NO_PROXY);
+        certificate(RealCluster.CLIENT_NAME)
+                .ifPresent(it -> ((HttpsURLConnection) request).setSSLSocketFactory(it.getSocketFactory()));
         request.setRequestProperty("Authorization", "Bearer " + HarnessToken.VALUE);
         try (InputStream page = request.getInputStream()) {
             return new String(page.readAllBytes(), UTF_8);

@@ -16,10 +16,16 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+import org.redisson.Redisson;
+import org.redisson.api.RLock;
+import org.redisson.api.RedissonClient;
+import org.redisson.config.Config;
 import org.slf4j.LoggerFactory;
 
-/** Lettuce, with {@code SET NX PX} and scripts that compare the value of the key. */
+/** Lettuce, with {@code SET NX PX} and scripts that compare the value of the key. Redisson waits without polling. */
 final class RedisAdapter implements PortAdapter {
     @Override
     public String bindKey() {
@@ -67,6 +73,7 @@ final class RedisAdapter implements PortAdapter {
         private final StatefulRedisPubSubConnection<String, String> subscriber;
         private final List<RenewalLoop> renewals = new CopyOnWriteArrayList<>();
         private final AtomicInteger events = new AtomicInteger();
+        private @Nullable RedissonClient redisson;
 
         Program(Login login) {
             this.login = login;
@@ -122,6 +129,31 @@ final class RedisAdapter implements PortAdapter {
                 }
                 Thread.sleep(RETRY_PAUSE);
             }
+        }
+
+        @Override
+        public AutoCloseable lockWithLibrary(String name) throws ExecutionException, InterruptedException {
+            RLock lock = redisson().getLock(name);
+            long thread = Thread.currentThread().threadId();
+            lock.lockAsync(thread).get();
+            return () -> lock.unlockAsync(thread).get();
+        }
+
+        private synchronized RedissonClient redisson() {
+            if (redisson == null) {
+                Config config = new Config()
+                        .setLockWatchdogTimeout(login.ttl().toMillis())
+                        .setNettyThreads(2);
+                config.useSingleServer()
+                        .setAddress("redis://" + login.address())
+                        .setConnectionMinimumIdleSize(1)
+                        .setTimeout(30_000);
+                if (!login.principal().isEmpty()) {
+                    config.setUsername(login.principal()).setPassword(login.token());
+                }
+                redisson = Redisson.create(config);
+            }
+            return redisson;
         }
 
         private final class Held implements Holding {
@@ -214,7 +246,10 @@ final class RedisAdapter implements PortAdapter {
         }
 
         @Override
-        public void close() {
+        public synchronized void close() {
+            if (redisson != null) {
+                redisson.shutdown();
+            }
             renewals.forEach(RenewalLoop::close);
             client.shutdown(Duration.ZERO, Duration.ofMinutes(1));
         }

@@ -2,6 +2,7 @@ package io.holdfast.acceptance.ports;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.holdfast.acceptance.ports.PortProgram.Holding;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -56,6 +57,7 @@ final class ZooKeeperAdapter implements PortAdapter {
                 .connectString(login.address())
                 .sessionTimeoutMs(timeoutMillis)
                 .connectionTimeoutMs(timeoutMillis)
+                .ensembleTracker(false) // it would send a request after each reconnect
                 .retryPolicy(new RetryForever(100));
         if (!login.principal().isEmpty()) {
             builder.authorization("digest", digest(login));
@@ -100,14 +102,21 @@ final class ZooKeeperAdapter implements PortAdapter {
         @Override
         public Optional<Holding> tryLock(String name) throws Exception {
             Mutex mutex = new Mutex(curator, name, "");
-            return mutex.acquire(0, TimeUnit.SECONDS) ? Optional.of(new Held(mutex.node())) : Optional.empty();
+            return mutex.acquire(0, TimeUnit.SECONDS) ? Optional.of(new Held(mutex.node(), true)) : Optional.empty();
         }
 
         @Override
         public Holding lock(String name, String value) throws Exception {
             Mutex mutex = new Mutex(curator, name, value);
             mutex.acquire();
-            return new Held(mutex.node());
+            return new Held(mutex.node(), true);
+        }
+
+        @Override
+        public Holding lockAndOnlyRenew(String name) throws Exception {
+            Mutex mutex = new Mutex(curator, name, "");
+            mutex.acquire();
+            return new Held(mutex.node(), false);
         }
 
         private final class Held implements Holding, CuratorWatcher {
@@ -115,11 +124,12 @@ final class ZooKeeperAdapter implements PortAdapter {
             private final Stat stat = new Stat();
             private final AtomicBoolean isLost = new AtomicBoolean();
 
-            Held(String node) throws Exception {
+            Held(String node, boolean watchesNode) throws Exception {
                 this.node = node;
                 curator.getConnectionStateListenable()
                         .addListener((client, state) -> isLost.compareAndSet(false, state == ConnectionState.LOST));
-                curator.getData().storingStatIn(stat).usingWatcher(this).forPath(node);
+                var read = curator.getData().storingStatIn(stat);
+                (watchesNode ? read.usingWatcher(this) : read).forPath(node);
             }
 
             /** A watch fires once, also for new data. */
@@ -162,8 +172,10 @@ final class ZooKeeperAdapter implements PortAdapter {
                     }
                 };
                 try (ZooKeeper other = new ZooKeeper(
-                        login.address(), own.getSessionTimeout(), states, own.getSessionId(), own.getSessionPasswd())) {
-                    other.addAuthInfo("digest", digest(tool));
+                        tool.address(), own.getSessionTimeout(), states, own.getSessionId(), own.getSessionPasswd())) {
+                    if (!tool.principal().isEmpty()) {
+                        other.addAuthInfo("digest", digest(tool));
+                    }
                     connected.await();
                 }
             }

@@ -1,5 +1,7 @@
 package io.holdfast.jepsen.process;
 
+import io.grpc.ChannelCredentials;
+import io.grpc.TlsChannelCredentials;
 import io.holdfast.server.tls.CertificateAuthority;
 import io.holdfast.server.tls.CertificateRenewal;
 import java.io.IOException;
@@ -39,6 +41,30 @@ record NodeCertificateFiles(Path folder) {
         }
         return "tls:\n  certificate: " + certificate + "\n  key: " + key + "\n  ca: " + authority()
                 + "\n  raft: required\n";
+    }
+
+    /** {@return TLS for the harness itself, with its certificate if it has one} */
+    ChannelCredentials credentials() throws IOException {
+        TlsChannelCredentials.Builder tls =
+                TlsChannelCredentials.newBuilder().trustManager(authority().toFile());
+        if (Files.exists(ofHarness(".pem"))) {
+            tls.keyManager(ofHarness(".pem").toFile(), ofHarness(".key").toFile());
+        }
+        return tls.build();
+    }
+
+    private Path ofHarness(String extension) {
+        return folder.resolve(RealCluster.CLIENT_NAME + extension);
+    }
+
+    /** Makes the certificate of the harness, and returns the further lines for the section {@code tls} of a node. */
+    String requireClientCertificates() throws IOException {
+        if (!Files.exists(ofHarness(".pem"))) {
+            try (CertificateAuthority signer = CertificateAuthority.open(authority(), authorityKey())) {
+                signer.issue(RealCluster.CLIENT_NAME, List.of(), ofHarness(".pem"), ofHarness(".key"));
+            }
+        }
+        return "  client-ca: " + authority() + "\n  principals: all-ports\n";
     }
 
     /** Replaces the certificate of a node by one that expires at a time within a year. */

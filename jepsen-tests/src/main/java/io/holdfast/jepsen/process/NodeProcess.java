@@ -1,5 +1,6 @@
 package io.holdfast.jepsen.process;
 
+import io.grpc.ChannelCredentials;
 import io.holdfast.jepsen.network.NodeAddress;
 import io.holdfast.jepsen.network.Site;
 import io.holdfast.jepsen.wire.HarnessToken;
@@ -39,13 +40,13 @@ public final class NodeProcess extends ManagedProcess {
      *
      * @param httpAddress host:port of the HTTP API
      * @param metricsAddress host:port for metrics and health
-     * @param authority has signed its certificate
+     * @param credentials for connections to its client port
      * @param logPipe carries its output
      */
     record Extras(
             Optional<String> httpAddress,
             Optional<String> metricsAddress,
-            Optional<Path> authority,
+            ChannelCredentials credentials,
             Optional<LogPipe> logPipe) {}
 
     NodeProcess(Site site, Extras extras, Path folder, List<String> command) {
@@ -93,11 +94,8 @@ public final class NodeProcess extends ManagedProcess {
     }
 
     /** {@return the same with another access token, or with none} */
-    WireConnection connect(Optional<String> token) {
-        String endpoint = listens().endpoint();
-        return extras.authority()
-                .map(authority -> WireConnection.withTls(endpoint, authority, token))
-                .orElseGet(() -> new WireConnection(endpoint, token));
+    public WireConnection connect(Optional<String> token) {
+        return new WireConnection(listens().endpoint(), token, extras.credentials());
     }
 
     /** {@return a connection to it that no network fault disturbs} */

@@ -1,5 +1,7 @@
 package io.holdfast.jepsen.process;
 
+import io.grpc.ChannelCredentials;
+import io.grpc.InsecureChannelCredentials;
 import io.holdfast.door.FrontDoor;
 import io.holdfast.jepsen.network.Network;
 import io.holdfast.jepsen.network.NodeAddress;
@@ -48,6 +50,12 @@ public final class RealCluster implements AutoCloseable {
 
     /** In the settings, makes each node use TLS at all ports, with a certificate of {@link #authority()}. */
     public static final String WITH_TLS = "# with TLS\n";
+
+    /** Like {@link #WITH_TLS}. Each client must also show a certificate, which names its principal at all ports. */
+    public static final String WITH_CLIENT_CERTIFICATES = WITH_TLS + "# with client certificates\n";
+
+    /** The name in the client certificate of the harness, and of its files in {@link #folder()}. It is no principal. */
+    public static final String CLIENT_NAME = "harness-0000";
 
     /** The main class of the command {@code holdfast}. */
     public static final String MAIN = "io.holdfast.cli.Main";
@@ -162,11 +170,16 @@ public final class RealCluster implements AutoCloseable {
         if (!site.listens().host().equals("127.0.0.1")) {
             config.append("tls:\n  raft: insecure\n"); // only this machine reaches its network namespaces
         }
+        ChannelCredentials credentials = InsecureChannelCredentials.create();
         try {
             Files.createDirectories(home);
             if (authority().isPresent()) {
-                config.append(new NodeCertificateFiles(folder)
-                        .issue(site.listens().id(), site.listens().host()));
+                NodeCertificateFiles files = new NodeCertificateFiles(folder);
+                config.append(files.issue(site.listens().id(), site.listens().host()));
+                if (settings.contains(WITH_CLIENT_CERTIFICATES)) {
+                    config.append(files.requireClientCertificates());
+                }
+                credentials = files.credentials();
             }
             Files.writeString(file, config + nodeSettings);
         } catch (IOException e) {
@@ -175,7 +188,7 @@ public final class RealCluster implements AutoCloseable {
         Optional<LogPipe> pipe = nodeSettings.contains(WITH_LOG_PIPE) ? Optional.of(new LogPipe()) : Optional.empty();
         return new NodeProcess(
                 site,
-                new NodeProcess.Extras(http, metrics, authority(), pipe),
+                new NodeProcess.Extras(http, metrics, credentials, pipe),
                 home,
                 java.running(MAIN, "server", "--config", file.toString()));
     }

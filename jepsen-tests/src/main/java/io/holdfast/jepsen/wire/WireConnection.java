@@ -6,7 +6,6 @@ import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
-import io.grpc.TlsChannelCredentials;
 import io.holdfast.v1.ClusterServiceGrpc;
 import io.holdfast.v1.ClusterServiceGrpc.ClusterServiceBlockingStub;
 import io.holdfast.v1.GetNodeStatusRequest;
@@ -16,10 +15,7 @@ import io.holdfast.v1.LockServiceGrpc.LockServiceBlockingStub;
 import io.holdfast.v1.RequestTag;
 import io.holdfast.v1.SessionServiceGrpc;
 import io.holdfast.v1.SessionServiceGrpc.SessionServiceBlockingStub;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;
@@ -50,21 +46,8 @@ public final class WireConnection implements AutoCloseable {
         this(endpoint, token, InsecureChannelCredentials.create());
     }
 
-    /** {@return a connection with TLS to a node whose certificate an authority has signed} */
-    public static WireConnection withTls(String endpoint, Path authority, Optional<String> token) {
-        try {
-            return new WireConnection(
-                    endpoint,
-                    token,
-                    TlsChannelCredentials.newBuilder()
-                            .trustManager(authority.toFile())
-                            .build());
-        } catch (IOException e) {
-            throw new UncheckedIOException("cannot read " + authority, e);
-        }
-    }
-
-    private WireConnection(String endpoint, Optional<String> token, ChannelCredentials credentials) {
+    /** Does the same with other credentials for the channel, such as TLS. */
+    public WireConnection(String endpoint, Optional<String> token, ChannelCredentials credentials) {
         channel = Grpc.newChannelBuilder("dns:///" + endpoint, credentials)
                 .disableRetry()
                 .intercept(token.map(HarnessToken::sending).stream().toList())

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.grpc.InsecureChannelCredentials;
 import io.holdfast.jepsen.network.NodeAddress;
 import io.holdfast.jepsen.network.Site;
 import io.holdfast.statemachine.port.Ports;
@@ -134,7 +135,8 @@ class NodeProcessIT {
     private NodeProcess node(String script, int clientPort) {
         return new NodeProcess(
                 Site.plain(new NodeAddress("n1", "127.0.0.1", clientPort, 2, Map.of())),
-                new NodeProcess.Extras(Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty()),
+                new NodeProcess.Extras(
+                        Optional.empty(), Optional.empty(), InsecureChannelCredentials.create(), Optional.empty()),
                 folder,
                 List.of("sh", "-c", script));
     }
