@@ -3,7 +3,6 @@ package io.holdfast.etcd.keyspace;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
-import io.holdfast.core.history.Digest;
 import io.holdfast.core.keyspace.StoreShare;
 import io.holdfast.core.keyspace.UnsavedRecords;
 import io.holdfast.core.model.Bounds;
@@ -141,9 +140,9 @@ final class EtcdState {
                     new Place(stored.getKv().getCreateRevision(), key),
                     isAdded);
         }
-        if (role == Role.QUEUE_KEY && valueBytes > 0) {
+        if (role == Role.QUEUE_KEY && stored.getContendersCount() > 0) {
             queueValues.merge(
-                    hash(LockKeyNames.lockOf(key, role), stored.getKv().getValue()),
+                    stored.getContenders(0),
                     isAdded ? 1 : -1,
                     (count, change) -> count + change == 0 ? null : count + change);
         }
@@ -201,7 +200,8 @@ final class EtcdState {
     /** {@return a hash of a lock and the value of a contender} It ignores the part that no gate can show. */
     static long hash(String lock, ByteString value) {
         String shown = KeyRange.latin1(value.substring(0, Math.min(value.size(), Bounds.MAX_VALUE_BYTES + 1)));
-        return new Digest().add(lock).add(shown).value();
+        // A change of the leader has no budget, so this must be as quick as a copy. A collision only hides a value.
+        return (long) lock.hashCode() << Integer.SIZE | Integer.toUnsignedLong(shown.hashCode());
     }
 
     boolean hasQueueKeyWith(long hash) {

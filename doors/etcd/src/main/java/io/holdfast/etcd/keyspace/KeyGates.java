@@ -3,6 +3,7 @@ package io.holdfast.etcd.keyspace;
 import com.google.protobuf.ByteString;
 import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.KeyspaceQueues.Participant;
+import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.LockName;
 import io.holdfast.door.GateValues;
@@ -97,7 +98,8 @@ final class KeyGates {
     }
 
     /**
-     * Removes the values that a txn can put, in any branch, from the gates of their keys. Call it before the txn reads.
+     * Removes the values that a txn can put, in any branch, from the gates of their keys. Call it before the txn reads
+     * or writes. This change stays if the txn is refused, because its client can read the gate afterwards.
      */
     void hideValuesOf(TxnRequest txn, EtcdRequest request) {
         if (!state.hasGates() || !hidesContenders()) {
@@ -114,12 +116,21 @@ final class KeyGates {
         }
     }
 
+    /** Stores the hash of a new value in its queue key, so that no later change of the key must compute it. */
+    void recordValue(String key, StoredKeyValue.Builder stored, EtcdRequest request) {
+        ByteString value = stored.clearContenders().getKv().getValue();
+        if (stored.getRole() == Role.QUEUE_KEY && !value.isEmpty() && hidesContenders()) {
+            request.budget().chargeScan(Math.min(value.size(), Bounds.MAX_VALUE_BYTES));
+            stored.addContenders(EtcdState.hash(LockKeyNames.lockOf(key, Role.QUEUE_KEY), value));
+        }
+    }
+
     private void hideValueOf(PutRequest put, EtcdRequest request) {
         String key = KeyRange.latin1(put.getKey());
         StoredKeyValue single = request.find(key);
         if (single != null && single.getRole() == Role.SINGLE_GATE) {
             request.budget().chargeWork(EtcdRequest.WORK_PER_WRITE);
-            request.writes().replace(key, withContender(single, EtcdState.hash(key, put.getValue())));
+            state.setKey(key, withContender(single, EtcdState.hash(key, put.getValue())));
             hide(key, key, put.getValue(), request);
         }
         String lock = key.substring(0, Math.max(0, key.lastIndexOf('/')));
@@ -143,10 +154,9 @@ final class KeyGates {
     private void hide(String lock, String gate, ByteString ofContender, EtcdRequest request) {
         if (state.existing(gate).getKv().getValue().equals(ofContender)) {
             request.budget().chargeWork(EtcdRequest.WORK_PER_WRITE);
-            locks.queues()
-                    .leader(LockKeyNames.nameOf(lock))
-                    .ifPresent(it -> show(gate, pseudonym(it), request.writes()));
-            request.writes().endRevision();
+            KeyWrites writes = new KeyWrites(state, locks);
+            locks.queues().leader(LockKeyNames.nameOf(lock)).ifPresent(it -> show(gate, pseudonym(it), writes));
+            writes.publish();
         }
     }
 

@@ -31,7 +31,7 @@ final class KeyRecipes {
         String lock = Bytes.encodeUtf8(name.value());
         StoredKeyValue same = state.key(lock);
         if (same != null && same.getRole() == Role.DATA && same.getKv().getLease() == 0) {
-            return Optional.of("the etcd key " + name + " has no lease, so it is no lock");
+            return Optional.of("the etcd key " + name + " has no lease, so it is not a lock");
         }
         // A stream would first count all keys of the range.
         Iterator<Map.Entry<String, StoredKeyValue>> below =

@@ -151,6 +151,7 @@ final class KeyTxn {
                         .exception();
             }
             request.requireChange(key, before);
+            refuseIfRevoked(before);
             if (put.getPrevKv()) {
                 response.setPrevKv(reads.output(before.getKv()));
             }
@@ -168,12 +169,24 @@ final class KeyTxn {
             after.setPrincipal(request.share().principal());
         }
         newLockKeys.assignRole(key, before, after.setKv(kv));
+        gates.recordValue(key, after, request);
         request.writes().write(key, after.build());
         if (request.state().keysOf(put.getLease()).size() > MAX_KEYS_PER_LEASE) {
             throw EtcdError.limitReached("a lease can have at most " + MAX_KEYS_PER_LEASE + " keys")
                     .exception();
         }
         return response;
+    }
+
+    /** A deposed leader could otherwise keep its key by moving it to a new lease. */
+    private void refuseIfRevoked(StoredKeyValue stored) {
+        LeaseRecord lease = request.state().lease(stored.getKv().getLease());
+        if (lease != null && lease.getIsRevoked()) {
+            throw EtcdError.own(
+                            EtcdCode.FAILED_PRECONDITION,
+                            "the put was refused, because an operator has revoked the lease of the key; delete the key, or wait until it expires")
+                    .exception();
+        }
     }
 
     private StoredKeyValue.Builder created(PutRequest put) {

@@ -324,6 +324,16 @@ class LeasedKeysTest {
     }
 
     @Test
+    void a_gate_also_hides_the_value_of_a_refused_put() {
+        store.apply(elect("first", "10.0.0.5"));
+        store.run(createIfMissing("job", 10));
+
+        assertThat(store.run(put("job", "10.0.0.5", 11)).getError()).contains("another client");
+
+        assertThat(values().getFirst()).startsWith("holdfast:");
+    }
+
+    @Test
     void a_full_store_does_not_grow_by_the_value_of_the_next_leader() {
         String large = "x".repeat(4_096);
         store.apply(elect("first", ""), elect("second", large));

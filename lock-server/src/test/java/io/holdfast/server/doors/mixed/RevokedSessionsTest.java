@@ -48,7 +48,13 @@ class RevokedSessionsTest {
             EtcdClients clients = new EtcdClients(table);
             clients.enqueue("leader", 1, "host-a");
             clients.put("other", 1);
-            return () -> clients.renew(1);
+            return () -> {
+                boolean isRenewed = clients.renew(1);
+                if (!isRenewed) {
+                    clients.put("other", 2); // a new lease must not save the key
+                }
+                return isRenewed;
+            };
         }
         ZooKeeperClients clients = new ZooKeeperClients(table);
         clients.create("/leader/latch-");
