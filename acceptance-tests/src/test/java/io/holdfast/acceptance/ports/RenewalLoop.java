@@ -37,6 +37,10 @@ final class RenewalLoop implements AutoCloseable {
         } catch (Exception e) {
             LoggerFactory.getLogger(RenewalLoop.class).debug("A renewal has failed, and is repeated", e);
         }
+        Duration took = Duration.ofNanos(System.nanoTime() - sentNanos);
+        if (took.compareTo(PAUSE) > 0) {
+            LoggerFactory.getLogger(RenewalLoop.class).warn("A renewal has taken {} ms", took.toMillis());
+        }
     }
 
     boolean isLost() {
