@@ -39,7 +39,7 @@ public record WaitEdge(
     public enum Blocking {
         /** The client has asked for a lock, which it gets only after the blocker. Older nodes report only this. */
         CERTAIN,
-        /** The client looks like that of a lock, or another holder of a semaphore can release a permit for it. */
+        /** The client can be a standby, or another holder of a semaphore can release a permit for it. */
         PROBABLE,
         /** The client is a standby in an election, or follows no known recipe for locks. */
         NONE

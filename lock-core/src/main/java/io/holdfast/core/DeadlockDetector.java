@@ -95,13 +95,14 @@ final class DeadlockDetector {
 
     private WaitForEdge.Blocking blocking(QueuedWaiter waiter, Lock lock) {
         if (!blocksThread(waiter)) {
-            return WaitForEdge.Blocking.NONE;
+            // The client of a plain lock can publish a value too.
+            return waiter.lease.keyspace().isEmpty() ? WaitForEdge.Blocking.PROBABLE : WaitForEdge.Blocking.NONE;
         }
         boolean isCertain = waiter.lease.keyspace().isEmpty() && (lock.capacity == 0 || lock.holders.size() <= 1);
         return isCertain ? WaitForEdge.Blocking.CERTAIN : WaitForEdge.Blocking.PROBABLE;
     }
 
-    /** {@return whether a waiter looks like the client of a lock} One that publishes a value is a standby. */
+    /** {@return whether a waiter looks like the client of a lock} One that publishes a value is usually a standby. */
     boolean blocksThread(QueuedWaiter waiter) {
         HostedKeyspace host = state.keyspaces.get(waiter.lease.keyspace());
         if (host != null && waiter.lease instanceof LeaseState.OfKey key) {

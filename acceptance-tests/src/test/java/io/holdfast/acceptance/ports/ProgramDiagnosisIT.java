@@ -65,9 +65,9 @@ class ProgramDiagnosisIT {
                             send(
                                     "redis",
                                     "AUTH " + token
-                                            + "\r\nXADD app/s * a b\r\nEVAL 'return cmsgpack.pack(1)' 0\r\nsecret-4711\r\nQUIT\r\n"))
+                                            + "\r\nXADD app/s * a b\r\nEVAL 'return cmsgpack.pack(1)' 0\r\nswordfish\r\nQUIT\r\n"))
                     .contains("unknown command");
-            assertThat(send("etcd", "GET /v2/keys/secret-4711 HTTP/1.1\r\nConnection: close\r\n\r\n"))
+            assertThat(send("etcd", "GET /v2/keys/swordfish HTTP/1.1\r\nConnection: close\r\n\r\n"))
                     .contains("not supported");
             assertThat(send("zookeeper", "wchs")).contains("not supported");
         }
@@ -83,7 +83,7 @@ class ProgramDiagnosisIT {
         assertThat(Files.readString(follower.log()))
                 .containsPattern("Unsupported request at the redis port from 127.0.0.1:\\d+: XADD")
                 .containsOnlyOnce("XADD")
-                .doesNotContain("4711");
+                .doesNotContainIgnoringCase("swordfish");
     }
 
     @Test
@@ -126,13 +126,16 @@ class ProgramDiagnosisIT {
     void doctor_names_a_lock_that_two_protocols_spell_differently() throws Exception {
         try (PortProgram etcd = connect("etcd");
                 PortProgram zookeeper = connect("zookeeper")) {
-            for (String name : List.of("/app/job", "/app/only-etcd", "app/only-etcd")) {
+            for (String name : List.of("/app/job", "/app/mail", "/app/only-etcd", "app/only-etcd")) {
                 assertThat(etcd.tryLock(name)).isPresent();
             }
             assertThat(zookeeper.tryLock("app/job")).isPresent();
+            assertThat(send("redis", "AUTH " + token + "\r\nSELECT 1\r\nSETNX app/mail a\r\nQUIT\r\n"))
+                    .contains(":1");
 
             assertThat(holdfast("doctor"))
                     .contains("may not exclude each other at /app/job: another protocol uses app/job")
+                    .contains("app/mail@redis-db1: another protocol uses /app/mail")
                     .doesNotContain("only-etcd");
         }
     }

@@ -11,14 +11,17 @@ import io.holdfast.cli.output.JsonObject;
 import io.holdfast.cli.output.LockJson;
 import io.holdfast.cli.output.LockText;
 import io.holdfast.cli.output.Printer;
+import io.holdfast.client.ClusterStatus;
 import io.holdfast.client.Holder;
 import io.holdfast.client.HoldfastClient;
+import io.holdfast.client.HoldfastException;
 import io.holdfast.client.LockInfo;
 import io.holdfast.client.Notice;
 import io.holdfast.client.Revocation;
 import io.holdfast.client.SessionKeys;
 import io.holdfast.client.TokenCheck;
 import io.holdfast.core.model.Bounds;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.protocol.InvisibleCharacters;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -39,7 +42,7 @@ import picocli.CommandLine.Spec;
             "",
             "With NAME alone, shows who holds the lock and how to revoke it. Without --yes, nothing is changed.",
             "The holder sees the notice and its reason at its next renewal, usually within a third of its TTL, and has the rest of --grace to stop. Then the next client in the queue gets the lock. Only the fencing token stops a holder that writes on.",
-            "Most ZooKeeper and etcd programs watch only their session or lease, and do not notice this. With --end-session, that can no longer be renewed, and all its nodes or keys are deleted at the latest after --grace. Run the command without --yes to see them.",
+            "Most ZooKeeper and etcd programs watch only their session or lease, and do not notice this. With --end-session, the session or lease can no longer be renewed, and all its nodes or keys are deleted at the latest after --grace. Run the command without --yes to see them.",
             "Exit code: 0 revoked or shown, 1 nobody holds the lock with that token.",
             "",
             "Examples:",
@@ -97,6 +100,7 @@ public final class RevokeCommand extends ClientCommand {
             throw MissingHold.failure(client, name, spec, "revoke", this::missing);
         }
         if (endsSession) {
+            requireFeatureLevel(client);
             sessionKeys = Optional.of(client.inspect().sessionKeys(name, token));
         }
         if (!isConfirmed) {
@@ -113,6 +117,9 @@ public final class RevokeCommand extends ClientCommand {
         return switch (result) {
             case Revocation.Revoking it -> {
                 Duration left = it.holder().notice().map(Notice::remaining).orElse(Duration.ZERO);
+                if (sessionKeys.filter(keys -> keys.count() > 0).isPresent()) {
+                    left = it.holder().remaining(); // the session ends with the grace period or its TTL
+                }
                 ExitCode shown = print(
                         json(token, "REVOKING").put("holder", LockJson.holder(it.holder())),
                         InvisibleCharacters.showName(name) + " is revoked; " + LockText.name(it.holder()) + " has "
@@ -129,6 +136,19 @@ public final class RevokeCommand extends ClientCommand {
 
             case Revocation.NotHeld no -> throw notHeld(token, no.holder());
         };
+    }
+
+    /** An older leader would only answer that it does not know the method. */
+    private static void requireFeatureLevel(HoldfastClient client) throws InterruptedException {
+        int level = client.admin().nodes().nodes().stream()
+                .mapToInt(ClusterStatus.Node::featureLevel)
+                .max()
+                .orElse(0);
+        if (level > 0 && level < FeatureLevel.REVOKED_SESSIONS) {
+            throw new HoldfastException.FeatureLevelTooLow("--end-session needs feature level "
+                    + FeatureLevel.REVOKED_SESSIONS + ", but the cluster is at level " + level
+                    + "; upgrade all nodes, or stop the process of the holder");
+        }
     }
 
     private String sessionText() {

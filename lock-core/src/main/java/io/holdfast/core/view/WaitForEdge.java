@@ -26,7 +26,7 @@ public record WaitForEdge(
     public enum Blocking {
         /** The waiter has asked for a lock, which it gets only after the blocker. */
         CERTAIN,
-        /** The waiter looks like the client of a lock, or another holder of a semaphore can release a permit for it. */
+        /** The waiter can be a standby, or another holder of a semaphore can release a permit for it. */
         PROBABLE,
         /** The waiter is a standby in an election, or follows no known recipe for locks. */
         NONE

@@ -25,7 +25,7 @@ import java.util.stream.Collectors;
  *
  * <p>The threads of busy processes form such cycles all the time, and resolve them. So only waits and holds count that
  * have lasted for a while, and a process that waits for itself does not count. Neither does a semaphore, of which any
- * holder can release a permit, nor a waiter that blocks no thread.
+ * holder can release a permit, nor a waiter that blocks no thread or publishes a value.
  */
 final class ProbableDeadlock {
     static final long MIN_AGE_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -56,7 +56,7 @@ final class ProbableDeadlock {
 
     private static BlockedLock withWaiters(LockView lock, Set<LeaseOwner> owners) {
         List<WaiterView> blocked = lock.waiters().stream()
-                .filter(it -> owners.contains(it.owner()))
+                .filter(it -> owners.contains(it.owner()) && it.terms().value().isEmpty())
                 .toList();
         return new BlockedLock(lock.name(), lock.holders(), blocked);
     }

@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -73,12 +74,15 @@ final class RecipeSearch {
 
     private static Optional<String> otherSpelling(LockTable table, LockName name) {
         String plain = ADDITIONS.matcher(name.value()).replaceAll("");
-        if (plain.equals(name.value()) || Bounds.name(plain).isPresent()) {
-            return Optional.empty();
-        }
-        Set<String> users = table.keyspacesOf(new LockName(plain));
-        return users.isEmpty() || users.equals(table.keyspacesOf(name))
-                ? Optional.empty()
-                : Optional.of("another protocol uses " + plain + ", which is a different lock");
+        // Each pair is reported once, at the name that comes later in this list.
+        return Stream.of(plain, "/" + plain, plain + "/", "/" + plain + "/")
+                .takeWhile(it -> !it.equals(name.value()))
+                .filter(it -> Bounds.name(it).isEmpty())
+                .filter(it -> {
+                    Set<String> users = table.keyspacesOf(new LockName(it));
+                    return !users.isEmpty() && !users.equals(table.keyspacesOf(name));
+                })
+                .findFirst()
+                .map(it -> "another protocol uses " + it + ", which is a different lock");
     }
 }

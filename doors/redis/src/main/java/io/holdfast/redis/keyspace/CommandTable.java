@@ -122,11 +122,11 @@ public final class CommandTable {
         }
     }
 
-    static boolean isUnsupported(String name) {
+    public static boolean isUnsupported(String name) {
         return UNSUPPORTED.contains(name);
     }
 
-    static boolean isConnectionCommand(String name) {
+    public static boolean isConnectionCommand(String name) {
         return CONNECTION.contains(name);
     }
 

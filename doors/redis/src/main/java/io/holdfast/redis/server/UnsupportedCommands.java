@@ -1,5 +1,6 @@
 package io.holdfast.redis.server;
 
+import io.holdfast.redis.keyspace.CommandTable;
 import io.holdfast.redis.value.RedisReply;
 import java.util.Locale;
 import java.util.Optional;
@@ -10,8 +11,7 @@ import java.util.regex.Pattern;
 final class UnsupportedCommands {
     private static final int MAX_EXAMINED_CHARS = 200;
 
-    // A word with other characters is no command, and can be a password.
-    private static final Pattern COMMAND = Pattern.compile("ERR unknown command '([A-Za-z._-]{1,24})'");
+    private static final Pattern COMMAND = Pattern.compile("ERR unknown command '([^']*)'");
     private static final Pattern SUBCOMMAND =
             Pattern.compile("ERR unknown subcommand '([A-Za-z_-]{1,24})'\\. Try ([A-Z]+) HELP");
 
@@ -24,7 +24,10 @@ final class UnsupportedCommands {
         String text = error.text().substring(0, Math.min(error.text().length(), MAX_EXAMINED_CHARS));
         Matcher command = COMMAND.matcher(text);
         if (command.lookingAt()) {
-            return Optional.of(command.group(1).toUpperCase(Locale.ROOT));
+            // Any other word can be a password.
+            String name = command.group(1).toLowerCase(Locale.ROOT);
+            boolean isOfRedis = CommandTable.isUnsupported(name) || CommandTable.isConnectionCommand(name);
+            return Optional.of(isOfRedis ? name.toUpperCase(Locale.ROOT) : "an unknown command");
         }
         Matcher subcommand = SUBCOMMAND.matcher(text);
         if (subcommand.lookingAt()) {

@@ -51,8 +51,9 @@ final class NodeRecipes {
                 .or(() -> find(
                         Stream.ofNullable(tree.get(path)).toList(),
                         NodeRecipes::isPersistentData,
-                        "is persistent, so it is no lock"))
-                .or(() -> find(tree.children(path), NodeRecipes::isPersistentData, "is persistent, so it is no lock"));
+                        "is persistent, so it is not a lock"))
+                .or(() ->
+                        find(tree.children(path), NodeRecipes::isPersistentData, "is persistent, so it is not a lock"));
     }
 
     /** Uses no stream, which would first count all nodes of a view. */

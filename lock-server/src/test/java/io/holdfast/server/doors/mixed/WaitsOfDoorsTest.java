@@ -2,6 +2,8 @@ package io.holdfast.server.doors.mixed;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.core.model.HoldMode;
+import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.view.WaitForEdge;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -41,6 +43,18 @@ class WaitsOfDoorsTest {
         clients.enqueue("job", "lock");
 
         assertOnlyTheLockCounts("zookeeper");
+    }
+
+    @Test
+    void a_value_or_a_second_holder_of_a_semaphore_makes_a_wait_uncertain() {
+        for (String owner : List.of("a", "b", "c")) {
+            table.run(table.acquireCommand("job", owner));
+            table.run(table.acquireCommand("leader", owner, new HoldTerms(HoldMode.EXCLUSIVE, owner, 0)));
+            table.run(table.acquireCommand("pool", owner, new HoldTerms(new HoldMode.Permits(1, 2), "", 0)));
+        }
+
+        assertThat(table.table.waitForGraph(10).edges().stream().map(it -> it.name() + " " + it.blocking()))
+                .containsOnly("job CERTAIN", "leader PROBABLE", "pool PROBABLE");
     }
 
     private void assertOnlyTheLockCounts(String keyspace) {
