@@ -252,9 +252,9 @@ public final class Holds {
     }
 
     /**
-     * Does the same as {@link #revoke}, and also ends the ZooKeeper session or the etcd lease of the holder. Its
-     * renewals are refused at once, and {@linkplain Inspection#sessionKeys all its nodes or keys} are deleted at the
-     * latest after the grace period. Needs the permission to revoke all locks.
+     * Does the same as {@link #revoke}, and also ends the ZooKeeper session or the etcd lease of the holder.
+     * {@linkplain Inspection#sessionKeys All its nodes or keys} are deleted at the latest after the grace period. Needs
+     * the permission to revoke all locks.
      *
      * @param name the lock
      * @param token the token of the hold

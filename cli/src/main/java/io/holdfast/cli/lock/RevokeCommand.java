@@ -42,7 +42,7 @@ import picocli.CommandLine.Spec;
             "",
             "With NAME alone, shows who holds the lock and how to revoke it. Without --yes, nothing is changed.",
             "The holder sees the notice and its reason at its next renewal, usually within a third of its TTL, and has the rest of --grace to stop. Then the next client in the queue gets the lock. Only the fencing token stops a holder that writes on.",
-            "Most ZooKeeper and etcd programs watch only their session or lease, and do not notice this. With --end-session, the session or lease can no longer be renewed, and all its nodes or keys are deleted at the latest after --grace. Run the command without --yes to see them.",
+            "Most ZooKeeper and etcd programs watch only their session or lease, and do not notice this. With --end-session, the session or lease ends too, with all its nodes or keys, at the latest after --grace. Run the command without --yes to see them.",
             "Exit code: 0 revoked or shown, 1 nobody holds the lock with that token.",
             "",
             "Examples:",
@@ -117,7 +117,7 @@ public final class RevokeCommand extends ClientCommand {
         return switch (result) {
             case Revocation.Revoking it -> {
                 Duration left = it.holder().notice().map(Notice::remaining).orElse(Duration.ZERO);
-                if (sessionKeys.filter(keys -> keys.count() > 0).isPresent()) {
+                if (endsSession && it.holder().ownerLabel().equals(ZOOKEEPER_LABEL)) {
                     left = it.holder().remaining(); // the session ends with the grace period or its TTL
                 }
                 ExitCode shown = print(
@@ -169,7 +169,7 @@ public final class RevokeCommand extends ClientCommand {
     private void noteNextRenewal(Holder holder, Duration left) {
         boolean hasChosenGrace = spec.commandLine().getParseResult().hasMatchedOption("--grace");
         Optional<String> text =
-                endsSession ? renewalWarning(holder, left, hasChosenGrace) : warning(holder, left, hasChosenGrace);
+                endsSession ? sessionWarning(holder, left, hasChosenGrace) : warning(holder, left, hasChosenGrace);
         text.ifPresent(Printer::note);
     }
 
@@ -187,6 +187,13 @@ public final class RevokeCommand extends ClientCommand {
                             + " notices this; the fencing token stops all others. To end the session too, use --end-session");
         }
         return renewalWarning(holder, left, hasChosenGrace);
+    }
+
+    private static Optional<String> sessionWarning(Holder holder, Duration left, boolean hasChosenGrace) {
+        return holder.ownerLabel().equals(ETCD_LABEL)
+                ? Optional.of(
+                        "an etcd client learns of this at its first renewal after the grace period; until then it can work beside its successor")
+                : renewalWarning(holder, left, hasChosenGrace);
     }
 
     private static Optional<String> renewalWarning(Holder holder, Duration left, boolean hasChosenGrace) {

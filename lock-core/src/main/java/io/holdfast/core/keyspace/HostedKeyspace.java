@@ -153,8 +153,8 @@ public interface HostedKeyspace {
     }
 
     /**
-     * Refuses all further renewals of the session of a request, so that its client learns of a revocation. Does nothing
-     * if the request has no session. Must not change the lock table.
+     * Sets an end for the session of a request that no renewal can move, so that its client learns of a revocation.
+     * Does nothing if the request has no session. Must not change the lock table.
      *
      * @param name the lock
      * @param owner the name of the request

@@ -381,12 +381,7 @@ public final class EtcdKeyspace implements HostedKeyspace {
     @Override
     public void revokeSession(LockName name, LeaseOwner.OneShot owner, long deadlineNanos) {
         findLease(name, owner)
-                .ifPresent(lease -> state.setLease(
-                        lease.getId(),
-                        lease.toBuilder()
-                                .setIsRevoked(true)
-                                .setDeadlineNanos(Math.min(deadlineNanos, lease.getDeadlineNanos()))
-                                .build()));
+                .ifPresent(lease -> state.setLease(lease.getId(), LeaseRequests.revokedAt(lease, deadlineNanos)));
     }
 
     @Override

@@ -47,15 +47,14 @@ record EtcdRequest(
     }
 
     /**
-     * {@return a lease that can be renewed and can get keys; null for any other} A revoked lease cannot. Neither can
-     * one from before a restore: its client can have got a lock after the backup, and only the end of the lease tells
-     * it of the loss (invariant I10). The client can also have renewed it since, so its deadline is too early for a new
-     * lock (invariant I3).
+     * {@return a lease that can be renewed and can get keys; null for any other} A lease from before a restore cannot:
+     * its client can have got a lock after the backup, and only the end of the lease tells it of the loss (invariant
+     * I10). The client can also have renewed it since, so its deadline is too early for a new lock (invariant I3).
      */
     @Nullable
     LeaseRecord usableLease(long id) {
         LeaseRecord lease = liveLease(id);
-        return lease == null || lease.getIsRevoked() || lease.getRestores() != restores ? null : lease;
+        return lease == null || lease.getRestores() != restores ? null : lease;
     }
 
     /** Refuses to change a key of a lock without the permission for that lock, whose name is shorter than the key. */

@@ -71,8 +71,8 @@ final class KeyTxn {
         }
         boolean succeeds = txn.getCompareList().stream().allMatch(reads::isTrue);
         branches.add(succeeds);
-        if (!succeeds) {
-            txn.getSuccessList().forEach(it -> refuseEndingLease(it.getRequestPut()));
+        if (!succeeds && request.restores() > 0) {
+            txn.getSuccessList().forEach(it -> refuseLeaseFromBackup(it.getRequestPut()));
         }
         for (RequestOp operation : succeeds ? txn.getSuccessList() : txn.getFailureList()) {
             request.budget().chargeWork(1);
@@ -84,11 +84,8 @@ final class KeyTxn {
         }
     }
 
-    /**
-     * Go's {@code Mutex} takes a key that exists for a new grant. That is wrong if its lease is revoked or from a
-     * backup.
-     */
-    private void refuseEndingLease(PutRequest put) {
+    /** Go's {@code Mutex} takes a key that exists for a new grant. One from a backup has too low a token for that. */
+    private void refuseLeaseFromBackup(PutRequest put) {
         if (request.liveLease(put.getLease()) != null && request.usableLease(put.getLease()) == null) {
             throw EtcdError.LEASE_NOT_FOUND.exception();
         }
@@ -151,7 +148,7 @@ final class KeyTxn {
                         .exception();
             }
             request.requireChange(key, before);
-            refuseIfRevoked(before);
+
             if (put.getPrevKv()) {
                 response.setPrevKv(reads.output(before.getKv()));
             }
@@ -176,17 +173,6 @@ final class KeyTxn {
                     .exception();
         }
         return response;
-    }
-
-    /** A deposed leader could otherwise keep its key by moving it to a new lease. */
-    private void refuseIfRevoked(StoredKeyValue stored) {
-        LeaseRecord lease = request.state().lease(stored.getKv().getLease());
-        if (lease != null && lease.getIsRevoked()) {
-            throw EtcdError.own(
-                            EtcdCode.FAILED_PRECONDITION,
-                            "the put was refused, because an operator has revoked the lease of the key; delete the key, or wait until it expires")
-                    .exception();
-        }
     }
 
     private StoredKeyValue.Builder created(PutRequest put) {

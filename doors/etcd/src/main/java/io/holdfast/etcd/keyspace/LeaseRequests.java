@@ -65,13 +65,18 @@ final class LeaseRequests {
         request.budget().chargeWork(EtcdRequest.WORK_PER_WRITE);
         // The longest TTL plus the lease time can exceed the range of a long.
         long ttlNanos = Math.min(lease.getTtlSeconds() * NANOS_PER_SECOND, Long.MAX_VALUE - 1 - request.nowNanos());
+        long shownSeconds = lease.getTtlSeconds();
+        if (lease.hasRevokedAtNanos()) {
+            ttlNanos = Math.min(ttlNanos, lease.getRevokedAtNanos() - request.nowNanos());
+            shownSeconds = Math.max(1, ttlNanos / NANOS_PER_SECOND); // 0 would say that the lease has ended
+        }
         request.writes()
                 .setLease(
                         lease.getId(),
                         lease.setDeadlineNanos(request.nowNanos() + ttlNanos).build());
         return LeaseResponse.newBuilder()
                 .setID(lease.getId())
-                .setTTL(lease.getTtlSeconds())
+                .setTTL(shownSeconds)
                 .build();
     }
 
@@ -84,6 +89,18 @@ final class LeaseRequests {
         request.budget().chargeWork((1L + request.state().keysOf(id).size()) * EtcdRequest.WORK_PER_WRITE);
         remove(request.state(), id, request.writes());
         return EmptyResponse.getDefaultInstance();
+    }
+
+    /**
+     * {@return a lease that ends at a time at the latest} It stays usable until then. If a renewal were refused while
+     * its keys exist, Patroni would put its key again with a new lease, and stay the leader.
+     */
+    static LeaseRecord revokedAt(LeaseRecord lease, long nanos) {
+        long end = lease.hasRevokedAtNanos() ? Math.min(nanos, lease.getRevokedAtNanos()) : nanos;
+        return lease.toBuilder()
+                .setRevokedAtNanos(end)
+                .setDeadlineNanos(Math.min(end, lease.getDeadlineNanos()))
+                .build();
     }
 
     /** Deletes a lease, and all its keys in one revision. */

@@ -90,13 +90,13 @@ record EtcdClients(SharedTable table) implements ProtocolClients {
         run(command().setPut(PutRequest.newBuilder().setKey(bytes(key)).setLease(lease)));
     }
 
-    boolean renew(long lease) {
+    /** {@return the TTL in the answer to a renewal} */
+    long renew(long lease) {
         return parse(
-                                LeaseResponse.parser(),
-                                run(command().setKeepAlive(LeaseId.newBuilder().setID(lease)))
-                                        .getResponse())
-                        .getTTL()
-                > 0;
+                        LeaseResponse.parser(),
+                        run(command().setKeepAlive(LeaseId.newBuilder().setID(lease)))
+                                .getResponse())
+                .getTTL();
     }
 
     /** The Go mutex holds the lock at once if its txn sees its own key as the oldest. */

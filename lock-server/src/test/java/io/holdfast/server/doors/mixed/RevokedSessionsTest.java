@@ -6,12 +6,11 @@ import io.holdfast.core.command.Command;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.LockName;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A revocation with the session tells the holder at once, and ends all its locks after the grace period. */
+/** A revocation with the session ends all locks of the holder, at the latest after the grace period. */
 class RevokedSessionsTest {
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
     private static final LockName LEADER = new LockName("leader");
@@ -19,20 +18,22 @@ class RevokedSessionsTest {
     private final SharedTable table = new SharedTable();
 
     @ParameterizedTest
-    @CsvSource({"etcd, 3, 3", "etcd, 30, 10", "zookeeper, 3, 3", "zookeeper, 30, 10"})
-    void renewals_are_refused_and_the_locks_end_with_the_grace_period_or_the_ttl(String door, int grace, int end) {
-        BooleanSupplier renewal = holdTwoLocks(door);
+    @CsvSource({"3, 3", "30, 10"})
+    void a_zookeeper_client_is_told_at_once_and_its_locks_end_with_the_grace_period_or_the_ttl(int grace, int end) {
+        ZooKeeperClients clients = new ZooKeeperClients(table);
+        clients.create("/leader/latch-");
+        clients.create("/other");
         FencingToken token = table.holders("leader").getFirst().token();
         assertThat(table.table.keysOfSession(LEADER, token)).hasSize(2);
 
         table.run(revocation(new FencingToken(token.value() - 1), grace, true));
         table.run(revocation(token, grace, false));
-        assertThat(renewal.getAsBoolean()).isTrue();
+        assertThat(clients.renew()).isTrue();
         table.run(revocation(token, grace, true));
         table.restore(0);
 
         table.pass(end * SECOND - 1);
-        assertThat(renewal.getAsBoolean()).isFalse();
+        assertThat(clients.renew()).isFalse();
         assertThat(table.table.lockCount()).isEqualTo(2);
         table.pass(1);
         assertThat(table.table.lockCount()).isZero();
@@ -43,23 +44,27 @@ class RevokedSessionsTest {
         assertThat(revocation(new FencingToken(1), 0, true).featureLevel()).isEqualTo(10);
     }
 
-    private BooleanSupplier holdTwoLocks(String door) {
-        if (door.equals("etcd")) {
-            EtcdClients clients = new EtcdClients(table);
-            clients.enqueue("leader", 1, "host-a");
-            clients.put("other", 1);
-            return () -> {
-                boolean isRenewed = clients.renew(1);
-                if (!isRenewed) {
-                    clients.put("other", 2); // a new lease must not save the key
-                }
-                return isRenewed;
-            };
-        }
-        ZooKeeperClients clients = new ZooKeeperClients(table);
-        clients.create("/leader/latch-");
-        clients.create("/other");
-        return clients::renew;
+    @Test
+    void an_etcd_lease_can_be_renewed_for_as_long_as_its_keys_exist() {
+        EtcdClients clients = new EtcdClients(table);
+        clients.enqueue("leader", 1, "host-a");
+        clients.put("other", 1);
+        FencingToken token = table.holders("leader").getFirst().token();
+        assertThat(table.table.keysOfSession(LEADER, token)).containsExactly("leader/1", "other");
+
+        table.run(revocation(token, 15, true));
+        table.run(revocation(token, 60, true));
+        table.restore(0);
+
+        assertThat(clients.renew(1)).isEqualTo(SharedTable.TTL);
+        table.pass(8 * SECOND);
+        assertThat(clients.renew(1)).isEqualTo(7);
+        table.pass(7 * SECOND - 1);
+        assertThat(clients.renew(1)).isEqualTo(1);
+        assertThat(table.table.lockCount()).isEqualTo(2);
+        table.pass(1);
+        assertThat(clients.renew(1)).isZero();
+        assertThat(table.table.lockCount()).isZero();
     }
 
     private Command revocation(FencingToken token, int graceSeconds, boolean endsSession) {
