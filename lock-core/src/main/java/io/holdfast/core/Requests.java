@@ -198,7 +198,10 @@ final class Requests {
         grants.revoke(hold, command.graceNanos(), command.reason(), command.by());
         HostedKeyspace keyspace = state.keyspaces.get(hold.lease.keyspace());
         if (command.endsSession() && keyspace != null && hold.lease instanceof LeaseState.OfKey key) {
-            keyspace.revokeSession(hold.name(), key.owner(), state.clockNanos() + command.graceNanos());
+            keyspace.revokeSession(
+                    hold.name(),
+                    key.owner(),
+                    Objects.requireNonNull(hold.notice).deadlineNanos());
         }
         if (!hold.isExpired(state.clockNanos())) {
             return new Outcome.Revoking(hold.view(state.clockNanos()));

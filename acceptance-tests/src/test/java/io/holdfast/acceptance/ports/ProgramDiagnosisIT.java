@@ -141,7 +141,7 @@ class ProgramDiagnosisIT {
     }
 
     @Test
-    void revoke_shows_what_ends_with_a_session_and_the_leader_stops_before_its_locks_pass_on() throws Exception {
+    void revoke_shows_what_ends_with_a_session_and_ends_it_after_the_grace_period() throws Exception {
         try (PortProgram program = connect("zookeeper");
                 HoldfastClient limited = cluster.client(token)) {
             Holding leader = program.lockAndOnlyRenew("app/leader");
@@ -155,10 +155,11 @@ class ProgramDiagnosisIT {
             assertThat(leader.isLost()).isFalse();
 
             assertThat(holdfast(revoke + " --yes --output json")).containsPattern("\"keyCount\": ?2");
-            PortScenarios.await("the leader stops").until(leader::isLost);
+
             assertThat(cluster.operator().check("app/other", other.token())).isInstanceOf(TokenCheck.Current.class);
 
             holdfast(revoke + " --yes --grace 0s");
+            PortScenarios.await("the leader stops").until(leader::isLost);
             assertThat(cluster.operator().get("app/leader", false)).isEmpty();
             PortScenarios.await("the end of the session")
                     .until(() -> cluster.operator().get("app/other", false).isEmpty());

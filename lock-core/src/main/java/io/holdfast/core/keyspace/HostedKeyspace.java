@@ -153,8 +153,9 @@ public interface HostedKeyspace {
     }
 
     /**
-     * Sets an end for the session of a request that no renewal can move, so that its client learns of a revocation.
-     * Does nothing if the request has no session. Must not change the lock table.
+     * Sets an end for the session of a request that no renewal can move. Its client must not be told that the session
+     * has ended before its keys are deleted, because no original server does that. Does nothing if the request has no
+     * session. Must not change the lock table.
      *
      * @param name the lock
      * @param owner the name of the request

@@ -101,7 +101,11 @@ final class TreeSessions {
 
     private Result resume(SessionStep.Handshake handshake, long nowNanos) {
         TreeSession session = live(handshake.session(), nowNanos);
-        if (session == null || session.secret.isEmpty() || !session.secret.equals(handshake.secret())) {
+        if (session != null && session.secret.isEmpty()) {
+            // It is revoked. After "expired", kazoo would take the remaining nodes for those of its next session.
+            return Result.REFUSED;
+        }
+        if (session == null || !session.secret.equals(handshake.secret())) {
             return Result.EXPIRED;
         }
         if (handshake.seenZxid() > session.zxid && !handshake.isSeenAfterRestore()) {
@@ -138,8 +142,8 @@ final class TreeSessions {
     }
 
     /**
-     * Takes a session from its connection for good. Its client is told that it has expired, but its nodes stay until
-     * the deadline, so that the client can stop its work first.
+     * Takes a session from its connection for good. To its client, this is a network partition until the session
+     * expires, at the latest at the deadline.
      */
     void revoke(TreeSession session, long deadlineNanos) {
         session.secret = "";

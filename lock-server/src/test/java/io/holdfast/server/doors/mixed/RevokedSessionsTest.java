@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.LockName;
+import io.holdfast.zookeeper.tree.SessionStep;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -19,7 +20,7 @@ class RevokedSessionsTest {
 
     @ParameterizedTest
     @CsvSource({"3, 3", "30, 10"})
-    void a_zookeeper_client_is_told_at_once_and_its_locks_end_with_the_grace_period_or_the_ttl(int grace, int end) {
+    void a_zookeeper_client_is_disconnected_and_learns_of_the_expiry_only_when_its_nodes_are_gone(int grace, int end) {
         ZooKeeperClients clients = new ZooKeeperClients(table);
         clients.create("/leader/latch-");
         clients.create("/other");
@@ -28,14 +29,15 @@ class RevokedSessionsTest {
 
         table.run(revocation(new FencingToken(token.value() - 1), grace, true));
         table.run(revocation(token, grace, false));
-        assertThat(clients.renew()).isTrue();
-        table.run(revocation(token, grace, true));
+        assertThat(clients.renew().isLive()).isTrue();
+        table.run(revocation(token, 60, true)); // the earlier end counts
         table.restore(0);
 
         table.pass(end * SECOND - 1);
-        assertThat(clients.renew()).isFalse();
+        assertThat(clients.renew()).isEqualTo(SessionStep.Result.REFUSED);
         assertThat(table.table.lockCount()).isEqualTo(2);
         table.pass(1);
+        assertThat(clients.renew()).isEqualTo(SessionStep.Result.EXPIRED);
         assertThat(table.table.lockCount()).isZero();
     }
 

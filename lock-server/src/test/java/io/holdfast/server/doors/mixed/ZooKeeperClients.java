@@ -92,16 +92,15 @@ final class ZooKeeperClients implements ProtocolClients {
         clients.getFirst().create(path, path.endsWith("-") ? EPHEMERAL_SEQUENTIAL : EPHEMERAL);
     }
 
-    /** {@return whether the first client can continue its session, with a ping or else with a new connection} */
-    boolean renew() {
-        Client client = clients.getFirst();
-        return Stream.of(
-                        new SessionStep.Renewal(client.session, 1, 0),
-                        new SessionStep.Handshake(client.session, "secret", 0, 0, true))
-                .anyMatch(step -> client.run(new TreeCommand.Steps(List.of(step)))
-                        .results()
-                        .getFirst()
-                        .isLive());
+    /** {@return the result of a ping of the first client, or if that fails, of a new connection} */
+    SessionStep.Result renew() {
+        long session = clients.getFirst().session;
+        SessionStep.Result ping = run(new SessionStep.Renewal(session, 1, 0));
+        return ping.isLive() ? ping : run(new SessionStep.Handshake(session, "secret", 0, 0, true));
+    }
+
+    private SessionStep.Result run(SessionStep step) {
+        return observer.run(new TreeCommand.Steps(List.of(step))).results().getFirst();
     }
 
     /** {@return the nodes whose clients believe that they hold the lock} */
