@@ -152,6 +152,17 @@
     <xchart.version>3.8.8</xchart.version>
     <batik.version>1.19</batik.version>
 
+    <!-- The programs of docs/developers/programs.md. .ci/install-tools reads these lines. -->
+    <!-- This Camel has two leaders (CAMEL-24457), except with the newer version of its ZooKeeper component. -->
+    <camel.version>4.18.0</camel.version>
+    <camel-zookeeper.version>4.18.5</camel-zookeeper.version>
+    <flink.version>2.2.0</flink.version>
+    <rabbitmq.version>4.2.5</rabbitmq.version>
+    <spark.version>4.1.2</spark.version>
+    <vault.version>2.0.1</vault.version>
+    <!-- The newest JDK that both Flink and Spark support. -->
+    <jdk-of-programs.version>21</jdk-of-programs.version>
+
     <!-- The libraries for applications set these to false. -->
     <maven.source.skip>true</maven.source.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>
@@ -163,6 +174,7 @@
     <!-- The newest version that uses Jackson 2. -->
     <kubernetes-model.version>7.9.0</kubernetes-model.version>
 
+    <maven-dependency-plugin.version>3.9.0</maven-dependency-plugin.version>
     <errorprone.version>2.46.0</errorprone.version>
     <nullaway.version>0.13.4</nullaway.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
@@ -624,7 +636,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-dependency-plugin</artifactId>
-          <version>3.9.0</version>
+          <version>${maven-dependency-plugin.version}</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
