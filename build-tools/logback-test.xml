@@ -6,6 +6,8 @@
       <pattern>%d{HH:mm:ss.SSS} %-5level [%thread] %logger{20} - %msg%n</pattern>
     </encoder>
   </appender>
+  <!-- The steps and the output of real programs. -->
+  <logger name="io.holdfast.acceptance.programs" level="INFO"/>
   <root level="WARN">
     <appender-ref ref="console"/>
   </root>

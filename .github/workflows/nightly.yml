@@ -19,7 +19,7 @@ jobs:
           - models control jdk-21 kazoo jetcd curator many-clients simulation
           - mutants neighbours planted
           - hosts kubernetes
-          - tests
+          - tests programs
           - seeds
           - matrix
           - long-run

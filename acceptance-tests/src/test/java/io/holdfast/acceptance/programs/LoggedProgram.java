@@ -1,5 +1,6 @@
 package io.holdfast.acceptance.programs;
 
+import io.holdfast.jepsen.network.SystemCommand;
 import io.holdfast.jepsen.process.Reaper;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -24,6 +25,22 @@ final class LoggedProgram implements AutoCloseable {
 
     List<String> output() throws IOException {
         return Files.readAllLines(log);
+    }
+
+    /** {@return the lines of the output that contain a text} */
+    List<String> linesWith(String text) throws IOException {
+        return output().stream().filter(line -> line.contains(text)).toList();
+    }
+
+    boolean isAlive() {
+        return process.isAlive();
+    }
+
+    /** {@return whether the process has an open TCP connection to an address} */
+    boolean isConnectedTo(String address) {
+        String port = address.substring(address.lastIndexOf(':'));
+        return SystemCommand.run("ss", "-Htnp", "state", "established", "dport", "=", port)
+                .contains("pid=" + process.pid() + ",");
     }
 
     /** Fails with the output if the process has ended. */

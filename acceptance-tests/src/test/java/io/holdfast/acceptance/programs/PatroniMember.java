@@ -3,9 +3,6 @@ package io.holdfast.acceptance.programs;
 import io.holdfast.jepsen.network.SystemCommand;
 import io.holdfast.statemachine.port.Ports;
 import java.io.IOException;
-import java.net.HttpURLConnection;
-import java.net.Proxy;
-import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -13,7 +10,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** Patroni and its PostgreSQL server, both from Debian. */
-final class PatroniMember implements AutoCloseable {
+final class PatroniMember implements Contender {
     @SuppressWarnings("InlineFormatString") // too long for the constructor
     private static final String CONFIG = """
             scope: main
@@ -91,19 +88,28 @@ final class PatroniMember implements AutoCloseable {
     /** {@return whether Patroni confirms a role, as it does for a load balancer: primary or replica} */
     boolean hasRole(String role) throws IOException {
         patroni.requireAlive();
-        var http = (HttpURLConnection)
-                URI.create("http://127.0.0.1:" + apiPort + "/" + role).toURL().openConnection(Proxy.NO_PROXY);
-        try {
-            return http.getResponseCode() == HttpURLConnection.HTTP_OK;
-        } catch (IOException notListeningYet) {
-            return false;
-        } finally {
-            http.disconnect();
-        }
+        return HttpAnswer.get(apiPort, "/" + role).isOk();
+    }
+
+    @Override
+    public LoggedProgram process() {
+        return patroni;
+    }
+
+    /** Asks for the role of PostgreSQL, which accepts writes also if Patroni has lost the lock. */
+    @Override
+    public boolean isLeader() {
+        return HttpAnswer.get(apiPort, "/patroni").json().path("role").asText().matches("master|primary");
+    }
+
+    @Override
+    public boolean isStandby() throws IOException {
+        return hasRole("replica");
     }
 
     /** Ends Patroni and PostgreSQL without a word to the store, as the loss of their host does. */
-    void crash() throws IOException {
+    @Override
+    public void crash() throws IOException {
         patroni.kill();
         // Patroni detaches the server, so it is not a child process.
         Path data = folder.resolve("data");
@@ -111,13 +117,6 @@ final class PatroniMember implements AutoCloseable {
             String pgCtl = binaries().resolve("pg_ctl").toString();
             String unused = SystemCommand.run(unprivileged(pgCtl, "stop", "--mode=immediate", "--pgdata=" + data)
                     .toArray(String[]::new));
-        }
-    }
-
-    @Override
-    public void close() throws IOException {
-        try (patroni) {
-            crash();
         }
     }
 }

@@ -1,4 +1,4 @@
-/** Real programs that were written for etcd or ZooKeeper, unchanged on real nodes. */
+/** Real programs that were written for Redis, etcd or ZooKeeper, unchanged on real nodes. */
 @NullMarked
 package io.holdfast.acceptance.programs;
 
