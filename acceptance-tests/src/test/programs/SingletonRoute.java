@@ -1,6 +1,7 @@
 import java.util.List;
 import org.apache.camel.CamelContext;
 import org.apache.camel.builder.RouteBuilder;
+import org.apache.camel.component.zookeeper.ZooKeeperCuratorConfiguration;
 import org.apache.camel.component.zookeeper.cluster.ZooKeeperClusterService;
 import org.apache.camel.impl.DefaultCamelContext;
 import org.apache.curator.framework.CuratorFramework;
@@ -32,6 +33,7 @@ public class SingletonRoute extends RouteBuilder {
                     .connectionStateErrorPolicy(new SessionConnectionStateErrorPolicy())
                     .build();
             curator.start();
+            cluster.setConfiguration(new ZooKeeperCuratorConfiguration());
             cluster.setCuratorFramework(curator);
         }
 
