@@ -190,6 +190,10 @@ public final class RevokeCommand extends ClientCommand {
     }
 
     private static Optional<String> sessionWarning(Holder holder, Duration left, boolean hasChosenGrace) {
+        if (holder.ownerLabel().equals(ZOOKEEPER_LABEL)) {
+            return Optional.of(
+                    "a ZooKeeper client is disconnected at once; unless it stops at SUSPENDED, it can work beside its successor until it reconnects");
+        }
         return holder.ownerLabel().equals(ETCD_LABEL)
                 ? Optional.of(
                         "an etcd client learns of this at its first renewal after the grace period; until then it can work beside its successor")

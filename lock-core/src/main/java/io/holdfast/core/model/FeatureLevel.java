@@ -91,5 +91,10 @@ public final class FeatureLevel {
     /** From this feature level on, a revocation can end the ZooKeeper session or the etcd lease of the holder. */
     public static final int REVOKED_SESSIONS = 10;
 
+    /**
+     * From this feature level on, a ZooKeeper client learns that its session has expired only when its nodes are gone.
+     */
+    public static final int EXPIRY_AFTER_NODES = 10;
+
     private FeatureLevel() {}
 }

@@ -101,8 +101,10 @@ final class TreeSessions {
 
     private Result resume(SessionStep.Handshake handshake, long nowNanos) {
         TreeSession session = live(handshake.session(), nowNanos);
-        if (session != null && session.secret.isEmpty()) {
-            // It is revoked. After "expired", kazoo would take the remaining nodes for those of its next session.
+        boolean isEnding = session == null ? byId.containsKey(handshake.session()) : session.secret.isEmpty();
+        if (isEnding && locks.featureLevel() >= FeatureLevel.EXPIRY_AFTER_NODES) {
+            // It is due or revoked. After "expired", kazoo would take the remaining nodes for those of its next
+            // session.
             return Result.REFUSED;
         }
         if (session == null || !session.secret.equals(handshake.secret())) {

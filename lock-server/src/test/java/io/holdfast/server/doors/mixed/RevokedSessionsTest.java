@@ -42,6 +42,19 @@ class RevokedSessionsTest {
     }
 
     @Test
+    void a_session_that_is_due_behind_many_others_is_not_reported_as_expired_yet() {
+        ZooKeeperClients clients = new ZooKeeperClients(table);
+        clients.create("/leader/latch-");
+        clients.openShortSessions(13_000); // more than the next three entries remove
+        table.pass(SharedTable.TTL * SECOND);
+
+        assertThat(clients.renew()).isEqualTo(SessionStep.Result.REFUSED);
+        assertThat(table.isFree("leader")).isFalse();
+        assertThat(clients.renew()).isEqualTo(SessionStep.Result.EXPIRED);
+        assertThat(table.isFree("leader")).isTrue();
+    }
+
+    @Test
     void it_needs_its_feature_level() {
         assertThat(revocation(new FencingToken(1), 0, true).featureLevel()).isEqualTo(10);
     }

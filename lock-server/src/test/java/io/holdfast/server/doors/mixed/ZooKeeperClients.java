@@ -99,6 +99,14 @@ final class ZooKeeperClients implements ProtocolClients {
         return ping.isLive() ? ping : run(new SessionStep.Handshake(session, "secret", 0, 0, true));
     }
 
+    /** Opens sessions that expire after a second. */
+    void openShortSessions(int count) {
+        observer.run(new TreeCommand.Steps(
+                Stream.<SessionStep>generate(() -> new SessionStep.Handshake(++lastSession, "secret", 1_000, 0, true))
+                        .limit(count)
+                        .toList()));
+    }
+
     private SessionStep.Result run(SessionStep step) {
         return observer.run(new TreeCommand.Steps(List.of(step))).results().getFirst();
     }
