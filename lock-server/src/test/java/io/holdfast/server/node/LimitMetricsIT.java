@@ -83,7 +83,9 @@ class LimitMetricsIT {
     }
 
     private void awaitCount(String limit, String port, int count) {
-        await().atMost(Duration.ofSeconds(60))
+        // A thread of Ratis can throw while the node of another test stops.
+        await().dontCatchUncaughtExceptions()
+                .atMost(Duration.ofSeconds(60))
                 .untilAsserted(() -> assertThat(metrics())
                         .contains("holdfast_port_limit_reached_total{limit=\"" + limit + "\",port=\"" + port + "\"} "
                                 + count + ".0"));
