@@ -288,7 +288,13 @@ final class OpenApiDocument {
             content.set("schema", reference(request));
             content.set("example", example(route));
             ObjectNode schema = Objects.requireNonNull(schemas.get(request.getName()));
-            required(route).forEach(name -> schema.withArrayProperty("required").add(name));
+            // Two routes can have the same message.
+            for (String name : required(route)) {
+                ArrayNode names = schema.withArrayProperty("required");
+                if (names.valueStream().noneMatch(it -> it.asText().equals(name))) {
+                    names.add(name);
+                }
+            }
         }
         if (canBeRefused(route)) {
             parameters
