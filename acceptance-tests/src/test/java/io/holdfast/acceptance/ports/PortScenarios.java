@@ -67,7 +67,8 @@ final class PortScenarios {
         return keeping(ofFirst)
                 .flatMap(from -> keeping(ofSecond)
                         .map(to -> started(
-                                ofFirst + " from " + from.title() + " to " + to.title(), () -> scenario.run(from, to))))
+                                ofSecond + " from " + from.title() + " to " + to.title(),
+                                () -> scenario.run(from, to))))
                 .toList();
     }
 
