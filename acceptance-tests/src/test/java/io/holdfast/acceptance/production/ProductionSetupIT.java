@@ -840,7 +840,7 @@ class ProductionSetupIT {
                         + setup.address(RAFT + 4) + "' }\n"
                         + "tls: { certificate: tls/n4.pem, key: tls/n4.key, ca: tls/ca.pem, client-ca: tls/ca.pem,"
                         + " raft: required }\n");
-        String add = command("maintenance.md", "Add a member", "holdfast cluster add")
+        String add = command("members.md", "Add a member", "holdfast cluster add")
                 .replace("lock-4:7401", setup.address(CLIENT + 4))
                 .replace("lock-4:7411", setup.address(RAFT + 4));
 
@@ -883,7 +883,7 @@ class ProductionSetupIT {
                         ProcessHandle.of(pid).flatMap(it -> it.info().command()).isEmpty());
 
         String grantIndex = Long.toString(Long.parseLong(token) / 65_536);
-        String backup = onNode(3, command("maintenance.md", "Backup from a stopped node", "holdfast backup"));
+        String backup = onNode(3, command("restore.md", "Backup from a stopped node", "holdfast backup"));
         assertThat(setup.run(STRANGER, backup + " --up-to " + grantIndex))
                 .containsPattern("index +" + grantIndex + ",");
         String rejoin = onNode(3, command("recovery.md", "A damaged file", "holdfast server"));
@@ -931,7 +931,7 @@ class ProductionSetupIT {
     /** Restores {@code locks.zip} on all nodes. The new nodes also get a file with access tokens. */
     private static void restoreAllNodes() throws IOException {
         setup.run(STRANGER, "holdfast down --data cluster\n" + script(Recipes.TOKEN_FILE));
-        String restore = command("maintenance.md", "Restore", "holdfast restore")
+        String restore = command("restore.md", "Restore", "holdfast restore")
                 .replace("$epoch", setup.run(STRANGER, "date +%s").strip());
         for (int node = 1; node <= 3; node++) {
             Path config = folder.resolve("cluster/n" + node + "/config.yaml");

@@ -17,7 +17,8 @@ class ProcedureTest {
                 .flatMap(it -> it.blocks().stream())
                 .toList();
 
-        for (String page : List.of("installation.md", "maintenance.md", "recovery.md", "addresses.md")) {
+        for (String page : List.of(
+                "installation.md", "maintenance.md", "members.md", "restore.md", "recovery.md", "addresses.md")) {
             assertThat(Procedure.blocksIn(Procedure.read(page))).as(page).isSubsetOf(known);
         }
     }
