@@ -90,8 +90,7 @@ class ManualTest {
                 Files.readString(NamedTests.ROOT.resolve("lock-protocol/src/main/proto/holdfast/v1/holdfast.proto"));
         String errors = api.substring(api.indexOf("enum ErrorReason"), api.indexOf("message Owner"));
 
-        assertThat(missing("docs/operators/troubleshooting.md", ERROR, errors))
-                .containsOnly("ERROR_REASON_UNSPECIFIED");
+        assertThat(missing("docs/operators/errors.md", ERROR, errors)).containsOnly("ERROR_REASON_UNSPECIFIED");
     }
 
     private static String sourcesOf(String module) {
