@@ -24,6 +24,8 @@ class ManualTest {
     private static final Pattern COMMAND = Pattern.compile("@Command\\(\\s*name = \"([a-z-]+)\"");
     private static final Pattern METRIC = Pattern.compile("\"(holdfast(?:\\.[a-z]+)+)\"");
     private static final Pattern ERROR = Pattern.compile("^  ([A-Z_]+) = \\d+;$", Pattern.MULTILINE);
+    private static final Pattern HTTP_ERROR = Pattern.compile(" id=\"([A-Z_]+)\"");
+    private static final Pattern PROBLEM = Pattern.compile("^ +([A-Z_]+),?$", Pattern.MULTILINE);
     private static final Pattern HEADING = Pattern.compile("^#+ (.+)$", Pattern.MULTILINE);
 
     @Test
@@ -91,6 +93,21 @@ class ManualTest {
         String errors = api.substring(api.indexOf("enum ErrorReason"), api.indexOf("message Owner"));
 
         assertThat(missing("docs/operators/errors.md", ERROR, errors)).containsOnly("ERROR_REASON_UNSPECIFIED");
+    }
+
+    @Test
+    void every_error_that_the_http_port_explains_is_listed_in_the_reference() throws IOException {
+        String errors = Files.readString(NamedTests.ROOT.resolve("lock-server/src/main/resources/console/errors.html"));
+
+        assertThat(missing("docs/operators/errors.md", HTTP_ERROR, errors)).isEmpty();
+    }
+
+    @Test
+    void every_problem_of_a_node_is_listed_in_its_reference() throws IOException {
+        String kinds = Files.readString(
+                NamedTests.ROOT.resolve("lock-server/src/main/java/io/holdfast/server/health/Trouble.java"));
+
+        assertThat(missing("docs/operators/node-problems.md", PROBLEM, kinds)).isEmpty();
     }
 
     private static String sourcesOf(String module) {
