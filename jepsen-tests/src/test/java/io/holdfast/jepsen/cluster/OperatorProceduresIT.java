@@ -22,10 +22,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * The procedures of {@code docs/operators/maintenance.md} and {@code docs/operators/recovery.md}, typed exactly as
- * documented.
- */
+/** The procedures of the pages in {@code docs/operators} for maintenance and recovery, typed exactly as documented. */
 @Tag("faults")
 class OperatorProceduresIT {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
