@@ -189,7 +189,9 @@ final class PeerAppender extends LogAppenderBase {
     @Override
     public void run() throws InterruptedException, IOException {
         sender = Thread.currentThread();
-        Thread watchdog = Thread.ofVirtual().name("holdfast-heartbeats").start(this::watch);
+        // A virtual thread would wait for a carrier behind the work for clients, and keep the sender from the lock.
+        Thread watchdog =
+                Thread.ofPlatform().daemon().name("holdfast-heartbeats").start(this::watch);
         HeartbeatRounds.Sender ofRounds = new HeartbeatRounds.Sender(() -> LockSupport.unpark(sender), roundTrip);
         rounds.addSender(ofRounds);
         try {
