@@ -23,7 +23,19 @@ public final class RedisNumbers {
         if (length == start || length > 20 || (text.charAt(start) == '0' && length > 1)) {
             return OptionalLong.empty();
         }
-        return text.charAt(0) == '+' ? OptionalLong.empty() : signed(text, 10);
+        // A set reads two members for each comparison, so short ASCII numbers skip the checks for overflow.
+        long value = 0;
+        for (int i = start; i < length; i++) {
+            char digit = text.charAt(i);
+            if (length > 18 || digit > 0x7F) {
+                return text.charAt(0) == '+' ? OptionalLong.empty() : signed(text, 10);
+            }
+            if (digit < '0' || digit > '9') {
+                return OptionalLong.empty();
+            }
+            value = 10 * value + (digit - '0');
+        }
+        return OptionalLong.of(start == 0 ? value : -value);
     }
 
     /**
