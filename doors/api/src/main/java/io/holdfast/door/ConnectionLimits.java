@@ -1,5 +1,7 @@
 package io.holdfast.door;
 
+import java.util.concurrent.Executor;
+
 /** Counts the memory of one connection, and how often its client reaches a limit (invariant I8). Thread safe. */
 @FunctionalInterface
 public interface ConnectionLimits {
@@ -18,6 +20,30 @@ public interface ConnectionLimits {
     /** {@return whether this connection should stop reading until its commands are answered} */
     default boolean exceedsFairShare() {
         return buffers().exceedsFairShare();
+    }
+
+    /**
+     * Runs a task later on the thread of the connection, in a fair queue with those of other connections. Events and
+     * large answers must be sent in this way, so that they delay no renewal (invariant I11). Tasks keep their order.
+     *
+     * @param thread the thread of the connection. A connection outside a node has no queue, and uses it directly
+     * @param task works for a few milliseconds at most
+     */
+    default void inTimeSlice(Executor thread, Runnable task) {
+        thread.execute(task);
+    }
+
+    /**
+     * Runs a task that sends answers: {@linkplain #inTimeSlice in a time slice} if they are large, and otherwise as the
+     * next task of the thread. So a task can pass earlier ones. Small answers do not wait, because their tasks would
+     * need more memory than they count for.
+     */
+    default void send(Executor thread, long bytes, Runnable task) {
+        if (bytes > NodeMemory.LARGE_BYTES) {
+            inTimeSlice(thread, task);
+        } else {
+            thread.execute(task);
+        }
     }
 
     /** {@return what counts the requests of the connection} */

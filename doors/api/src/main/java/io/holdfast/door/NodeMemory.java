@@ -27,8 +27,11 @@ public final class NodeMemory {
     /** If half of a limit is used, a connection that holds more than this fraction of it gets no large output. */
     private static final int OUTPUT_SHARE_DIVISOR = 64;
 
-    /** The size of a message with several events. Large ones are faster, but each watcher can have one under way. */
-    public static final int LARGE_EVENTS_BYTES = 32 << 10;
+    /**
+     * Output above this size is large, and is sent in a time slice. A message with several events has at most this
+     * size.
+     */
+    public static final int LARGE_BYTES = 32 << 10;
 
     private final long maxBytes;
 
@@ -224,7 +227,7 @@ public final class NodeMemory {
 
         /** {@return the size of the next message with several events; 0 if it must wait until others have left} */
         public int roomForEvents() {
-            int room = LARGE_EVENTS_BYTES;
+            int room = LARGE_BYTES;
             for (NodeMemory limit : limits) {
                 if (limit.bytes > limit.maxBytes / 2 && held() > limit.maxBytes / OUTPUT_SHARE_DIVISOR) {
                     return 0;

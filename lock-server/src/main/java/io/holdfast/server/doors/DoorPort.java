@@ -18,6 +18,7 @@ import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.doors.EarlyRequests.Progress;
+import io.holdfast.server.net.ClientChannel;
 import io.holdfast.server.net.ClientEntry;
 import io.holdfast.server.net.ClientLimits;
 import io.holdfast.server.net.LimitedServerChannel;
@@ -101,7 +102,7 @@ public final class DoorPort implements AutoCloseable {
         localReplies = endpoint.localReplies();
         readThread =
                 Executors.newSingleThreadExecutor(new DefaultThreadFactory("holdfast-" + door.name() + "-reads", true));
-        reads = new KeyspaceReads(endpoint, notifier, new FairExecutor(readThread, System::nanoTime));
+        reads = new KeyspaceReads(endpoint, notifier, new FairExecutor(readThread, FairExecutor.processorTime()));
         server = new ServerBootstrap()
                 .group(threads)
                 .channelFactory(limited)
@@ -113,8 +114,11 @@ public final class DoorPort implements AutoCloseable {
                         if (config.get(ConfigKeys.CERTIFICATES_AT_ALL_PORTS)) {
                             client.pipeline().addLast(certificate);
                         }
-                        CountedLimits limits =
-                                new CountedLimits(counts.account(client, buffers), counts, ClientEntry.of(client));
+                        CountedLimits limits = new CountedLimits(
+                                counts.account(client, buffers),
+                                counts,
+                                ClientEntry.of(client),
+                                ClientChannel.outputSlices(client));
                         DoorConnection connection = new DoorConnection(
                                 endpoint,
                                 reads.new OfConnection(ClientEntry.of(client).key(), limits.buffers()),
@@ -214,8 +218,14 @@ public final class DoorPort implements AutoCloseable {
         }
     }
 
-    private record CountedLimits(NodeMemory.Account buffers, PortCounts counts, ClientActivity activity)
+    private record CountedLimits(
+            NodeMemory.Account buffers, PortCounts counts, ClientActivity activity, Executor slices)
             implements ConnectionLimits {
+        @Override
+        public void inTimeSlice(Executor thread, Runnable task) {
+            slices.execute(task);
+        }
+
         @Override
         public void tooLarge() {
             counts.tooLarge().increment();

@@ -4,7 +4,7 @@ import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.ServerTransportFilter;
 import io.holdfast.door.NodeMemory;
-import io.holdfast.door.TimeSlices;
+import io.holdfast.server.net.ClientChannel;
 import io.holdfast.server.net.ClientEntry;
 import io.holdfast.server.net.ConnectionMemory;
 import io.holdfast.server.net.PortCounts;
@@ -27,15 +27,10 @@ final class GrpcConnections extends ServerTransportFilter {
     /** Starts further calls of a connection in a later time slice. */
     static final Attributes.Key<Executor> NEXT_SLICE = Attributes.Key.create("holdfast-next-slice");
 
-    /** More than at other ports, because the messages are encoded already and can share a write. */
-    private static final int EVENT_MESSAGES_PER_ITERATION = 64;
-
     private static final ThreadLocal<@Nullable Reading> READING = new ThreadLocal<>();
 
     private final NodeMemory memory;
     private final PortCounts counts;
-    private final TimeSlices callSlices = new TimeSlices(1);
-    private final TimeSlices eventSlices = new TimeSlices(EVENT_MESSAGES_PER_ITERATION);
 
     private record Reading(Channel client, NodeMemory.Account account) {}
 
@@ -122,8 +117,8 @@ final class GrpcConnections extends ServerTransportFilter {
         Reading reading = Objects.requireNonNull(READING.get());
         Channel client = reading.client;
         Attributes.Builder attributes = connection.toBuilder()
-                .set(ConnectionMemory.KEY, new ConnectionMemory(reading.account, eventSlices.on(client)))
-                .set(NEXT_SLICE, callSlices.on(client))
+                .set(ConnectionMemory.KEY, new ConnectionMemory(reading.account, ClientChannel.outputSlices(client)))
+                .set(NEXT_SLICE, ClientChannel.requestSlices(client))
                 .set(ClientEntry.OF_CALL, ClientEntry.of(client));
         SslHandler tls = client.pipeline().get(SslHandler.class);
         if (tls != null) {

@@ -6,9 +6,11 @@ import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
-import io.holdfast.door.NodeMemory;
 import io.holdfast.door.NodeMemory.Counted;
 import io.holdfast.server.api.LocalCall;
+import io.holdfast.server.net.ClientEntry;
+import io.holdfast.server.net.ConnectionMemory;
+import io.holdfast.server.overload.FairExecutor;
 import io.netty.channel.Channel;
 import io.netty.handler.codec.http.FullHttpResponse;
 import io.netty.handler.codec.http.HttpResponseStatus;
@@ -120,8 +122,9 @@ abstract class ApiExchange implements LocalCall.Receiver<Object> {
     static final class Single extends ApiExchange {
         private final Optional<String> idempotencyKey;
         private final Function<Message, Optional<ProblemDetails>> refusal;
-        private final Executor workers;
-        private final NodeMemory.Account answers;
+        private final FairExecutor largeBodies;
+        private final String clientKey;
+        private final ConnectionMemory memory;
         private Optional<Message> response = Optional.empty();
 
         Single(
@@ -130,13 +133,14 @@ abstract class ApiExchange implements LocalCall.Receiver<Object> {
                 ServerMethodDefinition<?, ?> method,
                 Optional<String> idempotencyKey,
                 Function<Message, Optional<ProblemDetails>> refusal,
-                Executor workers,
+                FairExecutor largeBodies,
                 CallOrigin origin) {
             super(connection, client, method, origin);
             this.idempotencyKey = idempotencyKey;
             this.refusal = refusal;
-            this.workers = workers;
-            this.answers = client.attr(HttpConnection.MEMORY).get().buffers();
+            this.largeBodies = largeBodies;
+            this.clientKey = ClientEntry.of(client).key();
+            this.memory = client.attr(HttpConnection.MEMORY).get();
         }
 
         @Override
@@ -154,16 +158,20 @@ abstract class ApiExchange implements LocalCall.Receiver<Object> {
             if (message.getSerializedSize() <= MessageJson.MAX_QUICK_BYTES) {
                 respond(response(message));
             } else {
-                // It counts while it waits for a worker. If it is dropped, the connection is closed.
-                Counted<Message> waiting = answers.hold(message, message.getSerializedSize());
+                // It counts while it waits in a queue. If it is dropped, the connection is closed.
+                Counted<Message> waiting = memory.buffers().hold(message, message.getSerializedSize());
                 response = Optional.empty();
-                workers.execute(() -> waiting.get()
-                        .map(this::response)
-                        .ifPresent(converted -> connection.run(() -> {
-                            waiting.free();
-                            respond(converted);
-                        })));
+                largeBodies.execute(
+                        clientKey,
+                        Integer.highestOneBit(message.getSerializedSize()),
+                        () -> waiting.take().map(this::response).ifPresent(this::respondInSlice));
             }
+        }
+
+        private void respondInSlice(FullHttpResponse converted) {
+            Counted<FullHttpResponse> waiting =
+                    memory.buffers().hold(converted, converted.content().readableBytes());
+            memory.inSlices().execute(() -> waiting.take().ifPresent(this::respond));
         }
 
         private FullHttpResponse response(Message message) {

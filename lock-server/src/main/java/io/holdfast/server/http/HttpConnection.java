@@ -17,6 +17,7 @@ import io.holdfast.server.error.StatusMapper;
 import io.holdfast.server.http.ApiExchange.CallOrigin;
 import io.holdfast.server.http.StaticFiles.StaticFile;
 import io.holdfast.server.metrics.StatusPages;
+import io.holdfast.server.net.ClientChannel;
 import io.holdfast.server.net.ClientEntry;
 import io.holdfast.server.net.ClientLimits;
 import io.holdfast.server.net.ConnectionMemory;
@@ -492,7 +493,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
                 method,
                 key,
                 form.isStrict() ? StrictAnswers.of(message) : answer -> Optional.empty(),
-                site.workers(),
+                site.largeBodies(),
                 origin);
     }
 
@@ -612,7 +613,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     }
 
     static FullHttpResponse response(HttpResponseStatus status, String type, String body) {
-        return response(status, type, Unpooled.copiedBuffer(body, UTF_8));
+        return response(status, type, Unpooled.wrappedBuffer(body.getBytes(UTF_8)));
     }
 
     private static FullHttpResponse response(HttpResponseStatus status, String type, ByteBuf body) {
@@ -705,7 +706,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
             return;
         }
         // Later, because many requests can wait that are answered at once.
-        run(() -> {
+        ClientChannel.requestSlices(client().channel()).execute(() -> {
             try {
                 if (client().channel().isActive()) {
                     answer(request);

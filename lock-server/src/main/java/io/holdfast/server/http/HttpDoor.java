@@ -2,10 +2,10 @@ package io.holdfast.server.http;
 
 import io.grpc.ServerServiceDefinition;
 import io.holdfast.door.NodeMemory;
-import io.holdfast.door.TimeSlices;
 import io.holdfast.server.access.DoorSecurity;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.metrics.StatusPages;
+import io.holdfast.server.net.ClientChannel;
 import io.holdfast.server.net.ClientLimits;
 import io.holdfast.server.net.ConnectionMemory;
 import io.holdfast.server.net.LimitedServerChannel;
@@ -96,18 +96,17 @@ public final class HttpDoor implements AutoCloseable {
             throws IOException {
         EventLoopGroup threads = new NioEventLoopGroup(THREADS, new DefaultThreadFactory("holdfast-http", true));
         ExecutorService workers = Executors.newVirtualThreadPerTaskExecutor();
-        ExecutorService largeBodyParser =
-                Executors.newSingleThreadExecutor(new DefaultThreadFactory("holdfast-http-parser", true));
-        List<ExecutorService> executors = List.of(workers, largeBodyParser);
+        ExecutorService jsonThread =
+                Executors.newSingleThreadExecutor(new DefaultThreadFactory("holdfast-http-json", true));
+        List<ExecutorService> executors = List.of(workers, jsonThread);
         HttpSite site = new HttpSite(
                 HttpSite.methods(services),
                 new StaticFiles(),
                 statusPages,
                 security,
                 workers,
-                new FairExecutor(largeBodyParser, System::nanoTime),
-                new EventTexts(),
-                new TimeSlices(4));
+                new FairExecutor(jsonThread, FairExecutor.processorTime()),
+                new EventTexts());
         ServerBootstrap bootstrap = new ServerBootstrap()
                 .group(threads)
                 .channelFactory(() -> LimitedServerChannel.create(
@@ -141,8 +140,7 @@ public final class HttpDoor implements AutoCloseable {
         NodeMemory.Account answers = connection
                 .counts()
                 .account(client, site.security().access().limits().memory());
-        client.attr(HttpConnection.MEMORY)
-                .set(new ConnectionMemory(answers, site.slices().on(client)));
+        client.attr(HttpConnection.MEMORY).set(new ConnectionMemory(answers, ClientChannel.outputSlices(client)));
         ChannelPipeline handlers = client.pipeline();
         handlers.addLast(new IdleStateHandler(0, 0, IDLE_SECONDS))
                 .addLast(new WriteTimeoutHandler(WRITE_TIMEOUT_SECONDS))

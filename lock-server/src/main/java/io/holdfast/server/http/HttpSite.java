@@ -2,7 +2,6 @@ package io.holdfast.server.http;
 
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
-import io.holdfast.door.TimeSlices;
 import io.holdfast.server.access.DoorSecurity;
 import io.holdfast.server.metrics.StatusPages;
 import io.holdfast.server.overload.FairExecutor;
@@ -19,10 +18,9 @@ import java.util.stream.Collectors;
  * @param files the console
  * @param statusPages metrics and health
  * @param security checks access tokens
- * @param workers runs tasks that are too long for the threads of the connections
- * @param largeBodies parses large request bodies and starts their calls, on one thread
+ * @param workers creates the status pages, which can wait while a log entry is applied
+ * @param largeBodies parses large request bodies and starts their calls, and encodes large answers, on one thread
  * @param eventTexts converts the messages of watches
- * @param slices sends the events of watches
  */
 record HttpSite(
         Map<String, ServerMethodDefinition<?, ?>> methods,
@@ -31,8 +29,7 @@ record HttpSite(
         DoorSecurity security,
         Executor workers,
         FairExecutor largeBodies,
-        EventTexts eventTexts,
-        TimeSlices slices) {
+        EventTexts eventTexts) {
     static Map<String, ServerMethodDefinition<?, ?>> methods(List<ServerServiceDefinition> services) {
         return services.stream()
                 .flatMap(service -> service.getMethods().stream())

@@ -1,53 +1,57 @@
 package io.holdfast.server.net;
 
-import io.holdfast.door.TimeSlices;
 import io.holdfast.server.overload.FairExecutor;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
+import io.netty.channel.EventLoop;
 import io.netty.channel.FixedRecvByteBufAllocator;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.SocketChannel;
-import java.util.function.BooleanSupplier;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
- * The socket of a client. A backlog is read only in {@link TimeSlices}, and so are a few bytes if many sockets have
- * some. Used only by the thread of the connection.
+ * The socket of a client. A backlog is read only in the time slices of a fair queue, and so are a few bytes if many
+ * sockets have some. Used only by the thread of the connection.
  *
  * <p>Netty would read up to 1 MiB from each socket in one iteration of its event loop, which can be 10,000 requests.
  * With hundreds of such connections, or thousands with one request each, a renewal would wait for seconds (invariant
  * I11).
  */
-final class ClientChannel extends NioSocketChannel {
+public final class ClientChannel extends NioSocketChannel {
     /** Netty handles all requests of one read together. A socket with this many bytes has a backlog. */
     static final int READ_BYTES = 2 << 10;
 
     /** The most reads in one time slice. They are enough for a long list of renewals. */
     static final int READS_PER_SLICE = 32;
 
-    /**
-     * The time slices of one port. The three queues have equal parts of each iteration, so none starves.
-     *
-     * @param ofBacklogs for sockets with many bytes
-     * @param ofHolders for sockets with a few bytes whose clients have sent a renewal before
-     * @param ofOthers for the other sockets with a few bytes
-     */
-    record ReadSlices(TimeSlices ofBacklogs, TimeSlices ofHolders, TimeSlices ofOthers) {
-        static final int SOCKETS_PER_ITERATION = 16;
+    /** The fair queues of one thread. Each gets one time slice in each iteration of the event loop, so none starves. */
+    static final class Queues {
+        /** For sockets with many bytes. */
+        private final FairExecutor backlogs;
 
-        ReadSlices(LongSupplier nanoTime) {
-            this(queue(nanoTime), queue(nanoTime), queue(nanoTime));
-        }
+        /** For sockets with a few bytes whose clients have sent a renewal before. */
+        private final FairExecutor holders;
 
-        private static TimeSlices queue(LongSupplier nanoTime) {
-            return new TimeSlices(SOCKETS_PER_ITERATION, FairExecutor.TIME_SLICE.toNanos(), nanoTime);
+        /** For sockets with a few bytes whose clients have sent no renewal. */
+        private final FairExecutor others;
+
+        /** For events and large answers. */
+        private final FairExecutor output;
+
+        Queues(EventLoop thread, LongSupplier workNanos) {
+            backlogs = FairExecutor.onEventLoop(thread, workNanos);
+            holders = FairExecutor.onEventLoop(thread, workNanos);
+            others = FairExecutor.onEventLoop(thread, workNanos);
+            output = FairExecutor.onEventLoop(thread, workNanos);
         }
     }
 
     private final InputStream input;
-    private final ReadSlices slices;
+    private final Function<EventLoop, Queues> queues;
     private final MemoryGuard.Sender sender;
     private final LongSupplier nanoTime;
 
@@ -64,13 +68,31 @@ final class ClientChannel extends NioSocketChannel {
     private boolean isInSlice;
     private long sliceEndNanos;
 
-    ClientChannel(Channel port, SocketChannel socket, ReadSlices slices, ClientLimits limits) throws IOException {
+    ClientChannel(Channel port, SocketChannel socket, Function<EventLoop, Queues> queues, ClientLimits limits)
+            throws IOException {
         super(port, socket);
         this.input = socket.socket().getInputStream();
-        this.slices = slices;
+        this.queues = queues;
         this.sender = limits.memoryGuard().watch(this, this::pause, this::resume);
         this.nanoTime = limits.nanoTime();
         config().setRecvByteBufAllocator(new FixedRecvByteBufAllocator(READ_BYTES).maxMessagesPerRead(READS_PER_SLICE));
+    }
+
+    /** {@return an executor for sending events and large answers, on the thread of a connection of a client} */
+    public static Executor outputSlices(Channel connection) {
+        return slices(connection, it -> it.output);
+    }
+
+    /** {@return an executor for starting further requests that a connection has read already} */
+    public static Executor requestSlices(Channel connection) {
+        ClientEntry client = ClientEntry.of(connection);
+        return slices(connection, it -> client.hasRenewed() || client.isNode() ? it.holders : it.backlogs);
+    }
+
+    private static Executor slices(Channel connection, Function<Queues, FairExecutor> queue) {
+        Queues ofThread = ((ClientChannel) connection).queues.apply(connection.eventLoop());
+        String client = ClientEntry.of(connection).key();
+        return task -> queue.apply(ofThread).execute(client, task.getClass(), task);
     }
 
     @Override
@@ -92,35 +114,38 @@ final class ClientChannel extends NioSocketChannel {
         if (needsSlice || client.isNode()) {
             return needsSlice;
         }
-        TimeSlices shortReads = client.hasRenewed() ? slices.ofHolders : slices.ofOthers;
-        if (hasManyBytes()) {
-            waitForSlice(slices.ofBacklogs, () -> runSlice(true));
-        } else if (hasRead && !shortReads.tryRunNow(eventLoop())) {
+        Queues ofThread = queues.apply(eventLoop());
+        FairExecutor shortReads = client.hasRenewed() ? ofThread.holders : ofThread.others;
+        int bytes = unreadBytes();
+        if (bytes >= READ_BYTES) {
+            waitForSlice(ofThread.backlogs, client.key(), bytes);
+        } else if (hasRead && !shortReads.tryRunNow()) {
             // The first read does not wait, because a new connection keeps its place in the handshake queue until then.
-            waitForSlice(shortReads, () -> runSlice(false));
+            // Short reads cost about the same, so only their principal can tell one quiet client from thousands of busy
+            // ones.
+            waitForSlice(shortReads, client.principal(), bytes);
         }
         return needsSlice;
     }
 
-    private void waitForSlice(TimeSlices queue, BooleanSupplier slice) {
+    private void waitForSlice(FairExecutor queue, String client, int bytes) {
         needsSlice = true;
         isReadRequested = true;
         clearReadPending();
-        queue.add(eventLoop(), slice);
+        queue.execute(client, Integer.highestOneBit(bytes), this::runSlice);
     }
 
-    private boolean hasManyBytes() {
+    private int unreadBytes() {
         try {
-            return input.available() >= READ_BYTES;
+            return input.available();
         } catch (IOException e) {
-            return false; // the next read reports it
+            return 0; // the next read reports it
         }
     }
 
-    /** {@return whether the socket needs a further slice} */
-    private boolean runSlice(boolean canContinue) {
+    private void runSlice() {
         if (!isActive()) {
-            return false;
+            return;
         }
         isReadRequested = false;
         isInSlice = true;
@@ -130,11 +155,14 @@ final class ClientChannel extends NioSocketChannel {
         } finally {
             isInSlice = false;
         }
-        needsSlice = canContinue && pauses == 0 && isReadRequested && hasManyBytes();
-        if (!needsSlice && isReadRequested) {
+        needsSlice = false;
+        int bytes = pauses == 0 && isReadRequested ? unreadBytes() : 0;
+        if (bytes >= READ_BYTES) {
+            waitForSlice(
+                    queues.apply(eventLoop()).backlogs, ClientEntry.of(this).key(), bytes);
+        } else if (isReadRequested) {
             unsafe().beginRead();
         }
-        return needsSlice;
     }
 
     /** Reads nothing until {@link #resume}, also if a handler asks for it. */

@@ -112,6 +112,11 @@ public final class ClientEntry implements ClientActivity {
         name = ClientOrigin.shortName(library > 0 ? given.substring(0, library) : given);
     }
 
+    /** {@return the principal of the latest request; empty if there is none} */
+    String principal() {
+        return principal;
+    }
+
     /** Records the principal of the latest request. */
     public void setPrincipal(String caller) {
         if (!caller.equals(principal)) {

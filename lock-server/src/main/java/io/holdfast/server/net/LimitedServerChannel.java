@@ -1,6 +1,8 @@
 package io.holdfast.server.net;
 
+import io.holdfast.server.overload.FairExecutor;
 import io.netty.channel.Channel;
+import io.netty.channel.EventLoop;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
@@ -8,9 +10,12 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.channels.SocketChannel;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,7 +26,8 @@ public class LimitedServerChannel extends NioServerSocketChannel {
     private final int maxConnections;
     private final ClientLimits.Port port;
     private final ClientLimits clients;
-    private final ClientChannel.ReadSlices readSlices;
+    private final LongSupplier workNanos;
+    private final Map<EventLoop, ClientChannel.Queues> queues = new ConcurrentHashMap<>();
 
     // Incremented by the accepting thread, decremented by the threads of the connections.
     private final AtomicInteger connections = new AtomicInteger();
@@ -36,10 +42,15 @@ public class LimitedServerChannel extends NioServerSocketChannel {
      * @param clients the limit for each address
      */
     LimitedServerChannel(int maxConnections, ClientLimits.Port port, ClientLimits clients) {
+        this(maxConnections, port, clients, FairExecutor.processorTime());
+    }
+
+    /** Creates a socket whose connections are charged by this clock. */
+    LimitedServerChannel(int maxConnections, ClientLimits.Port port, ClientLimits clients, LongSupplier workNanos) {
+        this.workNanos = workNanos;
         this.maxConnections = maxConnections;
         this.port = port;
         this.clients = clients;
-        this.readSlices = new ClientChannel.ReadSlices(clients.nanoTime());
     }
 
     /**
@@ -101,7 +112,7 @@ public class LimitedServerChannel extends NioServerSocketChannel {
     final void serve(SocketChannel socket, Consumer<Channel> prepare) {
         Channel connection;
         try {
-            connection = new ClientChannel(this, socket, readSlices, clients);
+            connection = new ClientChannel(this, socket, this::queuesOf, clients);
         } catch (IOException | RuntimeException | LinkageError e) {
             // Netty would close the whole port.
             LOG.warn("Cannot set up a new connection, so it is closed: {}", e.toString());
@@ -116,6 +127,10 @@ public class LimitedServerChannel extends NioServerSocketChannel {
                         new InetSocketAddress(address(socket), socket.socket().getPort()));
         prepare.accept(connection);
         pipeline().fireChannelRead(connection);
+    }
+
+    private ClientChannel.Queues queuesOf(EventLoop thread) {
+        return queues.computeIfAbsent(thread, it -> new ClientChannel.Queues(it, workNanos));
     }
 
     /** Closes an admitted connection that has not been served. */

@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * <p>This is weighted fair queuing with estimated costs: the next client is the one that would have used least after
  * its next request. A client is charged an estimate when its request is taken, and the real work when that is known.
  *
+ * <p>A client without a backlog keeps only the work of its last request. A quiet client therefore passes busy ones,
+ * however small a share is among thousands of them.
+ *
  * <p>Half of all work goes to the client that has waited longest instead, and the earlier work of that client no longer
  * counts. So no client starves, also if a pause of the JVM was measured as its work.
  *
@@ -40,7 +43,10 @@ public final class FairWorkQueue<T> {
             new TreeSet<>(Comparator.<Flow<T>>comparingLong(it -> it.finishTag).thenComparingLong(it -> it.waitsSince));
     private final NavigableSet<Flow<T>> byAge = new TreeSet<>(Comparator.comparingLong(it -> it.waitsSince));
 
-    /** The used work with which a client starts after an idle time. Idle time earns no credit. */
+    /**
+     * The work that each waiting client would have received from a perfectly fair server. A client starts with it after
+     * an idle time, so idle time earns no credit.
+     */
     private long virtualTime;
 
     /** The work served in the order of work, minus that in the order of age. If positive, the oldest client is next. */
@@ -48,6 +54,7 @@ public final class FairWorkQueue<T> {
 
     private long lastSequence;
     private int size;
+    private boolean isExpensivePaused;
 
     /** The requests and the history of one client. */
     private static final class Flow<T> {
@@ -75,13 +82,11 @@ public final class FairWorkQueue<T> {
      * @param <T> the type of the request
      * @param client its client
      * @param item the request
-     * @param startTag the work that the client had used before
      * @param charged the estimate with which the client was charged
      * @param waitedSince the position that the client had in the order of age
      * @param isByAge whether it was taken in the order of age
      */
-    public record Taken<T>(
-            String client, Item<T> item, long startTag, long charged, long waitedSince, boolean isByAge) {
+    public record Taken<T>(String client, Item<T> item, long charged, long waitedSince, boolean isByAge) {
         public T request() {
             return item.request;
         }
@@ -122,18 +127,32 @@ public final class FairWorkQueue<T> {
         attach(flow);
     }
 
-    /** {@return the request that {@link #take} would return; null if the queue is empty} */
+    /** Sets whether requests of a kind that has proved {@linkplain Work#isExpensive expensive} stay in the queue. */
+    public void setExpensivePaused(boolean isPaused) {
+        isExpensivePaused = isPaused;
+    }
+
+    /** {@return the request that {@link #take} would return; null if there is none, or if it is paused} */
     public @Nullable T peek() {
-        return isEmpty() ? null : nextFlow().requests.element().request;
+        Flow<T> next = isEmpty() ? null : nextFlow();
+        return next == null || isPaused(next) ? null : next.requests.element().request;
+    }
+
+    private boolean isPaused(Flow<T> flow) {
+        return isExpensivePaused && Work.isExpensive(workOfKind.getOrDefault(flow.requests.element().kind, 0L));
+    }
+
+    private boolean isOldestNext() {
+        return creditOfAge > 0 && !isPaused(byAge.first());
     }
 
     /** Removes the next request. {@link #charge} or {@link #putBack} should follow. */
     public Taken<T> take() {
+        boolean isByAge = isOldestNext();
         Flow<T> flow = detach(nextFlow().client);
         Item<T> request = flow.requests.remove();
         size--;
-        Taken<T> taken =
-                new Taken<>(flow.client, request, flow.usedWork, estimate(request), flow.waitsSince, creditOfAge > 0);
+        Taken<T> taken = new Taken<>(flow.client, request, estimate(request), flow.waitsSince, isByAge);
         addWork(flow, taken, taken.charged);
         flow.waitsSince = ++lastSequence;
         attach(flow);
@@ -157,11 +176,10 @@ public final class FairWorkQueue<T> {
         addWork(flow, taken, work - taken.charged);
         creditOfAge = Math.clamp(creditOfAge, -EntryBudget.MAX_WORK, EntryBudget.MAX_WORK);
         flow.recentWork = Work.nextEstimate(flow.recentWork, work);
-        if (taken.isByAge) {
+        if (taken.isByAge || flow.requests.isEmpty()) {
             flow.usedWork = Math.min(flow.usedWork, virtualTime + work);
-        } else {
-            virtualTime = Math.max(virtualTime, taken.startTag);
         }
+        virtualTime += work / (waiting.size() + 1);
         attach(flow);
     }
 
@@ -173,6 +191,13 @@ public final class FairWorkQueue<T> {
         size++;
         flow.waitsSince = taken.waitedSince;
         attach(flow);
+    }
+
+    /** Frees the memory for the history of the clients that have no request in the queue. */
+    public void forgetIdleClients() {
+        while (!idle.isEmpty()) {
+            idle.pollFirstEntry();
+        }
     }
 
     /** Removes all requests. */
@@ -192,7 +217,7 @@ public final class FairWorkQueue<T> {
     }
 
     private Flow<T> nextFlow() {
-        if (creditOfAge > 0) {
+        if (isOldestNext()) {
             return byAge.first();
         }
         // A request of another client can have shown that this kind of request is expensive.

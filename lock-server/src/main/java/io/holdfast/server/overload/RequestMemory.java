@@ -52,10 +52,11 @@ public final class RequestMemory {
             long held = reservedByShare.getOrDefault(share, 0L);
             boolean isSparse = held == 0 && bytes <= SMALL_BYTES;
             long twelfth = memory.maxBytes() / 12;
-            // A sparse request is admitted even if unread output fills the memory. The largest connection is closed.
+            // A few small requests are admitted even if unread output fills the memory. The largest connection is
+            // closed.
             if (memory.bytes() + bytes <= 8 * twelfth
                     || held + bytes <= memory.fairShare(reservedByShare.size(), 10 * twelfth)
-                    || (isSparse && reservedBytes + bytes <= 11 * twelfth)) {
+                    || (held + bytes <= SMALL_BYTES && reservedBytes + bytes <= (isSparse ? 11 : 10) * twelfth)) {
                 add(share, bytes);
                 return new Reservation(bytes, isSparse, added -> add(share, added));
             }

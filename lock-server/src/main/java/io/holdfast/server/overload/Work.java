@@ -28,4 +28,9 @@ public final class Work {
     public static long nextEstimate(long estimate, long measured) {
         return Math.max(measured, estimate / 4);
     }
+
+    /** {@return whether a request with this measured work has taken about a millisecond or more} */
+    public static boolean isExpensive(long measured) {
+        return measured > UNKNOWN;
+    }
 }

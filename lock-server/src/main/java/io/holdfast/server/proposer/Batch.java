@@ -3,6 +3,7 @@ package io.holdfast.server.proposer;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.server.overload.FairWorkQueue.Taken;
+import io.holdfast.server.overload.Work;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -45,6 +46,15 @@ final class Batch {
 
     long work(int index) {
         return work[index];
+    }
+
+    boolean hasExpensiveCommand() {
+        for (int i = 0; i < size(); i++) {
+            if (Work.isExpensive(work[i]) && operation(i) instanceof PendingOperation.Write) {
+                return true;
+            }
+        }
+        return false;
     }
 
     List<Command> commands() {

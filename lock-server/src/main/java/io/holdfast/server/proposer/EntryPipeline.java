@@ -19,7 +19,7 @@ final class EntryPipeline {
     private final Pace barrierPace = new Pace();
     private int entries;
 
-    /** Since when the oldest entry has been the oldest. */
+    /** When the watchdog of the oldest entry starts: when it became the oldest, or later if it is being applied. */
     private long oldestSinceNanos;
 
     private volatile boolean isOverdue;
@@ -70,6 +70,11 @@ final class EntryPipeline {
             }
         }
         return false;
+    }
+
+    /** Gives the oldest entry more time, because a majority has answered and this node begins to apply it. */
+    void committed(long nowNanos) {
+        oldestSinceNanos = nowNanos + 3 * watchdogNanos;
     }
 
     /** {@return the entry in flight that the log has applied; null if it is not from this proposer} */

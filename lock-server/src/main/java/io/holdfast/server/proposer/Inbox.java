@@ -3,12 +3,16 @@ package io.holdfast.server.proposer;
 import io.holdfast.server.overload.FairWorkQueue.Taken;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 
 /**
  * The operations that wait for a log entry: one fair queue for renewals, and one for everything else. Not thread safe.
  *
  * <p>Renewals get the first places of each entry, up to half of it (invariant I11), and whatever the others leave. Each
  * queue gets at least one place, so an entry with a large command can exceed the usual size.
+ *
+ * <p>After an entry with expensive commands, further ones wait for as long as applying them took. They thus use at most
+ * half of the time for the log. Cheap commands run meanwhile, and a follower that is slower than the leader catches up.
  */
 final class Inbox {
     /** The lowest value of {@link #maxOfUnknownWork}. */
@@ -24,6 +28,9 @@ final class Inbox {
      * return to the inbox, and keeps entries short on a slow node.
      */
     private int maxOfUnknownWork = 8 * MIN_OF_UNKNOWN_WORK;
+
+    /** When expensive operations can enter an entry again; empty if they can now. */
+    private OptionalLong pauseEndNanos = OptionalLong.empty();
 
     private long executedRenewals;
     private long entriesFullOfRenewals;
@@ -50,6 +57,18 @@ final class Inbox {
         return hasOperations()
                 && !(renewals.isReady() && renewals.needsEntry())
                 && !(others.isReady() && others.needsEntry());
+    }
+
+    /**
+     * Ends the pause of expensive operations if its time is over, and returns the rest; {@link Long#MAX_VALUE} without
+     * a pause.
+     */
+    long updatePause(long nowNanos) {
+        if (pauseEndNanos.isPresent() && pauseEndNanos.getAsLong() - nowNanos <= 0) {
+            pauseEndNanos = OptionalLong.empty();
+        }
+        others.setExpensivePaused(pauseEndNanos.isPresent());
+        return pauseEndNanos.isEmpty() ? Long.MAX_VALUE : pauseEndNanos.getAsLong() - nowNanos;
     }
 
     long executedRenewals() {
@@ -131,7 +150,7 @@ final class Inbox {
      *
      * @param applyNanos how long the lock table needed for the entry; 0 if that is not known
      */
-    void finish(Batch batch, long applyNanos) {
+    void finish(Batch batch, long applyNanos, long nowNanos) {
         if (!batch.end()) {
             return;
         }
@@ -150,6 +169,12 @@ final class Inbox {
         }
         resume();
         adaptLimit(ofUnknownWork, hasReturned, applyNanos);
+        if (batch.hasExpensiveCommand()) {
+            // The limit is for a node that was frozen while it applied the entry.
+            pauseEndNanos = OptionalLong.of(
+                    nowNanos + Math.min(applyNanos, 2 * config.watchdog().toNanos()));
+            var unused = updatePause(nowNanos);
+        }
     }
 
     /** Must be called when the entry of a batch is applied, before its operations are answered. */

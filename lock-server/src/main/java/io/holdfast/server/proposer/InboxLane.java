@@ -41,7 +41,11 @@ final class InboxLane {
 
     /** {@return whether the next entry can take something} */
     boolean isReady() {
-        return !queue.isEmpty() && returned.isEmpty() && workInFlight < EntryBudget.MAX_WORK;
+        return returned.isEmpty() && workInFlight < EntryBudget.MAX_WORK && queue.peek() != null;
+    }
+
+    void setExpensivePaused(boolean isPaused) {
+        queue.setExpensivePaused(isPaused);
     }
 
     boolean needsEntry() {

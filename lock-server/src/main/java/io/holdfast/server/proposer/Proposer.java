@@ -308,12 +308,13 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
             return 0;
         }
         long now = nanoTime.getAsLong();
+        long untilPauseEnds = inbox.updatePause(now);
         long untilStart = clock == null || pipeline.isOverdue()
                 ? Long.MAX_VALUE
                 : isBarrierEnough(clock)
                         ? pipeline.nanosUntilBarrier(now, roundTripNanos)
                         : nanosUntilEntry(clock, now);
-        return Math.min(untilStart, pipeline.nanosUntilOverdue(now));
+        return Math.min(Math.min(untilStart, untilPauseEnds), pipeline.nanosUntilOverdue(now));
     }
 
     private boolean isBarrierEnough(LeaseClock leases) {
@@ -472,7 +473,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
             }
             long now = nanoTime.getAsLong();
             pipeline.end(step, now);
-            inbox.finish(step.batch, applyNanos);
+            inbox.finish(step.batch, applyNanos, now);
             if (step.entry != null) {
                 long ofDoors = step.entry.commands().stream()
                         .filter(Command.OnKeyspace.class::isInstance)
@@ -512,6 +513,12 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
     @Override
     public void beforeApply() {
         applyStartNanos = OptionalLong.of(nanoTime.getAsLong());
+        lock.lock();
+        try {
+            pipeline.committed(applyStartNanos.getAsLong());
+        } finally {
+            lock.unlock();
+        }
     }
 
     @Override

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Uses a real Netty server with one thread, and a clock that only the test moves. */
 class ClientChannelTest {
-    private static final int CONNECTIONS = 50;
+    private static final int CONNECTIONS = 100;
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     /** A socket accepts this much although nobody reads. */
@@ -71,7 +71,7 @@ class ClientChannelTest {
         ClientLimits limits = new ClientLimits(Optional.empty(), Optional.empty(), nanos::get);
         Channel server = new ServerBootstrap()
                 .group(thread)
-                .channelFactory(() -> new LimitedServerChannel(CONNECTIONS, ClientLimits.Port.HTTP, limits))
+                .channelFactory(() -> new LimitedServerChannel(CONNECTIONS, ClientLimits.Port.HTTP, limits, nanos::get))
                 .childHandler(new Counter())
                 .bind(InetAddress.getLoopbackAddress(), 0)
                 .syncUninterruptibly()
@@ -125,8 +125,35 @@ class ClientChannelTest {
 
         awaitBytes(send(100, 100));
 
-        assertThat(reads.indexOf(CONNECTIONS - 1)).isLessThanOrEqualTo(ClientChannel.ReadSlices.SOCKETS_PER_ITERATION);
+        assertThat(reads.indexOf(CONNECTIONS - 1)).isLessThanOrEqualTo(FairExecutor.TASKS_PER_ITERATION);
         awaitBytes(2 * send(100, 100));
+    }
+
+    @Test
+    void a_principal_with_one_connection_does_not_wait_for_all_connections_of_another() {
+        useAllConnections();
+        channels.forEach(it -> ClientEntry.of(it).setPrincipal(it.equals(channels.getLast()) ? "quiet" : "busy"));
+
+        awaitBytes(send(100, 100));
+
+        assertThat(reads.indexOf(CONNECTIONS - 1)).isLessThan(FairExecutor.TASKS_PER_ITERATION + 4);
+    }
+
+    @Test
+    void a_request_and_a_single_event_do_not_wait_for_the_output_of_other_connections() {
+        int events = 1_000;
+        thread.submit(() -> {
+                    for (int i = 0; i < events; i++) {
+                        ClientChannel.outputSlices(channels.getFirst()).execute(() -> reads.add(0));
+                    }
+                    ClientChannel.outputSlices(channels.get(1)).execute(() -> reads.add(1));
+                    sockets.get(2).getOutputStream().write(1);
+                    return true;
+                })
+                .syncUninterruptibly();
+
+        await().atMost(TIMEOUT).until(() -> reads.size() == events + 2);
+        assertThat(reads.subList(0, events / 2)).contains(1, 2);
     }
 
     private void useAllConnections() {
@@ -143,14 +170,14 @@ class ClientChannelTest {
 
         awaitBytes(send(100, 100));
 
-        assertThat(reads.indexOf(CONNECTIONS - 1)).isLessThanOrEqualTo(ClientChannel.ReadSlices.SOCKETS_PER_ITERATION);
+        assertThat(reads.indexOf(CONNECTIONS - 1)).isLessThanOrEqualTo(FairExecutor.TASKS_PER_ITERATION);
     }
 
     @Test
     void backlogs_that_need_little_time_get_as_many_turns_as_small_requests() {
         workOfRead = Duration.ZERO;
         useAllConnections();
-        int large = ClientChannel.ReadSlices.SOCKETS_PER_ITERATION;
+        int large = FairExecutor.TASKS_PER_ITERATION;
         thread.submit(() -> {
                     for (int i = 0; i < CONNECTIONS; i++) {
                         sockets.get(i).getOutputStream().write(new byte[i < large ? ClientChannel.READ_BYTES : 1]);

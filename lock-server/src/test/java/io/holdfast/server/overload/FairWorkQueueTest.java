@@ -106,4 +106,18 @@ class FairWorkQueueTest {
             assertThat(executed).as("seed %d", seed).isEqualTo(added);
         }
     }
+
+    @Test
+    void a_quiet_client_also_passes_others_that_are_only_ten_times_as_expensive() {
+        for (int client = 0; client < 1_000; client++) {
+            add("busy " + client, 100 * CHEAP, 10);
+        }
+        add("quiet", 10 * CHEAP, 3);
+        var unused = serve(3_000);
+
+        for (int i = 0; i < 1_000; i++) {
+            add("quiet", 10 * CHEAP, 1);
+            assertThat(serve(4)).as("request %d", i).contains("quiet");
+        }
+    }
 }

@@ -48,6 +48,7 @@ class RequestMemoryTest {
 
         assertThat(memory.reserve("quiet", "acquire", false, 1 << 20)).isNull();
         assertThat(admits("quiet", "acquire", false)).isTrue();
+        assertThat(admits("quiet", "acquire", false)).as("a short pipeline").isTrue();
     }
 
     @Test

@@ -59,7 +59,7 @@ class InboxTest {
                 executed.add(write);
             }
         }
-        inbox.finish(batch, applyTime.toNanos());
+        inbox.finish(batch, applyTime.toNanos(), 0);
         return executed;
     }
 
@@ -166,5 +166,20 @@ class InboxTest {
                     .as("command %d", i)
                     .isTrue();
         }
+    }
+
+    @Test
+    void after_an_expensive_command_only_cheap_ones_run_for_as_long_as_it_took() {
+        Duration took = Duration.ofMillis(100);
+        offer("expensive", false, EXPENSIVE, 2);
+        assertThat(runEntry(took)).hasSize(1);
+        assertThat(inbox.updatePause(1)).isEqualTo(took.toNanos() - 1);
+        assertThat(inbox.hasOperations()).isFalse();
+
+        offer("quiet", false, CHEAP, 1);
+        assertThat(clientsOfNextEntry()).containsExactly("quiet");
+
+        assertThat(inbox.updatePause(took.toNanos())).isEqualTo(Long.MAX_VALUE);
+        assertThat(clientsOfNextEntry()).containsExactly("expensive");
     }
 }

@@ -540,4 +540,18 @@ class ProposerTest {
         bench.commit();
         assertThat(accepted).isCompleted();
     }
+
+    @Test
+    void an_entry_that_takes_long_to_apply_is_no_sign_of_a_lost_majority() {
+        var answer = bench.submit(bench.acquire("a", "A", TTL, NO_WAIT));
+        bench.settle();
+
+        bench.proposer.beforeApply();
+        bench.pass(Bench.CONFIG.watchdog().multipliedBy(2));
+        assertThat(answer).isNotDone();
+        assertThat(bench.proposer.isLeading()).isTrue();
+
+        bench.pass(Bench.CONFIG.watchdog().multipliedBy(2));
+        assertThat(Bench.failureOf(answer).why()).as("if it never ends").isEqualTo(Why.OUTCOME_UNKNOWN);
+    }
 }

@@ -1,6 +1,6 @@
 package io.holdfast.server.watch;
 
-import static io.holdfast.door.NodeMemory.LARGE_EVENTS_BYTES;
+import static io.holdfast.door.NodeMemory.LARGE_BYTES;
 import static io.holdfast.door.NodeMemory.SMALL_BYTES;
 import static io.holdfast.server.watch.HubBench.ended;
 import static io.holdfast.server.watch.HubBench.opened;
@@ -207,7 +207,7 @@ class WatchHubTest {
         large.apply(2, many);
 
         assertThat(watcher.events()).hasSize(2_001).doesNotHaveDuplicates();
-        assertThat(watcher.messages).allSatisfy(it -> assertThat(it.length).isLessThan(LARGE_EVENTS_BYTES + 64));
+        assertThat(watcher.messages).allSatisfy(it -> assertThat(it.length).isLessThan(LARGE_BYTES + 64));
         assertThat(watcher.messages.get(1)).asString().startsWith("[1]");
         assertThat(watcher.completeTo()).isEqualTo(2);
     }

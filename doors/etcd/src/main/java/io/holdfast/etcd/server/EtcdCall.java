@@ -410,12 +410,16 @@ final class EtcdCall {
                                             encoded -> onReply(client, reply(encoded), onReply, onRefusal),
                                             () -> onError.accept(EtcdError.TIMED_OUT));
                         }),
-                        connection.thread());
+                        task -> connection.limits().send(connection.thread(), bytesOf(answer), task));
         if (source == Source.LOG) {
             client.submit(caller -> encode(built, caller), requestClass, answer);
         } else {
             client.read(caller -> encode(built, caller), source == Source.CURRENT_STATE, RequestClass.OTHER, answer);
         }
+    }
+
+    private static int bytesOf(CompletableFuture<Bytes> answer) {
+        return answer.state() == Future.State.SUCCESS ? answer.resultNow().length() : 0;
     }
 
     /** {@return the heap for the comparisons and operations of a txn} It can be thirty times their encoding. */

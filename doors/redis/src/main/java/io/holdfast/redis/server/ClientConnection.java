@@ -132,7 +132,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
         this.limits = limits;
         this.id = limits.activity().id().orElseGet(LAST_ID::incrementAndGet);
         this.replies = new ReplyQueue(limits);
-        this.pushes = new PushQueue(subscriptions.slices, this::advance);
+        this.pushes = new PushQueue(limits, this::advance);
         this.commands = commands;
         this.subscriptions = subscriptions;
         this.transaction = new ClientTransaction(this, replies, limits, maxRequestBytes);
@@ -283,7 +283,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
     private void advanceLater() {
         if (!isAdvanceDue) {
             isAdvanceDue = true;
-            context().executor().execute(this::advance);
+            limits.send(context().executor(), replies.knownBytes(), this::advance);
         }
     }
 

@@ -92,6 +92,10 @@ final class ReplyQueue {
         return knownBytes >= COLLECTED_BYTES;
     }
 
+    long knownBytes() {
+        return knownBytes;
+    }
+
     /** Keeps the place for a reply that is not known yet. */
     PendingReply reserve() {
         unknown++;

@@ -3,7 +3,6 @@ package io.holdfast.redis.server;
 import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.keyspace.OverBudgetException;
 import io.holdfast.door.NodeMemory.SharedBytes;
-import io.holdfast.door.TimeSlices;
 import io.holdfast.redis.keyspace.KeyspaceMessage;
 import io.holdfast.redis.value.GlobPattern;
 import java.util.Map;
@@ -20,7 +19,6 @@ public final class Subscriptions {
     private final Map<String, Set<Runnable>> lockWaits = new ConcurrentHashMap<>();
     private final Map<String, Runnable> elementWaits = new ConcurrentHashMap<>();
     final TrackedKeys tracking = new TrackedKeys();
-    final TimeSlices slices = new TimeSlices(4);
 
     /** Creates an empty registry. */
     public Subscriptions() {}

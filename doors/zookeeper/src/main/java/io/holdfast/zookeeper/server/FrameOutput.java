@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import io.holdfast.door.ConnectionLimits;
 import io.holdfast.door.NodeMemory.Counted;
 import io.holdfast.door.NodeMemory.SharedBytes;
-import io.holdfast.door.TimeSlices;
 import io.holdfast.zookeeper.protocol.JuteWriter;
 import io.holdfast.zookeeper.protocol.KeeperError;
 import io.holdfast.zookeeper.protocol.ZnodeEvent;
@@ -36,7 +35,6 @@ final class FrameOutput {
 
     private final Channel channel;
     private final ConnectionLimits limits;
-    private final TimeSlices slices;
     private final LongSupplier nanoTime;
 
     /** Whether the last chunk has left frames behind. Only the thread of the connection uses it. */
@@ -60,8 +58,7 @@ final class FrameOutput {
     private long renewedNanos;
     private long timeoutNanos = Long.MAX_VALUE;
 
-    FrameOutput(Channel channel, ConnectionLimits limits, TimeSlices slices, LongSupplier nanoTime) {
-        this.slices = slices;
+    FrameOutput(Channel channel, ConnectionLimits limits, LongSupplier nanoTime) {
         this.channel = channel;
         this.limits = limits;
         this.nanoTime = nanoTime;
@@ -228,22 +225,24 @@ final class FrameOutput {
 
     private void flushInSlices() {
         if (claimSlice()) {
-            slices.add(channel.eventLoop(), this::runSlice);
+            limits.inTimeSlice(channel.eventLoop(), this::runSlice);
         }
     }
 
-    /** {@return whether it had no turn yet} */
+    /** {@return whether it had no time slice planned yet} */
     private synchronized boolean claimSlice() {
         boolean isNew = !hasSlice;
         hasSlice = true;
         return isNew;
     }
 
-    private boolean runSlice() {
+    private void runSlice() {
         synchronized (this) {
             hasSlice = false;
         }
-        return writeIfWritable() && claimSlice();
+        if (writeIfWritable()) {
+            flushInSlices();
+        }
     }
 
     /** {@return whether more can be sent now} */

@@ -5,7 +5,6 @@ import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.door.DoorClient;
 import io.holdfast.door.DoorContext;
 import io.holdfast.door.OpenDoor;
-import io.holdfast.door.TimeSlices;
 import io.holdfast.zookeeper.tree.SessionChange;
 import io.holdfast.zookeeper.tree.TreeKeyspace;
 import io.netty.channel.Channel;
@@ -42,7 +41,6 @@ final class KeeperConnections implements OpenDoor {
     final LongSupplier nanoTime;
 
     private final Set<FrameOutput> open = ConcurrentHashMap.newKeySet();
-    private final TimeSlices slices = new TimeSlices(4);
 
     /** The connections that have asked for a session, by its id. The lists never change. */
     private final Map<Long, List<KeeperConnection>> bySession = new ConcurrentHashMap<>();
@@ -57,7 +55,7 @@ final class KeeperConnections implements OpenDoor {
     @Override
     public void serve(Channel channel, DoorClient client) {
         client.replyInLogOrder();
-        FrameOutput output = new FrameOutput(channel, client.limits(), slices, nanoTime);
+        FrameOutput output = new FrameOutput(channel, client.limits(), nanoTime);
         open.add(output);
         var unused = channel.closeFuture().addListener(closed -> open.remove(output));
         channel.config().setWriteBufferWaterMark(OUTPUT);
