@@ -16,7 +16,7 @@ from ._held import Held
 from ._leases import Notice
 from ._mutex import Mutex
 
-__version__ = "0.4.0.dev0"
+__version__ = "0.5.0.dev0"
 
 __all__ = [
     "Client",
