@@ -326,7 +326,7 @@ class SqlAlchemySession(ImplicitTransactions, KeepsLock, unittest.TestCase):
 
     def test_a_lock_that_waits_long_for_the_end_of_a_transaction_is_reported(self):
         locks = InMemoryCluster().connect()
-        with mock.patch("holdfast._commits._MAX_DELAY", 0), self.assertLogs("holdfast") as logged:
+        with mock.patch("holdfast._leases._MAX_COMMIT_WAIT", 0), self.assertLogs("holdfast") as logged:
             with self.assertRaises(RowMissing), locks.lock("a", ttl=600) as held:
                 self.update(held, where={"id": 3})
             until(lambda: any("commit or roll back" in it for it in logged.output))

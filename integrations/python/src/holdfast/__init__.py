@@ -1,6 +1,6 @@
 """Locks with leases and fencing tokens from a Holdfast cluster. See also the modules `aio`, `guard`, `testing`."""
 
-from ._client import Client, Holder, Leader, LockInfo, connect
+from ._client import Client, Holder, Leader, LockInfo, Mutex, connect
 from ._errors import (
     Denied,
     HoldfastError,
@@ -14,7 +14,6 @@ from ._errors import (
 )
 from ._held import Held
 from ._leases import Notice
-from ._mutex import Mutex
 
 __version__ = "0.5.0.dev0"
 

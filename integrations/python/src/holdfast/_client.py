@@ -3,17 +3,20 @@
 from __future__ import annotations
 
 import atexit
+import functools
+import inspect
 import os
 import ssl
+import sys
 import weakref
-from collections.abc import Iterable, Iterator
-from typing import TYPE_CHECKING, NamedTuple, TypedDict
+from collections.abc import Coroutine, Iterable, Iterator
+from typing import TYPE_CHECKING, Any, NamedTuple, TypedDict, cast
 from urllib.parse import urlencode
 
 from ._acquire import Acquire, ElectOptions, Options, Process, Seconds, TryOptions, name_list, seconds
-from ._errors import NotAcquired, Unavailable
+from ._errors import NotAcquired, Unavailable, UsageError
 from ._held import Held
-from ._mutex import Mutex
+from ._mutex import BoundAtEntry, F, MutexState, Owner, is_attempt, too_late, works_later
 from ._nodes import Json, Nodes, parse_endpoints, setting, tls_context
 from ._workers import log
 
@@ -77,6 +80,67 @@ def connect(
     token_file = "" if access_token and not access_token_file else setting(access_token_file, "ACCESS_TOKEN_FILE")
     nodes = Nodes(urls, tls, setting(access_token, "ACCESS_TOKEN"), token_file)
     return Client(nodes, None if timeout is None else seconds("timeout", timeout, 0.1, 86_400))
+
+
+class Mutex(MutexState[Held]):
+    """A reusable lock like `threading.Lock`, and a decorator. Each thread gets its own grant, and releases it."""
+
+    def __init__(self, client: Client, name: str, options: Options) -> None:
+        super().__init__(name, options)
+        self._client = client
+
+    def acquire(self, blocking: bool = True, timeout: Seconds | None = -1) -> bool:
+        """Returns false only with `blocking=False` or a `timeout`. After the option `wait`, it raises `NotAcquired`."""
+        owner = self._owner(sys._getframe(1))
+        try:
+            self._enter(owner, blocking, timeout)
+        except NotAcquired:
+            if is_attempt(blocking, timeout):
+                return False
+            raise
+        self._await_release(owner)
+        return True
+
+    def _enter(self, owner: Owner, blocking: bool = True, timeout: Seconds | None = None) -> Held:
+        return self._add(owner, self._client.lock(self.name, **self._request(owner, blocking, timeout)).__enter__())
+
+    def release(self) -> None:
+        """Releases the grant of the calling thread or generator, and raises `LockLost` if it was lost before."""
+        self._leave(self._owner(sys._getframe(1))).release()
+
+    def locked(self) -> bool:
+        """Asks the cluster whether any client holds the lock."""
+        return self._client.leader(self.name) is not None
+
+    def __enter__(self) -> Held:
+        return self._enter(self._owner(sys._getframe(1)))
+
+    if TYPE_CHECKING:
+
+        def __exit__(self, *_: object) -> None: ...
+
+    else:
+        __exit__ = BoundAtEntry(Held.__exit__)
+
+    def __call__(self, function: F) -> F:
+        """Runs each call of a function under the lock."""
+        if inspect.isclass(function):
+            raise UsageError(f"a lock on the class {function.__name__} would protect no method; decorate each method")
+        kinds = inspect.iscoroutinefunction, inspect.isgeneratorfunction, inspect.isasyncgenfunction
+        if any(is_kind(inspect.unwrap(function)) for is_kind in kinds):
+            raise too_late(function)
+
+        @functools.wraps(function)
+        def locked(*arguments: Any, **keywords: Any) -> Any:
+            with self:
+                result = function(*arguments, **keywords)
+                if not works_later(result):
+                    return result
+                if isinstance(result, Coroutine):
+                    result.close()
+                raise too_late(function)
+
+        return cast(F, locked)
 
 
 class Client:

@@ -1,26 +1,22 @@
-"""The reusable lock, and who owns each of its grants."""
+"""What the reusable locks for threads and for asyncio share: who owns each grant."""
 
 from __future__ import annotations
 
-import functools
 import inspect
 import os
 import sys
 import threading
-from collections.abc import AsyncGenerator, Awaitable, Callable, Coroutine, Generator
+from collections.abc import AsyncGenerator, Awaitable, Callable, Generator
 from concurrent.futures import Future
 from contextvars import ContextVar
 from types import FrameType, MethodType
-from typing import TYPE_CHECKING, Any, Generic, TypeVar, Union, cast
+from typing import Any, Generic, TypeVar, Union
 
 from ._acquire import Options, Seconds
 from ._errors import NotAcquired, UsageError
-from ._held import Held, HeldState
+from ._held import HeldState
 from ._try_block import outside_contextlib
 from ._workers import Worker, has_ended, has_returned
-
-if TYPE_CHECKING:
-    from ._client import Client
 
 F = TypeVar("F", bound=Callable[..., Any])
 H = TypeVar("H", bound=HeldState)
@@ -133,67 +129,6 @@ class BoundAtEntry:
             return self._leave(own._leave(owner), error)
 
         return leave if mutex is None else MethodType(leave, mutex)
-
-
-class Mutex(MutexState[Held]):
-    """A reusable lock like `threading.Lock`, and a decorator. Each thread gets its own grant, and releases it."""
-
-    def __init__(self, client: Client, name: str, options: Options) -> None:
-        super().__init__(name, options)
-        self._client = client
-
-    def acquire(self, blocking: bool = True, timeout: Seconds | None = -1) -> bool:
-        """Returns false only with `blocking=False` or a `timeout`. After the option `wait`, it raises `NotAcquired`."""
-        owner = self._owner(sys._getframe(1))
-        try:
-            self._enter(owner, blocking, timeout)
-        except NotAcquired:
-            if is_attempt(blocking, timeout):
-                return False
-            raise
-        self._await_release(owner)
-        return True
-
-    def _enter(self, owner: Owner, blocking: bool = True, timeout: Seconds | None = None) -> Held:
-        return self._add(owner, self._client.lock(self.name, **self._request(owner, blocking, timeout)).__enter__())
-
-    def release(self) -> None:
-        """Releases the grant of the calling thread or generator, and raises `LockLost` if it was lost before."""
-        self._leave(self._owner(sys._getframe(1))).release()
-
-    def locked(self) -> bool:
-        """Asks the cluster whether any client holds the lock."""
-        return self._client.leader(self.name) is not None
-
-    def __enter__(self) -> Held:
-        return self._enter(self._owner(sys._getframe(1)))
-
-    if TYPE_CHECKING:
-
-        def __exit__(self, *_: object) -> None: ...
-
-    else:
-        __exit__ = BoundAtEntry(Held.__exit__)
-
-    def __call__(self, function: F) -> F:
-        """Runs each call of a function under the lock."""
-        if inspect.isclass(function):
-            raise UsageError(f"a lock on the class {function.__name__} would protect no method; decorate each method")
-        kinds = inspect.iscoroutinefunction, inspect.isgeneratorfunction, inspect.isasyncgenfunction
-        if any(is_kind(inspect.unwrap(function)) for is_kind in kinds):
-            raise too_late(function)
-
-        @functools.wraps(function)
-        def locked(*arguments: Any, **keywords: Any) -> Any:
-            with self:
-                result = function(*arguments, **keywords)
-                if not works_later(result):
-                    return result
-                if isinstance(result, Coroutine):
-                    result.close()
-                raise too_late(function)
-
-        return cast(F, locked)
 
 
 def works_later(result: object) -> bool:

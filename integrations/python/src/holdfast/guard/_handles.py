@@ -12,8 +12,8 @@ from functools import partial
 from types import FrameType
 from typing import Any, Protocol, Union
 
-from .._commits import FencedWrite
 from .._errors import InvalidArgument, UsageError
+from .._leases import FencedWrite
 from .._workers import Worker, current_worker
 from ._drivers import PG_IN_FAILED_TRANSACTION, has_transaction, packages_of, transaction_test
 from ._rules import Dialect, Fence, Query, Result, Steps
