@@ -1205,6 +1205,15 @@
         <module>distribution</module>
       </modules>
     </profile>
+    <!-- For build-tools/release-files. Maven Central requires sources and Javadoc for each module that is deployed. -->
+    <profile>
+      <id>release</id>
+      <properties>
+        <maven.deploy.skip>false</maven.deploy.skip>
+        <maven.source.skip>${maven.deploy.skip}</maven.source.skip>
+        <maven.javadoc.skip>${maven.deploy.skip}</maven.javadoc.skip>
+      </properties>
+    </profile>
     <!-- Builds the jars without the steps that need a Unix shell. -->
     <profile>
       <id>windows</id>
