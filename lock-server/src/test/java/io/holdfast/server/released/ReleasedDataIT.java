@@ -38,7 +38,8 @@ class ReleasedDataIT {
                 arguments("cea73ef", 2),
                 arguments("569ade5", 3),
                 arguments("569ade5", 4),
-                arguments("a6bbe697", 8));
+                arguments("a6bbe697", 8),
+                arguments("dac917ba", 9));
     }
 
     @ParameterizedTest

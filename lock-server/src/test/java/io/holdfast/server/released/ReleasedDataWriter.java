@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.Stream;
@@ -25,7 +26,7 @@ import java.util.zip.ZipOutputStream;
 
 /** Makes a node of a released version write the files that {@link ReleasedDataIT} opens. See the README beside them. */
 public final class ReleasedDataWriter {
-    /** The longest TTL. Lease time stands still while no node runs, so the leases are alive whenever a test starts. */
+    /** Lease time stands still while no node runs, so the leases are alive whenever a test starts. */
     private static final String DAY = "ttl_ms: 86400000";
 
     private final NodeProbe node;
@@ -103,6 +104,9 @@ public final class ReleasedDataWriter {
             addPrincipal("reader", "permission: READ", "test-token-of-the-principal-reader");
             node.call(AccessServiceGrpc.getChangeAccessMethod(), "is_required: true");
         }
+        if (level >= 9) {
+            node.call(AccessServiceGrpc.getChangeAccessMethod(), "are_ids_bound: true");
+        }
     }
 
     /** Stores each kind of record that the feature level has. */
@@ -157,6 +161,16 @@ public final class ReleasedDataWriter {
             }
             node.etcd.fill(part);
             node.zooKeeper.fill(part);
+        }
+        if (level >= 9) {
+            hold(part + "/month", "owner {id: 'archive'} ttl_ms: 2592000000");
+            node.call(
+                    AccessServiceGrpc.getChangeAccessMethod(),
+                    "add_expiring_token {name: 'shop' sha256: '%s' expires_wall_time_ms: %d}",
+                    TextFormat.escapeBytes(hash("SHA-256", "expiring-token-of-" + part)),
+                    Instant.parse("2100-01-01T00:00:00Z").toEpochMilli());
+            String share = part.equals("log") ? "STORE_PERCENT_FOR_DATA" : "STORE_PERCENT_PER_PRINCIPAL";
+            node.call(ClusterServiceGrpc.getSetLimitMethod(), "name: %s most: 77 %s", share, tag());
         }
     }
 

@@ -60,7 +60,7 @@ final class ZooKeeperProbe {
             session.create(parent + "/zk-shared/a-__READ__", EPHEMERAL_SEQUENTIAL, KeeperError.OK);
             session.create(parent + "/zk-shared/b-__WRIT__", EPHEMERAL_SEQUENTIAL, KeeperError.OK);
             session.create(parent + "/zk-queue", CONTAINER, KeeperError.OK);
-            session.create(parent + "/zk-queue/a-lock-", EPHEMERAL_SEQUENTIAL, KeeperError.OK);
+            session.create(parent + "/zk-queue/lock-", EPHEMERAL_SEQUENTIAL, KeeperError.OK);
             session.create(parent + "/zk-plain", EPHEMERAL, KeeperError.NODE_EXISTS);
         }
     }
