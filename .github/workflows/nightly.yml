@@ -18,7 +18,7 @@ jobs:
         parts:
           - models control jdk-21 kazoo jetcd curator many-clients simulation
           - mutants neighbours planted
-          - hosts kubernetes
+          - hosts kubernetes release
           - tests programs
           - seeds
           - matrix

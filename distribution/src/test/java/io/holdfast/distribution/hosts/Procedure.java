@@ -38,8 +38,9 @@ enum Procedure {
 
     private static final Pattern BLOCK = Pattern.compile("(?ms)^( *)```(\\w*)\n(.*?)^ *```$");
 
-    /** The starts of blocks that are not for hosts with the Debian package, or contain a message. */
-    private static final List<String> OTHER_BLOCKS = List.of("git clone", "mkdir -p /opt/holdfast", "Damaged data:");
+    /** The starts of blocks that get the packages, are not for the Debian package, or contain a message. */
+    private static final List<String> OTHER_BLOCKS =
+            List.of("VERSION=", "git clone", "mkdir -p /opt/holdfast", "Damaged data:");
 
     private final String page;
     private final String heading;
