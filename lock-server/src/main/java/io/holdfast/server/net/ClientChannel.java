@@ -14,8 +14,8 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
- * The socket of a client. A backlog is read only in the time slices of a fair queue, and so are a few bytes if many
- * sockets have some. Used only by the thread of the connection.
+ * The socket of a client. A long backlog is read only in the time slices of a fair queue, and so are fewer bytes if
+ * many sockets have some. Used only by the thread of the connection.
  *
  * <p>Netty would read up to 1 MiB from each socket in one iteration of its event loop, which can be 10,000 requests.
  * With hundreds of such connections, or thousands with one request each, a renewal would wait for seconds (invariant
@@ -118,7 +118,11 @@ public final class ClientChannel extends NioSocketChannel {
         FairExecutor shortReads = client.hasRenewed() ? ofThread.holders : ofThread.others;
         int bytes = unreadBytes();
         if (bytes >= READ_BYTES) {
-            waitForSlice(ofThread.backlogs, client.key(), bytes);
+            // A client with many callers sends a few KiB at a time. Queuing each of these would cost several system
+            // calls.
+            if (bytes >= READ_BYTES * READS_PER_SLICE / 4 || !ofThread.backlogs.tryRunNow()) {
+                waitForSlice(ofThread.backlogs, client.key(), bytes);
+            }
         } else if (hasRead && !shortReads.tryRunNow()) {
             // The first read does not wait, because a new connection keeps its place in the handshake queue until then.
             // Short reads cost about the same, so only their principal can tell one quiet client from thousands of busy

@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.SequencedMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -51,6 +52,11 @@ public final class FairWorkQueue<T> {
 
     /** The work served in the order of work, minus that in the order of age. If positive, the oldest client is next. */
     private long creditOfAge;
+
+    /**
+     * The client that was changed last. It is in no map or order, so consecutive requests of one client sort nothing.
+     */
+    private @Nullable Flow<T> selected;
 
     private long lastSequence;
     private int size;
@@ -111,20 +117,22 @@ public final class FairWorkQueue<T> {
     }
 
     public boolean hasRequestOf(String client) {
-        return waiting.containsKey(client);
+        return selected != null && selected.client.equals(client)
+                ? !selected.requests.isEmpty()
+                : waiting.containsKey(client);
     }
 
     public void add(String client, Item<T> request) {
         size++;
         Flow<T> flow = waiting.get(client);
-        if (flow != null) {
-            flow.requests.add(request);
-            return;
+        if (flow == null) {
+            flow = select(client);
         }
-        flow = detach(client);
+        if (flow.requests.isEmpty()) {
+            flow.usedWork = Math.max(flow.usedWork, virtualTime);
+            flow.waitsSince = ++lastSequence;
+        }
         flow.requests.add(request);
-        flow.waitsSince = ++lastSequence;
-        attach(flow);
     }
 
     /** Sets whether requests of a kind that has proved {@linkplain Work#isExpensive expensive} stay in the queue. */
@@ -148,14 +156,14 @@ public final class FairWorkQueue<T> {
 
     /** Removes the next request. {@link #charge} or {@link #putBack} should follow. */
     public Taken<T> take() {
-        boolean isByAge = isOldestNext();
-        Flow<T> flow = detach(nextFlow().client);
+        String client = nextFlow().client;
+        boolean isByAge = waiting.isEmpty() ? creditOfAge > 0 : isOldestNext();
+        Flow<T> flow = select(client);
         Item<T> request = flow.requests.remove();
         size--;
         Taken<T> taken = new Taken<>(flow.client, request, estimate(request), flow.waitsSince, isByAge);
         addWork(flow, taken, taken.charged);
         flow.waitsSince = ++lastSequence;
-        attach(flow);
         return taken;
     }
 
@@ -172,7 +180,7 @@ public final class FairWorkQueue<T> {
             workOfKind.merge(taken.item.kind, measuredWork, Work::nextEstimate);
         }
         long work = Work.ofRequest(taken.item.bytes) + measuredWork;
-        Flow<T> flow = detach(taken.client);
+        Flow<T> flow = select(taken.client);
         addWork(flow, taken, work - taken.charged);
         creditOfAge = Math.clamp(creditOfAge, -EntryBudget.MAX_WORK, EntryBudget.MAX_WORK);
         flow.recentWork = Work.nextEstimate(flow.recentWork, work);
@@ -180,17 +188,15 @@ public final class FairWorkQueue<T> {
             flow.usedWork = Math.min(flow.usedWork, virtualTime + work);
         }
         virtualTime += work / (waiting.size() + 1);
-        attach(flow);
     }
 
     /** Returns a request that has not run to the place that it had. Later requests must be put back first. */
     public void putBack(Taken<T> taken) {
-        Flow<T> flow = detach(taken.client);
+        Flow<T> flow = select(taken.client);
         addWork(flow, taken, -taken.charged);
         flow.requests.addFirst(taken.item);
         size++;
         flow.waitsSince = taken.waitedSince;
-        attach(flow);
     }
 
     /** Frees the memory for the history of the clients that have no request in the queue. */
@@ -202,6 +208,7 @@ public final class FairWorkQueue<T> {
 
     /** Removes all requests. */
     public List<T> takeAll() {
+        deselect();
         List<T> all = new ArrayList<>(size);
         byAge.forEach(flow -> flow.requests.forEach(it -> all.add(it.request)));
         waiting.clear();
@@ -217,6 +224,10 @@ public final class FairWorkQueue<T> {
     }
 
     private Flow<T> nextFlow() {
+        if (waiting.isEmpty()) {
+            return Objects.requireNonNull(selected);
+        }
+        deselect();
         if (isOldestNext()) {
             return byAge.first();
         }
@@ -237,7 +248,22 @@ public final class FairWorkQueue<T> {
         return flow.usedWork + flow.recentWork + estimate(flow.requests.element());
     }
 
-    /** Takes a client out of all orders, so that its fields can change. {@link #attach} must follow. */
+    /** {@return a client whose fields can change, until another one is selected} */
+    private Flow<T> select(String client) {
+        if (selected == null || !selected.client.equals(client)) {
+            deselect();
+            selected = detach(client);
+        }
+        return selected;
+    }
+
+    private void deselect() {
+        if (selected != null) {
+            attach(selected);
+            selected = null;
+        }
+    }
+
     private Flow<T> detach(String client) {
         Flow<T> flow = waiting.remove(client);
         if (flow != null) {
