@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -143,11 +144,14 @@ class ClientChannelTest {
     void a_request_and_a_single_event_do_not_wait_for_the_output_of_other_connections() {
         int events = 1_000;
         thread.submit(() -> {
+                    ClientChannel.outputSlices(channels.getFirst()).execute(new FutureTask<>(() -> {
+                        sockets.get(2).getOutputStream().write(1);
+                        return true;
+                    }));
                     for (int i = 0; i < events; i++) {
                         ClientChannel.outputSlices(channels.getFirst()).execute(() -> reads.add(0));
                     }
                     ClientChannel.outputSlices(channels.get(1)).execute(() -> reads.add(1));
-                    sockets.get(2).getOutputStream().write(1);
                     return true;
                 })
                 .syncUninterruptibly();
