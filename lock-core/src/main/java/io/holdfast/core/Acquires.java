@@ -146,7 +146,7 @@ final class Acquires {
         // The client can count on the TTL that it has asked for. With the usual one, it has probably named none.
         if (state.featureLevel() >= FeatureLevel.LONGER_TTL_STAYS && acquire.ttlNanos() == Bounds.USUAL_TTL_NANOS) {
             leases.requireTtl(hold.lease, acquire.ttlNanos());
-        } else if (state.featureLevel() >= FeatureLevel.CLOSED_GATES) {
+        } else if (state.featureLevel() >= FeatureLevel.TTL_AFTER_HAND_OFF) {
             leases.setTtl(hold.lease, acquire.ttlNanos());
         }
         grants.setRequests(hold, List.of(acquire.request()));

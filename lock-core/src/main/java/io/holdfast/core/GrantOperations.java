@@ -106,7 +106,7 @@ final class GrantOperations {
 
     /** {@return the terms with the value that a keyspace has for its request; unchanged for other clients} */
     HoldTerms withValueOfRequest(LockName name, LeaseState lease, HoldTerms terms) {
-        if (!(lease instanceof LeaseState.OfKey key) || state.featureLevel() < FeatureLevel.CLOSED_GATES) {
+        if (!(lease instanceof LeaseState.OfKey key) || state.featureLevel() < FeatureLevel.LEADER_VALUES) {
             return terms;
         }
         Bytes bytes =
@@ -124,7 +124,7 @@ final class GrantOperations {
     }
 
     private void leaderChanged(Lock lock) {
-        if (state.featureLevel() >= FeatureLevel.CLOSED_GATES) {
+        if (state.featureLevel() >= FeatureLevel.LEADER_VALUES) {
             state.tellKeyspaces("", new LockChange.LeaderChanged(lock.name));
         }
     }
@@ -197,7 +197,7 @@ final class GrantOperations {
     }
 
     private int hashOf(List<RequestedLock> locks) {
-        return state.featureLevel() < FeatureLevel.CLOSED_GATES ? 0 : HoldSet.hashOf(locks);
+        return state.featureLevel() < FeatureLevel.REQUEST_CONTENTS ? 0 : HoldSet.hashOf(locks);
     }
 
     /** Sets the requests that a set answers. The last one has asked for these locks. */

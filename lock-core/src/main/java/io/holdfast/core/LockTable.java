@@ -174,7 +174,7 @@ public final class LockTable {
             return new Outcome.FeatureLevelTooLow(needed, state.featureLevel());
         }
         Optional<Outcome> refusal =
-                state.featureLevel() < FeatureLevel.CLOSED_GATES ? Optional.empty() : ownership.refusal(command);
+                state.featureLevel() < FeatureLevel.LEASE_OWNERSHIP ? Optional.empty() : ownership.refusal(command);
         return refusal.isPresent() ? refusal.get() : execute(command, keyspaces);
     }
 

@@ -79,7 +79,7 @@ final class RequestHistory {
 
     /** Remembers how a command ended, together with what it asked for. */
     void remember(@Nullable LeaseState lease, Command command, RequestIdentity request, FinishedRequest finished) {
-        int content = state.featureLevel() < FeatureLevel.CLOSED_GATES ? 0 : RequestContent.hash(command);
+        int content = state.featureLevel() < FeatureLevel.REQUEST_CONTENTS ? 0 : RequestContent.hash(command);
         remember(lease, request, new FinishedRequest(finished.answer(), finished.token(), content));
     }
 

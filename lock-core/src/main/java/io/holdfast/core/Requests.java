@@ -61,7 +61,7 @@ final class Requests {
         if (answer.isPresent()) {
             return answer.get();
         }
-        if (state.featureLevel() >= FeatureLevel.CLOSED_GATES && history.isIdInUse(command)) {
+        if (state.featureLevel() >= FeatureLevel.REQUEST_CONTENTS && history.isIdInUse(command)) {
             return new Outcome.OtherRequest();
         }
         Optional<Outcome> fromBackup = state.restores.count() == 0 ? Optional.empty() : refusalAfterRestore(command);
@@ -368,7 +368,7 @@ final class Requests {
 
     /** A hand-off to a client of another protocol would create a second owner with its name, which nobody renews. */
     private boolean isOfKeyspace(Lock lock, LeaseOwner owner) {
-        return state.featureLevel() >= FeatureLevel.CLOSED_GATES
+        return state.featureLevel() >= FeatureLevel.NO_HAND_OFF_TO_KEYSPACES
                 && state.keyspaces.keySet().stream()
                         .map(keyspace -> new OwnerKey(keyspace, owner))
                         .anyMatch(key -> lock.queue.of(key) != null || lock.holders.of(key) != null);

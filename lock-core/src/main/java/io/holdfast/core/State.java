@@ -181,7 +181,7 @@ final class State {
 
     /** What a principal, or a client without one, can still use. */
     StoreShare share(String principal) {
-        return featureLevel < FeatureLevel.CLOSED_GATES
+        return featureLevel < FeatureLevel.STORE_SHARES
                 ? StoreShare.UNLIMITED
                 : new StoreShare(principal, limits, bytes(), bytesByPrincipal.of(principal));
     }
@@ -327,16 +327,16 @@ final class State {
         }
         int before = featureLevel;
         featureLevel = Math.max(featureLevel, level);
-        boolean closesGates = before < FeatureLevel.CLOSED_GATES && featureLevel >= FeatureLevel.CLOSED_GATES;
+        boolean reachesShares = before < FeatureLevel.STORE_SHARES && featureLevel >= FeatureLevel.STORE_SHARES;
         // A new cluster leaves level 1 as soon as it has a leader.
-        boolean keepsRoom = closesGates && before > 1 && featureLevel >= FeatureLevel.NO_LIMITS_FROM_UPGRADE;
+        boolean keepsRoom = reachesShares && before > 1 && featureLevel >= FeatureLevel.NO_LIMITS_FROM_UPGRADE;
         if (keepsRoom) {
             keepRoom();
         }
         if (featureLevel > before) {
             keyspaces.values().forEach(keyspace -> keyspace.onLevelRaised(before, level));
         }
-        if (closesGates && !keepsRoom) {
+        if (reachesShares && !keepsRoom) {
             startShares();
         }
         return featureLevel;
@@ -405,7 +405,7 @@ final class State {
 
     /** Lets the other keyspaces request a lock first. The id is that of the keyspace that uses it, or empty. */
     void beforeUse(String keyspace, LockName name) {
-        if (featureLevel >= FeatureLevel.CLOSED_GATES) {
+        if (featureLevel >= FeatureLevel.LEASED_KEYS_ARE_LOCKS) {
             keyspaces.forEach((id, other) -> {
                 if (!id.equals(keyspace)) {
                     other.beforeOtherProtocol(name);

@@ -147,7 +147,7 @@ class BackupHoldsTest {
 
     private static TestStore atLevel9() {
         TestStore old = new TestStore();
-        old.run(new Command.RaiseFeatureLevel(FeatureLevel.CLOSED_GATES));
+        old.run(new Command.RaiseFeatureLevel(FeatureLevel.COUNTED_RESTORES));
         return old;
     }
 }

@@ -78,7 +78,7 @@ class ExpiryTest {
 
     @Test
     void etcd_9374_a_ttl_of_up_to_400_days_is_exact_and_a_longer_one_is_refused() {
-        store.run(new Command.RaiseFeatureLevel(FeatureLevel.CLOSED_GATES));
+        store.run(new Command.RaiseFeatureLevel(FeatureLevel.LONG_LEASES));
         store.tries("k", "A", Duration.ofDays(400));
         store.pass(Duration.ofDays(400).minusNanos(1));
         assertThat(store.restored().holder("k")).contains("A");
@@ -113,7 +113,7 @@ class ExpiryTest {
         assertThat(commands.apply(day)).allMatch(it -> it.featureLevel() <= 2);
         assertThat(commands.apply(day + 1))
                 .extracting(store::run)
-                .containsOnly(new Outcome.FeatureLevelTooLow(FeatureLevel.CLOSED_GATES, FeatureLevel.ZOOKEEPER));
+                .containsOnly(new Outcome.FeatureLevelTooLow(FeatureLevel.LONG_LEASES, FeatureLevel.ZOOKEEPER));
     }
 
     @Test

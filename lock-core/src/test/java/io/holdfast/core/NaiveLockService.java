@@ -182,7 +182,7 @@ final class NaiveLockService extends NaiveTransfers {
         }
         Optional<Outcome> past =
                 memory.remembered(it.owner(), it.request()).map(answer -> again(answer, it.name(), it.owner()));
-        if (past.isEmpty() && featureLevel >= FeatureLevel.CLOSED_GATES && differsFromItsClaim(it)) {
+        if (past.isEmpty() && featureLevel >= FeatureLevel.REQUEST_CONTENTS && differsFromItsClaim(it)) {
             return new Outcome.OtherRequest();
         }
         return past.orElseGet(() -> switch (it) {
@@ -318,7 +318,7 @@ final class NaiveLockService extends NaiveTransfers {
         mine.requests.add(it.request());
         if (featureLevel >= FeatureLevel.LONGER_TTL_STAYS && it.ttlNanos() == Bounds.USUAL_TTL_NANOS) {
             lengthenTtl(mine, it.ttlNanos());
-        } else if (featureLevel >= FeatureLevel.CLOSED_GATES) {
+        } else if (featureLevel >= FeatureLevel.TTL_AFTER_HAND_OFF) {
             mine.lease.ttl = it.ttlNanos();
         }
         renewLease(mine.lease);
@@ -600,7 +600,7 @@ final class NaiveLockService extends NaiveTransfers {
         }
         removeConfirmed(mine.owner(), lockSet.requests);
         lockSet.requests.add(it.request());
-        if (mine.isHeld() && featureLevel >= FeatureLevel.CLOSED_GATES) {
+        if (mine.isHeld() && featureLevel >= FeatureLevel.REQUEST_CONTENTS) {
             lockSet.grantedNames.clear();
             lockSet.grantedNames.addAll(it.names());
         }

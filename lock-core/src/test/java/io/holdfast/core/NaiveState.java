@@ -260,7 +260,7 @@ abstract class NaiveState {
         lastToken = Math.max(lastToken + 1, index * 65_536);
         for (NaiveClaim claim : all) {
             setToken(claim);
-            if (claim.lockSet != null && featureLevel >= FeatureLevel.CLOSED_GATES) {
+            if (claim.lockSet != null && featureLevel >= FeatureLevel.REQUEST_CONTENTS) {
                 claim.lockSet.grantedNames.add(claim.name);
             }
             events.add(new Event.Acquired(

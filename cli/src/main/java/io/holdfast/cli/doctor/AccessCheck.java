@@ -21,7 +21,7 @@ final class AccessCheck {
     static Optional<Finding> check(HoldfastClient client, ClusterStatus status, String options)
             throws InterruptedException {
         if (status.leader().isEmpty()
-                || status.nodes().stream().noneMatch(node -> node.featureLevel() >= FeatureLevel.CLOSED_GATES)) {
+                || status.nodes().stream().noneMatch(node -> node.featureLevel() >= FeatureLevel.LEASE_OWNERSHIP)) {
             return Optional.empty();
         }
         AccessAdmin access = client.admin().access();

@@ -38,7 +38,7 @@ class CommandBudgetTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {FeatureLevel.ZOOKEEPER, FeatureLevel.CLOSED_GATES})
+    @ValueSource(ints = {FeatureLevel.ZOOKEEPER, FeatureLevel.REDIS_EXPIRY_PER_ENTRY})
     void the_commands_of_an_entry_do_not_multiply_its_expiry(int featureLevel) {
         RedisTable store = new RedisTable(featureLevel);
         for (int i = 0; i < 5_000; i++) {
@@ -51,7 +51,7 @@ class CommandBudgetTest {
 
         assertThat(RedisTable.reply(outcomes.get(0))).isEqualTo(RedisReply.NULL);
         assertThat(RedisTable.reply(outcomes.get(1)))
-                .isEqualTo(new RedisReply.Int(featureLevel == FeatureLevel.CLOSED_GATES ? 4_000 : 2_000));
+                .isEqualTo(new RedisReply.Int(featureLevel == FeatureLevel.REDIS_EXPIRY_PER_ENTRY ? 4_000 : 2_000));
     }
 
     @Test

@@ -25,13 +25,13 @@ public sealed interface Command {
      */
     default int featureLevel() {
         if (wantedTtlNanos() > Bounds.MAX_TTL_BELOW_LEVEL_9_NANOS) {
-            return FeatureLevel.CLOSED_GATES;
+            return FeatureLevel.LONG_LEASES;
         }
         return switch (this) {
-            case Acquire it when ClientOrigin.isIn(it.label) -> FeatureLevel.CLOSED_GATES;
-            case AcquireAll it when ClientOrigin.isIn(it.label) -> FeatureLevel.CLOSED_GATES;
-            case OpenSession it when ClientOrigin.isIn(it.label) -> FeatureLevel.CLOSED_GATES;
-            case OnKeyspace it when !it.origin.isEmpty() -> FeatureLevel.CLOSED_GATES;
+            case Acquire it when ClientOrigin.isIn(it.label) -> FeatureLevel.CLIENT_ORIGINS;
+            case AcquireAll it when ClientOrigin.isIn(it.label) -> FeatureLevel.CLIENT_ORIGINS;
+            case OpenSession it when ClientOrigin.isIn(it.label) -> FeatureLevel.CLIENT_ORIGINS;
+            case OnKeyspace it when !it.origin.isEmpty() -> FeatureLevel.CLIENT_ORIGINS;
             case Acquire it when !it.principal.isEmpty() -> FeatureLevel.PRINCIPALS;
             case AcquireAll it when !it.principal.isEmpty() -> FeatureLevel.PRINCIPALS;
             case OpenSession it when !it.principal.isEmpty() -> FeatureLevel.PRINCIPALS;
@@ -51,7 +51,7 @@ public sealed interface Command {
             case RenewSessions it -> 1;
             case RaiseFeatureLevel it -> 1;
             case SetLimit it -> it.limit.featureLevel();
-            case FromPrincipal it -> FeatureLevel.CLOSED_GATES;
+            case FromPrincipal it -> FeatureLevel.LEASE_OWNERSHIP;
             case OnKeyspace it when it.request.isPresent() -> FeatureLevel.KEYSPACE_REQUEST_IDS;
             case OnKeyspace it -> FeatureLevel.KEYSPACES; // its keyspace can need more: KeyspaceType.featureLevel
         };

@@ -19,7 +19,7 @@ import java.util.Map;
  * @param ended the state of the history of ended sessions
  * @param events the state of the history of events
  * @param limits the limits that operators have set
- * @param restores the restores from backups with {@link FeatureLevel#CLOSED_GATES} or a higher level
+ * @param restores the restores from backups with {@link FeatureLevel#COUNTED_RESTORES} or a higher level
  * @param finishedUndated the state of the history of finished requests without an issue time
  * @param finishedOfKeyspaces the state of the history of finished commands of keyspaces
  */
@@ -51,7 +51,7 @@ public record StoreImage(
         limits.forEach(RecordChecks::limit);
     }
 
-    /** Creates the record of a store below feature level {@link FeatureLevel#CLOSED_GATES}. */
+    /** Creates the record of a store below feature level {@link FeatureLevel#COUNTED_RESTORES}. */
     public StoreImage(
             long appliedIndex,
             long clockNanos,
@@ -186,7 +186,7 @@ public record StoreImage(
      * @return a copy with one more restore
      */
     public StoreImage restored() {
-        Restores after = featureLevel < FeatureLevel.CLOSED_GATES
+        Restores after = featureLevel < FeatureLevel.COUNTED_RESTORES
                 ? restores
                 : new Restores(
                         restores.count() + 1,

@@ -106,7 +106,7 @@ public interface HostedKeyspace {
 
     /**
      * Returns what a {@linkplain KeyspaceQueues request} publishes while it holds its lock, such as the address of a
-     * leader. Called during each grant, from {@link io.holdfast.core.model.FeatureLevel#CLOSED_GATES} on. Changes
+     * leader. Called during each grant, from {@link io.holdfast.core.model.FeatureLevel#LEADER_VALUES} on. Changes
      * nothing, and must not call {@link KeyspaceLocks}.
      *
      * @param name the lock
@@ -179,7 +179,7 @@ public interface HostedKeyspace {
     /**
      * Lets this keyspace request a lock for data from before an upgrade, which the lock table does not know yet. Called
      * before a client outside this keyspace acquires or looks at the lock, also during a command of another keyspace,
-     * from {@link io.holdfast.core.model.FeatureLevel#CLOSED_GATES} on. Must be quick if there is no such data.
+     * from {@link io.holdfast.core.model.FeatureLevel#LEASED_KEYS_ARE_LOCKS} on. Must be quick if there is no such data.
      *
      * @param name the lock
      */

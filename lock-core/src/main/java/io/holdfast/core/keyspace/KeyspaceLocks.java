@@ -36,7 +36,7 @@ public interface KeyspaceLocks {
 
     /**
      * {@return how often the store was restored from a backup} What a client has done after that backup is lost. Only
-     * backups from {@link io.holdfast.core.model.FeatureLevel#CLOSED_GATES} on count.
+     * backups from {@link io.holdfast.core.model.FeatureLevel#COUNTED_RESTORES} on count.
      */
     int restores();
 

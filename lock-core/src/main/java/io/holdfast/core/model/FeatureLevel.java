@@ -47,19 +47,89 @@ public final class FeatureLevel {
     /** From this feature level on, the store contains the nodes and sessions of ZooKeeper clients. */
     public static final int ZOOKEEPER = 8;
 
-    /**
-     * From this feature level on, the stored state decides which etcd keys and ZooKeeper nodes are locks, a request is
-     * refused if no gate can make its client wait, and the value of a leader is visible to all protocols. Data and
-     * principals can use only a part of the store. Leases have a {@link ClientOrigin} and can last longer than a day,
-     * and access tokens can expire.
-     */
-    public static final int CLOSED_GATES = 9;
+    /** From this feature level on, a lease can last longer than a day. */
+    public static final int LONG_LEASES = 9;
+
+    /** From this feature level on, the acquire that receives a hand-off sets the TTL of its lease. */
+    public static final int TTL_AFTER_HAND_OFF = 9;
+
+    /** From this feature level on, a hand-off to a client of another protocol is refused. */
+    public static final int NO_HAND_OFF_TO_KEYSPACES = 9;
+
+    /** From this feature level on, leases have a {@link ClientOrigin}. */
+    public static final int CLIENT_ORIGINS = 9;
+
+    /** From this feature level on, the value of a leader is visible to all protocols. */
+    public static final int LEADER_VALUES = 9;
+
+    /** From this feature level on, a request is refused if one with another content has used its id. */
+    public static final int REQUEST_CONTENTS = 9;
+
+    /** From this feature level on, the answers to requests without an issue time have their own memory. */
+    public static final int UNDATED_REQUESTS = 9;
+
+    /** From this feature level on, the answers to commands of keyspaces have their own memory. */
+    public static final int KEYSPACE_ANSWER_MEMORY = 9;
+
+    /** From this feature level on, data and principals can use only a part of the store. */
+    public static final int STORE_SHARES = 9;
+
+    /** From this feature level on, the store counts its restores, and knows which leases are from a backup. */
+    public static final int COUNTED_RESTORES = 9;
+
+    /** From this feature level on, the store checks whose leases a principal uses, and can bind ids to it. */
+    public static final int LEASE_OWNERSHIP = 9;
+
+    /** From this feature level on, access tokens can expire. */
+    public static final int EXPIRING_ACCESS_TOKENS = 9;
+
+    /** From this feature level on, a follower forwards the commands of doors as typed messages. */
+    public static final int TYPED_FORWARDING = 9;
+
+    /** From this feature level on, the reads of etcd and ZooKeeper clients need no log entry. */
+    public static final int READS_WITHOUT_ENTRY = 9;
+
+    /** From this feature level on, a gate does not show the id of an owner. */
+    public static final int HIDDEN_OWNERS = 9;
+
+    /** From this feature level on, Redis keys expire only at the start of a log entry. */
+    public static final int REDIS_EXPIRY_PER_ENTRY = 9;
+
+    /** From this feature level on, each etcd key with a lease is a lock, even one from before the upgrade. */
+    public static final int LEASED_KEYS_ARE_LOCKS = 9;
+
+    /** From this feature level on, an etcd key gets a new token after a takeover or an early grant. */
+    public static final int RENEWABLE_ETCD_TOKENS = 9;
+
+    /** From this feature level on, a waiting etcd call receives the deadline of its lease. */
+    public static final int ETCD_LEASE_DEADLINES = 9;
+
+    /** From this feature level on, a ZooKeeper request is refused if no gate can make its client wait. */
+    public static final int STRICT_ZOOKEEPER_GATES = 9;
+
+    /** From this feature level on, a failed ZooKeeper multi leaves the gate that has blocked it. */
+    public static final int GATES_AFTER_MULTI = 9;
+
+    /** From this feature level on, the zxids of ZooKeeper lock nodes and gates follow the order of their queue. */
+    public static final int ORDERED_ZXIDS = 9;
+
+    /** From this feature level on, a change by the store does not use up a ZooKeeper contender's watch. */
+    public static final int ZOOKEEPER_CHANGES_BY_STORE = 9;
+
+    /** From this feature level on, a ZooKeeper client can read and check the folder of its permission. */
+    public static final int ZOOKEEPER_FOLDER_ACCESS = 9;
+
+    /** From this feature level on, a ZooKeeper node can have an ACL that permits only its creator. */
+    public static final int ZOOKEEPER_CALLER_ACLS = 9;
+
+    /** From this feature level on, nodes are told when a ZooKeeper session moves or ends. */
+    public static final int ZOOKEEPER_SESSION_CHANGES = 9;
 
     /** The waiters in a backup of this feature level or a higher one leave their queues after a restore. */
     public static final int NO_WAITERS_FROM_BACKUP = 10;
 
     /**
-     * A cluster that reaches this feature level from one below {@link #CLOSED_GATES} starts no share, and raises its
+     * A cluster that reaches this feature level from one below {@link #STORE_SHARES} starts no share, and raises its
      * limits of locks by the etcd keys that become locks.
      */
     public static final int NO_LIMITS_FROM_UPGRADE = 10;

@@ -231,7 +231,7 @@ public final class AccessKeyspace implements HostedKeyspace {
     }
 
     private String addExpiringToken(ChangeAccessRequest.ExpiringToken request, long addedMillis) {
-        return locks.featureLevel() < FeatureLevel.CLOSED_GATES
+        return locks.featureLevel() < FeatureLevel.EXPIRING_ACCESS_TOKENS
                 ? UNKNOWN_CHANGE
                 : addToken(request.getName(), request.getSha256(), addedMillis, request.getExpiresWallTimeMs());
     }
@@ -287,7 +287,7 @@ public final class AccessKeyspace implements HostedKeyspace {
     }
 
     private String bindIds(boolean areBound) {
-        if (locks.featureLevel() < FeatureLevel.CLOSED_GATES) {
+        if (locks.featureLevel() < FeatureLevel.LEASE_OWNERSHIP) {
             return UNKNOWN_CHANGE;
         }
         areIdsBound = areBound;
@@ -341,7 +341,7 @@ public final class AccessKeyspace implements HostedKeyspace {
 
     /** Below feature level 9, replies must be those of older nodes. */
     private String withoutEndDate() {
-        return locks.featureLevel() < FeatureLevel.CLOSED_GATES ? "" : " that does not expire";
+        return locks.featureLevel() < FeatureLevel.EXPIRING_ACCESS_TOKENS ? "" : " that does not expire";
     }
 
     /** {@return whether requests need a principal, but no principal could change that, now or after an expiry} */

@@ -61,7 +61,7 @@ public record Caller(String name, List<AccessRule> rules, boolean isForwarded) {
      * @param featureLevel the level of the cluster, as the leader knows it
      */
     public Command sends(Command command, int featureLevel) {
-        return isAdministrator() || !command.usesLease() || featureLevel < FeatureLevel.CLOSED_GATES
+        return isAdministrator() || !command.usesLease() || featureLevel < FeatureLevel.LEASE_OWNERSHIP
                 ? command
                 : new Command.FromPrincipal(name, command);
     }

@@ -157,8 +157,9 @@ final class AccessEndpoint extends AccessServiceGrpc.AccessServiceImplBase {
 
     private ChangeAccessResponse changed(ChangeAccessRequest request, Answer<Outcome> answer) {
         int level = store.featureLevel().value();
-        if ((request.hasAreIdsBound() || request.hasAddExpiringToken()) && level < FeatureLevel.CLOSED_GATES) {
-            throw ResponseMapper.failure(new Outcome.FeatureLevelTooLow(FeatureLevel.CLOSED_GATES, level));
+        int needed = request.hasAreIdsBound() ? FeatureLevel.LEASE_OWNERSHIP : FeatureLevel.EXPIRING_ACCESS_TOKENS;
+        if ((request.hasAreIdsBound() || request.hasAddExpiringToken()) && level < needed) {
+            throw ResponseMapper.failure(new Outcome.FeatureLevelTooLow(needed, level));
         }
         if (!(answer.value() instanceof Outcome.KeyspaceReply reply)) {
             throw ResponseMapper.failure(answer.value());

@@ -227,7 +227,7 @@ final class DoorConnection implements DoorClient {
 
     /** {@return the origin of the command that has just been admitted} */
     private String origin() {
-        return admitted == null || endpoint.featureLevel() < FeatureLevel.CLOSED_GATES
+        return admitted == null || endpoint.featureLevel() < FeatureLevel.CLIENT_ORIGINS
                 ? ""
                 : connection.origin(admitted.caller.name());
     }

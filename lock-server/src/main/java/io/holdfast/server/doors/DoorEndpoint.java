@@ -211,7 +211,7 @@ public final class DoorEndpoint implements BindableService, CommandPath {
 
     @Override
     public CompletionStage<List<Outcome>> execute(List<Command.OnKeyspace> commands, Classification classification) {
-        if (featureLevel() >= FeatureLevel.CLOSED_GATES) {
+        if (featureLevel() >= FeatureLevel.TYPED_FORWARDING) {
             return send(commands, classification).thenApply(TypedCommands::decodeOutcomes);
         }
         Response<ListValue> response = new Response<>();
@@ -225,7 +225,7 @@ public final class DoorEndpoint implements BindableService, CommandPath {
 
     /**
      * {@return a log index that contains everything that any node has answered before this call} The leader writes no
-     * entry for it. Needs {@link FeatureLevel#CLOSED_GATES}.
+     * entry for it. Needs {@link FeatureLevel#READS_WITHOUT_ENTRY}.
      *
      * <p>If the leader does not answer, the request is repeated for as long as a command is, so that reads survive the
      * same changes of leader.

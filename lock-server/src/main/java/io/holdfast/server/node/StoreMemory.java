@@ -32,7 +32,7 @@ record StoreMemory(long bytes, int limitMib, boolean isLimited, List<LimitView> 
     private static final int NEARLY_FULL_PERCENT = 90;
 
     static StoreMemory of(LockTable table) {
-        List<LimitView> shares = table.featureLevel() < FeatureLevel.CLOSED_GATES
+        List<LimitView> shares = table.featureLevel() < FeatureLevel.STORE_SHARES
                 ? List.of()
                 : List.of(table.limit(Limit.STORE_PERCENT_FOR_DATA), table.limit(Limit.STORE_PERCENT_PER_PRINCIPAL));
         return new StoreMemory(

@@ -143,7 +143,7 @@ class StoreSharesTest {
         fill(name -> percentUsed() < 80 && door.put(name, "v".repeat(2_000)));
         assertThat(percentUsed()).isGreaterThan(80);
 
-        run(new Command.RaiseFeatureLevel(FeatureLevel.CLOSED_GATES));
+        run(new Command.RaiseFeatureLevel(FeatureLevel.STORE_SHARES));
 
         assertThat(table.limit(Limit.STORE_PERCENT_PER_PRINCIPAL).most()).isEqualTo(91);
         assertThat(clients("shop")).allMatch(it -> it.lock(name(), "v"));

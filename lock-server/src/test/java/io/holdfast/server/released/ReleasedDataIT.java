@@ -95,7 +95,7 @@ class ReleasedDataIT {
         private void assertOpensCompletely(ServerConfig config) throws Exception {
             List<String> written = Files.readAllLines(files.resolve("content.txt"));
             probe.zooKeeper.useSessionsOf(written);
-            if (level >= FeatureLevel.ETCD && level < FeatureLevel.CLOSED_GATES) {
+            if (level >= FeatureLevel.ETCD && level < FeatureLevel.LEASED_KEYS_ARE_LOCKS) {
                 try (Node node = Node.start(config("upgrade: {max-feature-level: " + level + "}\n"), reason -> {})) {
                     assertPermissionsApply();
                     assertThat(missing(written)).as("at its own feature level").isEmpty();

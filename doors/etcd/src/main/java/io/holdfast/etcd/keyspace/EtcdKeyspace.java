@@ -324,8 +324,10 @@ public final class EtcdKeyspace implements HostedKeyspace {
 
     @Override
     public void onLevelRaised(int from, int to) {
-        if (from < FeatureLevel.CLOSED_GATES && to >= FeatureLevel.CLOSED_GATES) {
+        if (from < FeatureLevel.HIDDEN_OWNERS && to >= FeatureLevel.HIDDEN_OWNERS) {
             lockKeys.gates().hideOwners();
+        }
+        if (from < FeatureLevel.LEASED_KEYS_ARE_LOCKS && to >= FeatureLevel.LEASED_KEYS_ARE_LOCKS) {
             dormantKeys.onUpgrade();
         }
     }

@@ -69,7 +69,7 @@ final class KeyGates {
         if (role == Role.SINGLE_GATE && hidesContenders()) {
             stored.addContenders(EtcdState.hash(lock, ofContender));
         }
-        ByteString value = locks.featureLevel() < FeatureLevel.CLOSED_GATES
+        ByteString value = locks.featureLevel() < FeatureLevel.HIDDEN_OWNERS
                 ? valueOfEarlierLevels(lock, request.sender())
                 : firstValue(lock, stored.build(), ofContender);
         KeyValue.Builder gate = KeyValue.newBuilder()

@@ -51,7 +51,7 @@ final class LockKeys {
 
     /** {@return whether each key with a lease is a request} */
     boolean isClosed() {
-        return locks.featureLevel() >= FeatureLevel.CLOSED_GATES;
+        return locks.featureLevel() >= FeatureLevel.LEASED_KEYS_ARE_LOCKS;
     }
 
     /** {@return whether a single key and the queue keys of the same name ignore each other, as in etcd} */

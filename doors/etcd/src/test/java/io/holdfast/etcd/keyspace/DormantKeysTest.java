@@ -34,7 +34,7 @@ class DormantKeysTest {
     }
 
     private void upgrade() {
-        store.apply(new Command.RaiseFeatureLevel(FeatureLevel.CLOSED_GATES));
+        store.apply(new Command.RaiseFeatureLevel(FeatureLevel.LEASED_KEYS_ARE_LOCKS));
         store.restart();
     }
 

@@ -161,7 +161,7 @@ class LeasedKeysTest {
 
     @Test
     void at_level_9_a_single_key_and_a_queue_key_of_two_lock_clients_exclude_each_other() {
-        EtcdTable store = new EtcdTable(FeatureLevel.CLOSED_GATES);
+        EtcdTable store = new EtcdTable(FeatureLevel.LEASED_KEYS_ARE_LOCKS);
         List.of(10L, 11L).forEach(id -> store.grant(id, 60));
         store.run(createIfMissing("job", 10));
         Turn waiting = store.run(enqueue("job", 11, 1), Turn.parser());

@@ -210,7 +210,7 @@ class EtcdEntriesTest {
     @Test
     void below_feature_level_9_the_log_answers_everything_and_a_release_ends_at_its_own_revision() {
         close();
-        node = new InMemoryNode(FeatureLevel.CLOSED_GATES - 1);
+        node = new InMemoryNode(FeatureLevel.READS_WITHOUT_ENTRY - 1);
         client = new EtcdTestClient(Protocol.GRPC, node.port);
         Responses lock = waitingLock();
         node.dropsMessages = true;

@@ -31,7 +31,7 @@ record LevelRules(int featureLevel) {
      * commands must not repeat it for each (invariant I8).
      */
     boolean expiresOncePerEntry() {
-        return featureLevel >= FeatureLevel.CLOSED_GATES;
+        return featureLevel >= FeatureLevel.REDIS_EXPIRY_PER_ENTRY;
     }
 
     /** {@return whether a script sees only a short TTL for the lock of another protocol} */

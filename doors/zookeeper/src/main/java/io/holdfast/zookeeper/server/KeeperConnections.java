@@ -95,7 +95,7 @@ final class KeeperConnections implements OpenDoor {
      */
     boolean isAfterRestore(long zxid) {
         OptionalLong first = node.firstToken();
-        return node.featureLevel() >= FeatureLevel.CLOSED_GATES && first.isPresent() && zxid >= first.getAsLong();
+        return node.featureLevel() >= FeatureLevel.COUNTED_RESTORES && first.isPresent() && zxid >= first.getAsLong();
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.holdfast.zookeeper.tree;
 
 import io.holdfast.core.keyspace.KeyspaceQueues;
 import io.holdfast.core.keyspace.LockChange;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.LeaseOwner;
@@ -116,7 +117,7 @@ final class LockClaims {
 
     /** Publishes the changed data of holders, and lets the gates that are now the first show their leaders. */
     private void shareValues() {
-        if (update.hasClosedGates()) {
+        if (update.hasLevel(FeatureLevel.LEADER_VALUES)) {
             Set<LockName> locks = new TreeSet<>();
             deleted.forEach(node -> changed.add(Objects.requireNonNull(node.claim())));
             for (Znode.Claim claim : changed) {
@@ -167,7 +168,7 @@ final class LockClaims {
                 update.remove(node);
             } else {
                 update.put(node.withToken(token));
-                if (update.hasClosedGates() && !isAtPathOfLock(node)) {
+                if (update.hasLevel(FeatureLevel.ORDERED_ZXIDS) && !isAtPathOfLock(node)) {
                     update.raiseSiblings(node, token);
                 }
             }

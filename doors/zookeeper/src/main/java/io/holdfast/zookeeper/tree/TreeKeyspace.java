@@ -136,7 +136,7 @@ public final class TreeKeyspace implements HostedKeyspace {
         try {
             switch (KeeperRequest.read(new JuteReader(command.request()))) {
                 case KeeperRequest.Read it ->
-                    body = new TreeReads(tree, session.id, access, budget, update.hasClosedGates()).answer(it);
+                    body = new TreeReads(tree, session.id, access, budget, locks.featureLevel()).answer(it);
                 case KeeperRequest.Write it ->
                     body = new TreeWrites(tree, sessions, locks, update, session, access, budget).single(it);
                 case KeeperRequest.Multi it -> {
@@ -183,7 +183,7 @@ public final class TreeKeyspace implements HostedKeyspace {
         String body = "";
         int error = KeeperError.OK;
         try {
-            body = new TreeReads(tree, session.id, command.access(), budget, true)
+            body = new TreeReads(tree, session.id, command.access(), budget, FeatureLevel.NEWEST)
                     .answer((KeeperRequest.Read) KeeperRequest.read(new JuteReader(command.request())));
         } catch (KeeperFailure e) {
             error = e.error();
@@ -283,7 +283,7 @@ public final class TreeKeyspace implements HostedKeyspace {
 
     @Override
     public void onLevelRaised(int from, int to) {
-        if (from < FeatureLevel.CLOSED_GATES && to >= FeatureLevel.CLOSED_GATES) {
+        if (from < FeatureLevel.HIDDEN_OWNERS && to >= FeatureLevel.HIDDEN_OWNERS) {
             TreeUpdate update = new TreeUpdate(tree, locks, 0); // the lease time matters only for empty containers
             new GateData(tree, update, locks.queues()).hideOwners();
             messages.addAll(update.messages());

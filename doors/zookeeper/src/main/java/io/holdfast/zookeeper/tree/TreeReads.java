@@ -3,6 +3,7 @@ package io.holdfast.zookeeper.tree;
 import static io.holdfast.zookeeper.tree.KeeperFailure.require;
 
 import io.holdfast.core.keyspace.Budget;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.zookeeper.protocol.JuteWriter;
 import io.holdfast.zookeeper.protocol.KeeperError;
 import io.holdfast.zookeeper.protocol.KeeperRequest;
@@ -11,12 +12,8 @@ import io.holdfast.zookeeper.protocol.ZnodePaths;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Answers one request that reads the tree.
- *
- * @param hasClosedGates as {@link TreeUpdate#hasClosedGates}
- */
-record TreeReads(ZnodeTree tree, long session, PathAccess access, Budget budget, boolean hasClosedGates) {
+/** Answers one request that reads the tree. */
+record TreeReads(ZnodeTree tree, long session, PathAccess access, Budget budget, int featureLevel) {
     private static final int READ_RIGHT = 1;
 
     /** {@return the body of the reply} Throws {@link KeeperFailure}. */
@@ -30,7 +27,8 @@ record TreeReads(ZnodeTree tree, long session, PathAccess access, Budget budget,
             }
             case OpCode.GET_DATA -> {
                 // A cache reads the folder that it lists. The data of any other node is the value of another lock.
-                Znode node = open(path, access.canRead(path) || (hasClosedGates && access.canList(path)));
+                boolean hasFolderAccess = featureLevel >= FeatureLevel.ZOOKEEPER_FOLDER_ACCESS;
+                Znode node = open(path, access.canRead(path) || (hasFolderAccess && access.canList(path)));
                 require(access.canRead(path) || node.canHaveChildren(), KeeperError.NO_AUTH);
                 charge(node.content().length());
                 writeStat(node, out.addString(node.content().data()));
@@ -62,7 +60,7 @@ record TreeReads(ZnodeTree tree, long session, PathAccess access, Budget budget,
      * (invariant I2).
      */
     private void writeStat(Znode node, JuteWriter out) {
-        long least = hasClosedGates && node.isWaiting()
+        long least = featureLevel >= FeatureLevel.ORDERED_ZXIDS && node.isWaiting()
                 ? tree.existing(ZnodePaths.parentOf(node.path())).children().zxid()
                 : 0;
         node.writeStat(out, least);

@@ -174,7 +174,7 @@ final class TreeSessions {
     }
 
     private void publish(SessionChange change) {
-        if (locks.featureLevel() >= FeatureLevel.CLOSED_GATES) {
+        if (locks.featureLevel() >= FeatureLevel.ZOOKEEPER_SESSION_CHANGES) {
             unpublished.add(change);
         }
     }

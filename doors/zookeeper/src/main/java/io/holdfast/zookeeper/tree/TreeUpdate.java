@@ -55,9 +55,9 @@ final class TreeUpdate {
         zxid = 0;
     }
 
-    /** {@return whether the rules of {@link FeatureLevel#CLOSED_GATES} apply} */
-    boolean hasClosedGates() {
-        return locks.featureLevel() >= FeatureLevel.CLOSED_GATES;
+    /** {@return whether the cluster has reached a {@link FeatureLevel}} */
+    boolean hasLevel(int level) {
+        return locks.featureLevel() >= level;
     }
 
     boolean hasMoreWords() {
@@ -127,7 +127,7 @@ final class TreeUpdate {
 
     /** Changes the data of a node although no client has asked for it. */
     void setDataForStore(Znode node, String data) {
-        var unused = setData(node, data, hasClosedGates() ? ZnodeEvent.CHANGED_BY_STORE : ZnodeEvent.DATA_CHANGED);
+        var unused = setData(node, data, hasLevel(FeatureLevel.ZOOKEEPER_CHANGES_BY_STORE) ? ZnodeEvent.CHANGED_BY_STORE : ZnodeEvent.DATA_CHANGED);
     }
 
     private Znode setData(Znode node, @Nullable String data, int eventType) {

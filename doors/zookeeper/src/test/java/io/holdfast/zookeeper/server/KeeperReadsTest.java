@@ -45,7 +45,7 @@ class KeeperReadsTest {
 
     @Test
     void reads_are_commands_while_a_node_of_a_released_version_can_be_a_member() {
-        MemoryNode old = new MemoryNode(FeatureLevel.CLOSED_GATES - 1);
+        MemoryNode old = new MemoryNode(FeatureLevel.READS_WITHOUT_ENTRY - 1);
         WireClient reader = WireClient.of(old);
         reader.create("/a", PERSISTENT);
         int before = old.commands;

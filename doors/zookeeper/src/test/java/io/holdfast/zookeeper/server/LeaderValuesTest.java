@@ -62,7 +62,7 @@ class LeaderValuesTest {
         waiter.create("/led/n_", EPHEMERAL_SEQUENTIAL);
         assertThat(waiter.data(FIRST_GATE)).isEqualTo("holdfast:java");
 
-        old.apply(new Command.RaiseFeatureLevel(FeatureLevel.CLOSED_GATES));
+        old.apply(new Command.RaiseFeatureLevel(FeatureLevel.HIDDEN_OWNERS));
 
         assertThat(waiter.data(FIRST_GATE)).isEqualTo(PSEUDONYM_OF_JAVA);
         assertThat(waiter.data("/led/n_0000000000")).isEqualTo("host-1");

@@ -373,7 +373,7 @@ public final class CommandMapper {
     }
 
     private String withOrigin(String label) {
-        return featureLevel.getAsInt() < FeatureLevel.CLOSED_GATES
+        return featureLevel.getAsInt() < FeatureLevel.CLIENT_ORIGINS
                 ? label
                 : ClientOrigin.attach(label, ClientEntry.ORIGIN.get());
     }
@@ -409,7 +409,7 @@ public final class CommandMapper {
     }
 
     private RequestIdentity.Identified identified(RequestTag tag) {
-        boolean isUndated = tag.getIssuedAt() == 0 && featureLevel.getAsInt() >= FeatureLevel.CLOSED_GATES;
+        boolean isUndated = tag.getIssuedAt() == 0 && featureLevel.getAsInt() >= FeatureLevel.UNDATED_REQUESTS;
         return new RequestIdentity.Identified(
                 new RequestId(longAt(tag.getId(), 0), longAt(tag.getId(), Long.BYTES)),
                 isUndated ? RequestIdentity.Identified.UNDATED : issuedAt(tag.getIssuedAt()));
