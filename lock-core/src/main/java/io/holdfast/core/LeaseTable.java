@@ -59,7 +59,7 @@ final class LeaseTable {
 
     private Optional<Outcome> refusalOfNewSession(Command.OpenSession open) {
         Optional<Outcome> tooManyLeases = state.refusalOver(Limit.LEASES, state.leaseCount + 1);
-        if (tooManyLeases.isPresent() || state.featureLevel() < 2) {
+        if (tooManyLeases.isPresent() || state.featureLevel() < FeatureLevel.LIMITS) {
             return tooManyLeases;
         }
         long inNamespace = state.sessionsByNamespace.of(open.namespace());

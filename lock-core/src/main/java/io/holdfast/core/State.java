@@ -58,8 +58,6 @@ import org.jspecify.annotations.Nullable;
  * The replicated state of the store at one log index. It contains data and lookups; other classes contain the rules.
  */
 final class State {
-    private static final int EVENTS_FROM = 2;
-
     private static final int MIB_SHIFT = 20;
 
     /** Existing sessions and holds can use this much beyond the memory limit, for answers, requests and notices. */
@@ -113,7 +111,7 @@ final class State {
 
     final PendingLockChanges lockChanges = new PendingLockChanges();
 
-    /** Stored from feature level 2 on. */
+    /** Stored from {@link FeatureLevel#EVENTS} on. */
     final EventHistory events;
 
     /** Not part of the digest, because a restored store has the state of its backup. */
@@ -322,14 +320,14 @@ final class State {
         if (featureLevel < FeatureLevel.STORE_BYTES && storeMib != 0) {
             setLimit(Limit.STORE_MIB, storeMib);
         }
-        if (featureLevel < EVENTS_FROM && level >= EVENTS_FROM) {
+        if (featureLevel < FeatureLevel.EVENTS && level >= FeatureLevel.EVENTS) {
             events.skipUpTo(appliedIndex, clockNanos);
         }
         int before = featureLevel;
         featureLevel = Math.max(featureLevel, level);
         boolean reachesShares = before < FeatureLevel.STORE_SHARES && featureLevel >= FeatureLevel.STORE_SHARES;
         // A new cluster leaves level 1 as soon as it has a leader.
-        boolean keepsRoom = reachesShares && before > 1 && featureLevel >= FeatureLevel.NO_LIMITS_FROM_UPGRADE;
+        boolean keepsRoom = reachesShares && before > FeatureLevel.FIRST && featureLevel >= FeatureLevel.NO_LIMITS_FROM_UPGRADE;
         if (keepsRoom) {
             keepRoom();
         }
@@ -391,7 +389,7 @@ final class State {
 
     void emit(Event event) {
         newEvents.add(event);
-        if (featureLevel >= EVENTS_FROM) {
+        if (featureLevel >= FeatureLevel.EVENTS) {
             events.add(appliedIndex, clockNanos, event);
         }
     }
@@ -464,7 +462,7 @@ final class State {
     Optional<Outcome> refusalOfNewLocks(List<LockName> names) {
         // A namespace cannot have more locks than the whole store.
         int most = locks.size() + names.size();
-        if (featureLevel < 2 || (most <= limits.most(Limit.LOCKS) && most <= limits.most(Limit.LOCKS_PER_NAMESPACE))) {
+        if (featureLevel < FeatureLevel.LIMITS || (most <= limits.most(Limit.LOCKS) && most <= limits.most(Limit.LOCKS_PER_NAMESPACE))) {
             return Optional.empty();
         }
         int added = 0;
@@ -678,7 +676,7 @@ final class State {
         });
         finished.addTo(digest);
         endedSessions.addTo(digest, (d, id, end) -> d.add(id).add(end.name()));
-        if (featureLevel >= EVENTS_FROM) {
+        if (featureLevel >= FeatureLevel.EVENTS) {
             events.addTo(digest);
             setLimits.forEach((limit, most) -> digest.add(limit.name()).add(most));
         }

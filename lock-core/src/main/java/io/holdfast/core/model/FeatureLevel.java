@@ -5,6 +5,30 @@ public final class FeatureLevel {
     /** The highest feature level that this version supports. */
     public static final int NEWEST = 10;
 
+    /** The level at which a cluster starts: exclusive locks, sessions and queues. */
+    public static final int FIRST = 1;
+
+    /** From this feature level on, a hold has {@link HoldTerms}: a mode, a value and a lock-delay. */
+    public static final int HOLD_TERMS = 2;
+
+    /** From this feature level on, a hold can be converted, handed off and revoked. */
+    public static final int HOLD_CHANGES = 2;
+
+    /** From this feature level on, one request can acquire several locks. */
+    public static final int LOCK_SETS = 2;
+
+    /** From this feature level on, the store refuses a wait that would cause a deadlock. */
+    public static final int DEADLOCK_CHECK = 2;
+
+    /** From this feature level on, a session can have metadata and a namespace. */
+    public static final int SESSION_METADATA = 2;
+
+    /** From this feature level on, the store keeps a history of events. */
+    public static final int EVENTS = 2;
+
+    /** From this feature level on, the numbers of locks and sessions have limits, and operators can set limits. */
+    public static final int LIMITS = 2;
+
     /** From this feature level on, log entries and events contain the leader's wall time. */
     public static final int WALL_TIMES = 3;
 

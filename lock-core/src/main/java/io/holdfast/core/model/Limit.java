@@ -74,7 +74,7 @@ public enum Limit {
             case SESSIONS_PER_PRINCIPAL, LOCKS_PER_PRINCIPAL -> FeatureLevel.PRINCIPALS;
             case STORE_MIB -> FeatureLevel.STORE_BYTES;
             case STORE_PERCENT_FOR_DATA, STORE_PERCENT_PER_PRINCIPAL -> FeatureLevel.STORE_SHARES;
-            default -> 2;
+            default -> FeatureLevel.LIMITS;
         };
     }
 
