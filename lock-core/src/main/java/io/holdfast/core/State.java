@@ -26,7 +26,6 @@ import io.holdfast.core.model.EndReason;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HeapSizes;
-import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.Limit;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
@@ -664,16 +663,11 @@ final class State {
                 .add(lastSequence)
                 .add(featureLevel)
                 .add(leaseCount);
-        digest.add(locks.size());
-        locks.sorted().values().forEach(lock -> addTo(digest, lock));
-        digest.add(sessions.size());
-        sessions.sorted().values().forEach(session -> {
-            addTo(digest, session);
-            if (featureLevel > 1) {
-                digest.add(session.metadata()).add(session.namespace());
-            }
-            session.answers.addTo(digest);
-        });
+        if (featureLevel == FeatureLevel.FIRST) {
+            FirstLevelDigest.addLocksAndSessions(digest, this);
+        } else {
+            addLocksAndSessions(digest);
+        }
         finished.addTo(digest);
         endedSessions.addTo(digest, (d, id, end) -> d.add(id).add(end.name()));
         if (featureLevel >= FeatureLevel.EVENTS) {
@@ -690,55 +684,38 @@ final class State {
         return digest.value();
     }
 
-    /**
-     * At feature level 1, the digest must be equal to that of the first version, because old and new nodes compare
-     * theirs.
-     */
-    private void addTo(Digest digest, Lock lock) {
-        digest.add(lock.name.value());
-        if (featureLevel > 1) {
-            digest.add(lock.holders.size());
-            digest.add(lock.delay == null ? -1 : lock.delay.deadlineNanos());
-            digest.add(lock.delay == null ? -1 : lock.delay.sequence);
+    private void addLocksAndSessions(Digest digest) {
+        digest.add(locks.size());
+        locks.sorted().values().forEach(lock -> addTo(digest, lock));
+        digest.add(sessions.size());
+        for (LeaseState.OfSession session : sessions.sorted().values()) {
+            addTo(digest, session);
+            digest.add(session.metadata()).add(session.namespace());
+            session.answers.addTo(digest);
         }
+    }
+
+    private static void addTo(Digest digest, Lock lock) {
+        digest.add(lock.name.value()).add(lock.holders.size());
+        digest.add(lock.delay == null ? -1 : lock.delay.deadlineNanos());
+        digest.add(lock.delay == null ? -1 : lock.delay.sequence);
         for (Hold hold : lock.holders.all()) {
             digest.add(hold.token().value()).add(hold.logIndex).add(hold.grantedAtNanos);
-            addTo(digest, hold.terms);
-            addTo(digest, hold.set);
-            addTo(digest, hold.notice);
+            digest.add(hold.terms);
+            addTo(digest, hold.set == null ? List.of() : hold.set.requests);
+            digest.add(hold.notice == null ? -1 : hold.notice.deadlineNanos());
+            if (hold.notice != null) {
+                digest.add(hold.notice.sequence).add(hold.notice.reason).add(hold.notice.by);
+            }
             addTo(digest, hold.requests);
             addTo(digest, hold.lease);
         }
         digest.add(lock.queue.size());
         for (QueuedWaiter waiter : lock.queue.all()) {
-            digest.add(waiter.sequence)
-                    .add(waiter.logIndex)
-                    .add(waiter.queuedAtNanos)
-                    .add(waiter.deadlineNanos());
-            addTo(digest, waiter.termsOf(lock.name));
+            digest.add(waiter.sequence).add(waiter.logIndex).add(waiter.queuedAtNanos);
+            digest.add(waiter.deadlineNanos()).add(waiter.termsOf(lock.name));
             addTo(digest, waiter.requests);
             addTo(digest, waiter.lease);
-        }
-    }
-
-    private void addTo(Digest digest, @Nullable HoldSet set) {
-        if (featureLevel > 1) {
-            addTo(digest, set == null ? List.of() : set.requests);
-        }
-    }
-
-    private void addTo(Digest digest, @Nullable RevocationNotice notice) {
-        if (featureLevel > 1) {
-            digest.add(notice == null ? -1 : notice.deadlineNanos());
-        }
-        if (notice != null) {
-            digest.add(notice.sequence).add(notice.reason).add(notice.by);
-        }
-    }
-
-    private void addTo(Digest digest, HoldTerms terms) {
-        if (featureLevel > 1) {
-            digest.add(terms);
         }
     }
 
@@ -753,6 +730,37 @@ final class State {
         // Older versions have no principals.
         if (!lease.principal().isEmpty()) {
             digest.add(lease.principal());
+        }
+    }
+
+    /** Computes the digest of feature level 1. Old and new nodes compare their digests, so it must not change. */
+    private static final class FirstLevelDigest {
+        private FirstLevelDigest() {}
+
+        static void addLocksAndSessions(Digest digest, State state) {
+            digest.add(state.locks.size());
+            state.locks.sorted().values().forEach(lock -> addLock(digest, lock));
+            digest.add(state.sessions.size());
+            for (LeaseState.OfSession session : state.sessions.sorted().values()) {
+                addTo(digest, session);
+                session.answers.addTo(digest);
+            }
+        }
+
+        private static void addLock(Digest digest, Lock lock) {
+            digest.add(lock.name.value());
+            for (Hold hold : lock.holders.all()) {
+                digest.add(hold.token().value()).add(hold.logIndex).add(hold.grantedAtNanos);
+                addTo(digest, hold.requests);
+                addTo(digest, hold.lease);
+            }
+            digest.add(lock.queue.size());
+            for (QueuedWaiter waiter : lock.queue.all()) {
+                digest.add(waiter.sequence).add(waiter.logIndex).add(waiter.queuedAtNanos);
+                digest.add(waiter.deadlineNanos());
+                addTo(digest, waiter.requests);
+                addTo(digest, waiter.lease);
+            }
         }
     }
 }
