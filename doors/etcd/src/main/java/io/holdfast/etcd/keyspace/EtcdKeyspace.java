@@ -197,7 +197,7 @@ public final class EtcdKeyspace implements HostedKeyspace {
         });
         // Clients take this for the create revision of their key. Gates that the commit deletes get a later one.
         long revision = request.writes().currentRevision();
-        List<String> renewed = command.hasKeepAlive() && lockKeys.isClosed()
+        List<String> renewed = command.hasKeepAlive() && lockKeys.everyLeasedKeyIsLock()
                 ? dormantKeys.ofRenewal(command.getKeepAlive().getID(), request.budget())
                 : List.of();
         lockKeys.commit(request.writes(), request.sender().principal(), false);

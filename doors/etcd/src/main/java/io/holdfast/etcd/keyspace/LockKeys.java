@@ -50,13 +50,24 @@ final class LockKeys {
     }
 
     /** {@return whether each key with a lease is a request} */
-    boolean isClosed() {
+    boolean everyLeasedKeyIsLock() {
         return locks.featureLevel() >= FeatureLevel.LEASED_KEYS_ARE_LOCKS;
     }
 
     /** {@return whether a single key and the queue keys of the same name ignore each other, as in etcd} */
     boolean areKeysIndependent() {
         return locks.featureLevel() >= FeatureLevel.INDEPENDENT_ETCD_KEYS;
+    }
+
+    /** {@return whether a waiting call receives the deadline of its lease} */
+    boolean reportsLeaseDeadlines() {
+        return locks.featureLevel() >= FeatureLevel.ETCD_LEASE_DEADLINES;
+    }
+
+    KeyTokenRule tokenRule() {
+        return locks.featureLevel() >= FeatureLevel.RENEWABLE_ETCD_TOKENS
+                ? new KeyTokenRule.Renewable(state)
+                : new KeyTokenRule.Fixed();
     }
 
     // ---- before a txn creates a lock key
@@ -104,7 +115,7 @@ final class LockKeys {
             } else if (write.after() == null) {
                 ended.put(write.key(), before);
                 endedInOrder.add(before);
-            } else if (isClosed()) {
+            } else if (tokenRule().isRenewable()) {
                 changed(write, before, principal, ofGates);
             }
         }
@@ -211,24 +222,12 @@ final class LockKeys {
 
     private void granted(StoredKeyValue stored, FencingToken token, KeyWrites ofGates) {
         String key = KeyRange.latin1(stored.getKv().getKey());
-        boolean isEarly = false;
         if (stored.getRole() == Role.QUEUE_KEY) {
             String lock = LockKeyNames.lockOf(key, Role.QUEUE_KEY);
             gates.deleteBefore(lock, Place.of(stored), ofGates);
-            // Its client still waits for a key that is behind it in the table, and needs a later token than that one.
-            isEarly = isClosed()
-                    && (state.queue(lock).lower(Place.of(stored)) != null
-                            || !state.dormantKeys(lock).isEmpty());
         }
-        if (isClosed() && !isEarly && stored.getCallsCount() > 0) {
-            state.raiseRevision(token.value()); // a waiting call gets it as a revision, without a further entry
-        }
-        state.setKey(
-                key,
-                stored.toBuilder()
-                        .setToken(isEarly ? 0 : token.value())
-                        .clearIsInConflict()
-                        .build());
+        long storedToken = tokenRule().onGrant(key, stored, token);
+        state.setKey(key, stored.toBuilder().setToken(storedToken).clearIsInConflict().build());
     }
 
     // ---- changes of the lock table

@@ -108,7 +108,7 @@ final class QueuedCalls {
                 .setKey(stored.getKv().getKey())
                 .setLease(lease)
                 .setCreateRevision(createRevision);
-        if (lockKeys.isClosed()) {
+        if (lockKeys.reportsLeaseDeadlines()) {
             turn.setLeaseTimeNanos(request.nowNanos()).setDeadlineNanos(live.getDeadlineNanos());
         }
         EtcdState.Place ahead = request.state().queue(lock).lower(EtcdState.Place.of(stored));
@@ -129,7 +129,7 @@ final class QueuedCalls {
         EtcdState state = request.state();
         String key = KeyRange.latin1(turn.getKey());
         StoredKeyValue stored = state.existing(key);
-        boolean isRenewable = lockKeys.isClosed() && stored.getRole() == Role.QUEUE_KEY;
+        boolean isRenewable = lockKeys.tokenRule().isRenewable() && stored.getRole() == Role.QUEUE_KEY;
         if (!turn.getAhead().isEmpty()) {
             if (isRenewable && stored.getToken() != 0) {
                 // The table has granted the lock, but the client waits for a key whose client can see later revisions.
