@@ -535,8 +535,8 @@ final class State {
     /**
      * Whether a lease is from a backup. Its holds keep others out until it expires, but it is never renewed, and they
      * are never granted again. Its owner can have released them since, and others can have got greater tokens
-     * (invariant I2). Or it has got further locks that are lost now, and only a refused renewal tells it so (invariant
-     * I10).
+     * (invariant I2). The owner may also have acquired locks after the backup. A refused renewal is the only way to
+     * tell it that they are lost (invariant I10).
      */
     boolean isFromBackup(LeaseState lease) {
         return lease.sequence <= restores.lastSequence();

@@ -16,7 +16,7 @@ final class Job {
     /**
      * Waits until the warden knows the pid, and then becomes the command. So the command never runs without its warden.
      */
-    private static final String WAIT_AT_GATE = "read -r go <\"$0\" && exec \"$@\"";
+    private static final String WAIT_FOR_START = "read -r go <\"$0\" && exec \"$@\"";
 
     private final ProcessHandle process;
     private final boolean leadsSession;
@@ -38,14 +38,14 @@ final class Job {
     }
 
     /**
-     * Starts a command as a child of this JVM, in a session of its own. It waits at the gate.
+     * Starts a command as a child of this JVM, in a session of its own. It waits at the start pipe.
      *
      * @param command the program and its arguments
      * @param environment variables to add; an empty value removes a variable
      */
-    static Job start(List<String> command, Map<String, String> environment, Path gate) throws IOException {
+    static Job start(List<String> command, Map<String, String> environment, Path startPipe) throws IOException {
         List<String> words = new ArrayList<>(Warden.ownSession());
-        words.addAll(List.of("sh", "-c", WAIT_AT_GATE, gate.toString()));
+        words.addAll(List.of("sh", "-c", WAIT_FOR_START, startPipe.toString()));
         words.addAll(command);
         ProcessBuilder builder = new ProcessBuilder(words).inheritIO();
         environment.forEach((name, value) -> {

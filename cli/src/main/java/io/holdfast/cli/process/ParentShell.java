@@ -70,13 +70,13 @@ public final class ParentShell {
         }
     }
 
-    /** Starts a command, which must be the last words of the command line of this JVM. It waits at the gate. */
-    Job start(List<String> command, Map<String, String> environment, Path gate)
+    /** Starts a command, which must be the last words of the command line of this JVM. It waits at the start pipe. */
+    Job start(List<String> command, Map<String, String> environment, Path startPipe)
             throws IOException, InterruptedException {
         for (String name : List.of("NAME", "TOKEN", "OWNER")) {
             order(name.toLowerCase(Locale.ROOT) + " " + environment.getOrDefault("HOLDFAST_" + name, ""));
         }
-        order("start " + command.size() + " " + gate);
+        order("start " + command.size() + " " + startPipe);
         String[] child = answers.take().split(" ", -1);
         if (!child[0].equals("child")) {
             throw new IOException("the parent process was killed");

@@ -136,8 +136,8 @@ public final class Supervisor implements AutoCloseable {
         warden.awaitReady();
         Optional<ParentShell> parent = ParentShell.current();
         Job job = parent.isPresent()
-                ? parent.get().start(order.command(), order.environment(), warden.gate())
-                : Job.start(order.command(), order.environment(), warden.gate());
+                ? parent.get().start(order.command(), order.environment(), warden.startPipe())
+                : Job.start(order.command(), order.environment(), warden.startPipe());
         job.onEnd(code -> events.add(new Event.Ended(code)));
         try (CommandWatch watch =
                 new CommandWatch(job, lease, order, clock, warden, () -> Warden.start(lock), messages)) {

@@ -28,16 +28,16 @@ final class Warden implements AutoCloseable {
     private static final String END = "";
 
     private final Process process;
-    private final Path gate;
+    private final Path startPipe;
     private final OutputStream orders;
 
     // Filled by the thread that reads the output of the warden; END is the last.
     private final BlockingQueue<String> answers = new LinkedBlockingQueue<>();
     private boolean expired;
 
-    private Warden(Process process, Path gate) {
+    private Warden(Process process, Path startPipe) {
         this.process = process;
-        this.gate = gate;
+        this.startPipe = startPipe;
         this.orders = process.getOutputStream();
         Thread.ofPlatform().daemon().name("holdfast-warden").start(this::readAnswers);
     }
@@ -58,16 +58,16 @@ final class Warden implements AutoCloseable {
                 .or(() -> Executables.find("sh"))
                 .orElseThrow(() -> new IOException("no bash and no sh in PATH"));
         List<String> line = new ArrayList<>(ownSession());
-        Path gate = folder.resolve("gate");
-        line.addAll(List.of(shell.toString(), script.toString(), gate.toString(), lock));
+        Path startPipe = folder.resolve("start");
+        line.addAll(List.of(shell.toString(), script.toString(), startPipe.toString(), lock));
         ProcessBuilder builder = new ProcessBuilder(line);
         builder.redirectError(ProcessBuilder.Redirect.INHERIT);
         // These make a shell run files of the user.
         builder.environment().keySet().removeAll(List.of("BASH_ENV", "ENV"));
-        return new Warden(builder.start(), gate);
+        return new Warden(builder.start(), startPipe);
     }
 
-    /** Waits until the gate exists. */
+    /** Waits until the start pipe exists. */
     void awaitReady() throws IOException, InterruptedException {
         if (await("ready", START_TIMEOUT).isEmpty()) {
             process.destroyForcibly();
@@ -84,8 +84,8 @@ final class Warden implements AutoCloseable {
      * {@return the pipe at which a command waits until the warden knows its pid; it starts when it has read a line from
      * it}
      */
-    Path gate() {
-        return gate;
+    Path startPipe() {
+        return startPipe;
     }
 
     boolean isAlive() {
@@ -111,7 +111,7 @@ final class Warden implements AutoCloseable {
     }
 
     void ignoreLease() {
-        order("unleashed");
+        order("ignore-lease");
     }
 
     void signal(String name) {
@@ -159,9 +159,9 @@ final class Warden implements AutoCloseable {
         try {
             orders.close();
             if (!process.isAlive()) {
-                Files.deleteIfExists(gate.resolveSibling("warden.sh"));
-                Files.deleteIfExists(gate);
-                Files.deleteIfExists(gate.getParent());
+                Files.deleteIfExists(startPipe.resolveSibling("warden.sh"));
+                Files.deleteIfExists(startPipe);
+                Files.deleteIfExists(startPipe.getParent());
             }
         } catch (IOException e) {
             return; // the warden has ended; a few bytes may stay in the temporary folder

@@ -9,7 +9,7 @@
 #
 # Java writes to the pipe FOLDER/orders, one order a line:
 #   name NAME, token TOKEN, owner OWNER    the values of the HOLDFAST_ variables of the command
-#   start COUNT GATE     start the last COUNT words; the command begins once it can read a line from GATE
+#   start COUNT PIPE     start the last COUNT words; the command begins once it can read a line from PIPE
 #   exit CODE            the exit code of this process
 # and reads from FOLDER/answers:
 #   child PID session    the command leads a session of its own
@@ -89,7 +89,7 @@ keep_lease() {
   echo "gone $?" >&"$orders"
 }
 
-# run_command GATE COUNT WORD…: starts the last COUNT words, and waits for their end.
+# run_command PIPE COUNT WORD…: starts the last COUNT words, and waits for their end.
 run_command() {
   how=session
   ! { true </dev/tty; } 2>/dev/null || how=terminal
@@ -115,13 +115,13 @@ run_command() {
 }
 
 become_command() {
-  gate=$1
+  start_pipe=$1
   shift $(($# - $2))
   case $1 in *=*) set -- nice -n 0 "$@" ;; esac # else `env` would take it for a variable
   set -- "HOLDFAST_NAME=$lock_name" "HOLDFAST_TOKEN=$lock_token" "HOLDFAST_OWNER=$lock_owner" "$@"
   while IFS= read -r -d '' variable; do set -- "$variable" "$@"; done <&"$environment"
   # The command starts only when the warden knows its pid.
-  set -- sh -c 'read -r go <"$0" && exec "$@"' "$gate" env -i "$@"
+  set -- sh -c 'read -r go <"$0" && exec "$@"' "$start_pipe" env -i "$@"
   if [ "$how" = session ]; then
     if command -v setsid >/dev/null; then
       set -- setsid "$@"

@@ -2,14 +2,14 @@
 # The warden of `holdfast run`: stops all processes of the command if the holdfast process dies, or is frozen until the
 # lease has expired. It runs in a session of its own, starts no process while it waits, and ends when its input ends.
 #
-#   bash warden.sh GATE LOCK       (started by Warden.java; only bash can watch the clock, any other sh does the rest)
+#   bash warden.sh PIPE LOCK       (started by Warden.java; only bash can watch the clock, any other sh does the rest)
 #
 # Input, one order a line (times are hundredths of a second since boot, as in /proc/uptime):
 #   child PID          the command's session; the command starts when the warden has read this
 #   child PID MARK     a command that shares a session with others. MARK is a variable, with its value, that only processes
 #                      of the command have in their environment: that and their parents tell which they are
 #   lease TERM KILL    the times at which to send SIGTERM and SIGKILL, unless a later order changes them
-#   unleashed          ignore the lease: stop nothing because of the clock, or because the input has ended
+#   ignore-lease       ignore the lease: stop nothing because of the clock, or because the input has ended
 #   signal NAME        send it to the process group of the command, or to the command alone if it shares a session
 #   terminate          SIGTERM to all of the session
 #   kill               SIGKILL to all of the session
@@ -20,8 +20,8 @@
 trap '' HUP INT QUIT TERM TSTP TTIN TTOU USR1 USR2 PIPE
 cd /
 exec 4>&2
-gate=$1 lock=$2
-child='' mark='' session='' term_at='' kill_at='' termed='' told='' strays='' leash=yes partial=''
+start_pipe=$1 lock=$2
+child='' mark='' session='' term_at='' kill_at='' termed='' told='' strays='' obeys_lease=yes partial=''
 
 # Sets $now. Empty where there is no boot clock.
 look_at_clock() {
@@ -30,7 +30,7 @@ look_at_clock() {
   now=${now%.*}${now#*.}
 }
 
-# Waits N hundredths of a second. The gate never has input while the command runs.
+# Waits N hundredths of a second. The start pipe never has input while the command runs.
 nap() {
   if [ -n "$BASH_VERSION" ]; then
     printf -v moment '%d.%02d' $(($1 / 100)) $(($1 % 100)) # not $pause, which the main loop uses
@@ -190,7 +190,7 @@ expired() {
 
 # The holdfast process has ended, so the lease is no longer renewed: the command must end before the lease.
 orphaned() {
-  [ -n "$child" ] && [ -n "$leash" ] && find_members || return
+  [ -n "$child" ] && [ -n "$obeys_lease" ] && find_members || return
   say 'the holdfast process died; its command is stopped'
   look_at_clock
   limit=$((${now:-0} + 500))
@@ -218,8 +218,8 @@ obey() {
       session=$in_session
       echo go >&3
       ;;
-    lease) term_at=$2 kill_at=$3 leash=yes ;;
-    unleashed) term_at='' kill_at='' leash='' ;;
+    lease) term_at=$2 kill_at=$3 obeys_lease=yes ;;
+    ignore-lease) term_at='' kill_at='' obeys_lease='' ;;
     signal)
       target=-$child
       [ -z "$mark" ] || target=$child
@@ -236,7 +236,7 @@ obey() {
 }
 
 leave() {
-  rm -rf "${gate%/*}" # first: a command that has not opened the gate yet must not wait at it
+  rm -rf "${start_pipe%/*}" # first: a command that has not opened the start pipe yet must not wait at it
   exec 3>&-
   exit
 }
@@ -264,7 +264,7 @@ watch_clock() {
   [ $((next - now)) -ge "$pause" ] || pause=$((next - now))
 }
 
-(umask 077 && mkfifo "$gate") && exec 3<>"$gate" || exit
+(umask 077 && mkfifo "$start_pipe") && exec 3<>"$start_pipe" || exit
 echo ready
 
 if [ -n "$BASH_VERSION" ]; then

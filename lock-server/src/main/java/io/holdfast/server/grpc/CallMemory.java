@@ -220,7 +220,7 @@ final class CallMemory implements ServerInterceptor {
 
         // What counts for the connection.
         private long ofIncompleteRequest;
-        private long ofKeptCall;
+        private long idleCallBytes;
         private @Nullable Counted<?> response;
         private long ofStreamedResponses;
 
@@ -267,7 +267,7 @@ final class CallMemory implements ServerInterceptor {
          */
         synchronized void started() {
             isCounting = !isClosed;
-            setKeptBytes(CALL_BYTES);
+            setIdleCallBytes(CALL_BYTES);
         }
 
         synchronized void receiving(long bytes) {
@@ -291,7 +291,7 @@ final class CallMemory implements ServerInterceptor {
             setIncompleteBytes(0);
             arrivedBytes = 0;
             lastRequestBytes = bytes;
-            setKeptBytes(CALL_BYTES + (type.clientSendsOneMessage() ? REQUEST_FACTOR * bytes : ofLastRequest()));
+            setIdleCallBytes(CALL_BYTES + (type.clientSendsOneMessage() ? REQUEST_FACTOR * bytes : ofLastRequest()));
             if (request instanceof KeepAliveRequest && !isClosed) {
                 reserve(CALL_BYTES + REQUEST_FACTOR * bytes);
             }
@@ -304,11 +304,11 @@ final class CallMemory implements ServerInterceptor {
                 // The number of watchers has a limit of its own.
                 boolean isWatcher = WatchServiceGrpc.SERVICE_NAME.equals(
                         getMethodDescriptor().getServiceName());
-                setKeptBytes(ofLastRequest() + (isWatcher ? 0 : CALL_BYTES));
+                setIdleCallBytes(ofLastRequest() + (isWatcher ? 0 : CALL_BYTES));
             } else if (type == MethodType.UNARY && !isClosed) {
-                reserve(ofKeptCall + connection.expectedAnswerBytes().getOrDefault(methodName(), 0L));
+                reserve(idleCallBytes + connection.expectedAnswerBytes().getOrDefault(methodName(), 0L));
                 if (!isRefused) {
-                    setKeptBytes(0);
+                    setIdleCallBytes(0);
                 }
             }
             return !isRefused;
@@ -358,9 +358,9 @@ final class CallMemory implements ServerInterceptor {
             ofIncompleteRequest = bytes;
         }
 
-        private void setKeptBytes(long bytes) {
-            connection.buffers().add(isCounting ? bytes - ofKeptCall : 0);
-            ofKeptCall = bytes;
+        private void setIdleCallBytes(long bytes) {
+            connection.buffers().add(isCounting ? bytes - idleCallBytes : 0);
+            idleCallBytes = bytes;
         }
 
         @Override
@@ -401,7 +401,7 @@ final class CallMemory implements ServerInterceptor {
                 response.free();
             }
             setIncompleteBytes(0);
-            setKeptBytes(0);
+            setIdleCallBytes(0);
             if (isReserved) {
                 classification.memory().abandon();
                 release();
@@ -425,7 +425,7 @@ final class CallMemory implements ServerInterceptor {
                 isClosed = true;
                 if (isReserved) {
                     release();
-                    setKeptBytes(CALL_BYTES + ofLastRequest());
+                    setIdleCallBytes(CALL_BYTES + ofLastRequest());
                 }
                 super.close(status, trailers);
             }

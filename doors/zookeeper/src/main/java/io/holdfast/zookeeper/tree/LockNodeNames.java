@@ -121,7 +121,7 @@ final class LockNodeNames {
             return Optional.empty();
         }
         String gate = ZnodePaths.nameOf(gatePrefix(prefix)).replace(PLAIN_READER, PLAIN_WRITER);
-        // Nobody knows the writer's mark for a reader's mark in another spelling.
+        // For an unknown spelling of "read", the matching name of a writer is unknown, so no gate is safe.
         String lower = gate.toLowerCase(Locale.ROOT);
         return lower.contains(PLAIN_READER) || lower.contains("rlock")
                 ? Optional.empty()
