@@ -1,5 +1,8 @@
 package io.holdfast.core.keyspace;
 
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+
 /**
  * Creates the keyspace of one protocol. Every node of a cluster needs the same types, even if it does not serve the
  * protocol.
@@ -24,6 +27,27 @@ public interface KeyspaceType {
 
     /** Builds a keyspace record by record, so that the records are never in memory all at once (invariant I8). */
     interface Loader {
+        /**
+         * Creates a loader from two functions.
+         *
+         * @param add implements {@link #add}
+         * @param finish implements {@link #finish}
+         * @return the loader
+         */
+        static Loader of(BiConsumer<String, String> add, Supplier<HostedKeyspace> finish) {
+            return new Loader() {
+                @Override
+                public void add(String id, String content) {
+                    add.accept(id, content);
+                }
+
+                @Override
+                public HostedKeyspace finish() {
+                    return finish.get();
+                }
+            };
+        }
+
         /**
          * Adds a record. The records come in any order.
          *

@@ -48,18 +48,10 @@ public final class AccessKeyspace implements HostedKeyspace {
         @Override
         public Loader loader(KeyspaceLocks locks) {
             AccessKeyspace keyspace = new AccessKeyspace(locks);
-            return new Loader() {
-                @Override
-                public void add(String id, String content) {
-                    keyspace.load(id, content);
-                }
-
-                @Override
-                public HostedKeyspace finish() {
-                    keyspace.policy = keyspace.newPolicy();
-                    return keyspace;
-                }
-            };
+            return Loader.of(keyspace::load, () -> {
+                keyspace.policy = keyspace.newPolicy();
+                return keyspace;
+            });
         }
     };
 

@@ -66,18 +66,10 @@ public final class EtcdKeyspace implements HostedKeyspace {
         @Override
         public Loader loader(KeyspaceLocks locks) {
             EtcdState state = new EtcdState(locks::countBytes);
-            return new Loader() {
-                @Override
-                public void add(String id, String content) {
-                    state.load(id, content);
-                }
-
-                @Override
-                public HostedKeyspace finish() {
-                    state.finishLoading();
-                    return new EtcdKeyspace(state, locks);
-                }
-            };
+            return Loader.of(state::load, () -> {
+                state.finishLoading();
+                return new EtcdKeyspace(state, locks);
+            });
         }
     };
 

@@ -41,17 +41,7 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
         @Override
         public Loader loader(KeyspaceLocks locks) {
             Keyspace keyspace = new Keyspace(KeyspaceLimits.DEFAULT, new LockHolds(locks));
-            return new Loader() {
-                @Override
-                public void add(String id, String content) {
-                    keyspace.store.load(id, content);
-                }
-
-                @Override
-                public HostedKeyspace finish() {
-                    return new ReplicatedKeyspace(keyspace);
-                }
-            };
+            return Loader.of(keyspace.store::load, () -> new ReplicatedKeyspace(keyspace));
         }
     };
 

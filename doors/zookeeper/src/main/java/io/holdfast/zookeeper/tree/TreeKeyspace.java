@@ -60,17 +60,7 @@ public final class TreeKeyspace implements HostedKeyspace {
         @Override
         public Loader loader(KeyspaceLocks locks) {
             TreeKeyspace keyspace = new TreeKeyspace(locks);
-            return new Loader() {
-                @Override
-                public void add(String id, String content) {
-                    keyspace.load(id, content);
-                }
-
-                @Override
-                public HostedKeyspace finish() {
-                    return keyspace;
-                }
-            };
+            return Loader.of(keyspace::load, () -> keyspace);
         }
     };
 
