@@ -17,7 +17,6 @@ import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.KeyspaceType;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
-import io.holdfast.core.model.Hex;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.Limit;
 import io.holdfast.core.model.Limits;
@@ -34,6 +33,7 @@ import io.holdfast.core.view.WaitExplanation;
 import io.holdfast.core.view.WaitForGraph;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -727,6 +727,6 @@ public final class LockTable {
      * @return 16 hexadecimal digits
      */
     public String digest() {
-        return Hex.of(state.digest());
+        return HexFormat.of().toHexDigits(state.digest());
     }
 }

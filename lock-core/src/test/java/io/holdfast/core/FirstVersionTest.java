@@ -9,7 +9,6 @@ import io.holdfast.core.command.Outcome;
 import io.holdfast.core.history.Digest;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.FencingToken;
-import io.holdfast.core.model.Hex;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
@@ -19,6 +18,7 @@ import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.model.SessionId;
 import io.holdfast.core.view.HoldView;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
@@ -83,7 +83,7 @@ class FirstVersionTest {
                 fingerprint.add(table.takeChanges().gone().size());
             }
         }
-        return Hex.of(fingerprint.value());
+        return HexFormat.of().toHexDigits(fingerprint.value());
     }
 
     private static void add(Digest digest, Outcome outcome) {

@@ -1,5 +1,7 @@
 package io.holdfast.core.model;
 
+import java.util.HexFormat;
+
 /**
  * The id of one request, a random 128-bit number that the client has chosen. All retries of the request have the same
  * id.
@@ -17,6 +19,6 @@ public record RequestId(long high, long low) implements Comparable<RequestId>, I
     /** {@return the id as 32 hexadecimal digits} */
     @Override
     public String toString() {
-        return Hex.of(high) + Hex.of(low);
+        return HexFormat.of().toHexDigits(high) + HexFormat.of().toHexDigits(low);
     }
 }

@@ -1,5 +1,7 @@
 package io.holdfast.core.model;
 
+import java.util.HexFormat;
+
 /**
  * The id of a session, a random 128-bit number that the client has chosen. A retry of the opening therefore opens no
  * second session.
@@ -17,6 +19,6 @@ public record SessionId(long high, long low) implements Comparable<SessionId>, I
     /** {@return the id as 32 hexadecimal digits} */
     @Override
     public String toString() {
-        return Hex.of(high) + Hex.of(low);
+        return HexFormat.of().toHexDigits(high) + HexFormat.of().toHexDigits(low);
     }
 }

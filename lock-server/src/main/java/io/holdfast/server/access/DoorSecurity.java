@@ -54,11 +54,6 @@ public final class DoorSecurity {
         }
     }
 
-    /** Requires the access tokens in a file, without TLS; for tests. */
-    public static DoorSecurity withTokens(Path file) throws IOException {
-        return plain(new AccessControl(Optional.of(tokens(file)), AuditLog.NONE));
-    }
-
     /** {@return the check of credentials and permissions} */
     public AccessControl access() {
         return access;

@@ -26,6 +26,7 @@ import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -47,7 +48,7 @@ class AccessTokensTest {
     @BeforeEach
     void open() throws IOException {
         file = Files.writeString(folder.resolve("tokens"), TOKEN + "\n");
-        door = TestDoor.leading(DoorSecurity.withTokens(file));
+        door = TestDoor.leading(DoorSecurity.plain(new AccessControl(Optional.of(AccessTokens.in(file)), AuditLog.NONE)));
         channel = ClientInterceptors.intercept(
                 door.channel, MetadataUtils.newAttachHeadersInterceptor(AccessControl.headers(TOKEN)));
     }

@@ -18,6 +18,9 @@ import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.Position;
 import io.holdfast.door.NodeMemory;
+import io.holdfast.server.access.AccessControl;
+import io.holdfast.server.access.AccessTokens;
+import io.holdfast.server.access.AuditLog;
 import io.holdfast.server.access.DoorSecurity;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.grpc.TestDoor;
@@ -409,7 +412,8 @@ class HttpDoorTest {
     void a_token_is_needed_for_data_but_not_for_health() throws IOException {
         close();
         String token = "a-token-0123456789";
-        open(DoorSecurity.withTokens(Files.writeString(folder.resolve("tokens"), token)));
+        AccessTokens tokens = AccessTokens.in(Files.writeString(folder.resolve("tokens"), token));
+        open(DoorSecurity.plain(new AccessControl(Optional.of(tokens), AuditLog.NONE)));
 
         for (String path : List.of("/v1/locks", "/v1/events?prefix=", "/v1/backup", "/metrics")) {
             assertThat(get(path)).as(path).startsWith("HTTP/1.1 401 ").contains("ACCESS_DENIED");

@@ -7,7 +7,6 @@ import io.holdfast.core.keyspace.StoreShare;
 import io.holdfast.core.keyspace.UnsavedRecords;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.Bytes;
-import io.holdfast.core.model.Hex;
 import io.holdfast.etcd.v1.HistoryRecord;
 import io.holdfast.etcd.v1.KeyEvent;
 import io.holdfast.etcd.v1.LeaseRecord;
@@ -16,6 +15,7 @@ import io.holdfast.etcd.v1.StoredKeyValue;
 import io.holdfast.etcd.v1.StoredKeyValue.Role;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HexFormat;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -37,6 +37,8 @@ import org.jspecify.annotations.Nullable;
  * rules about requests or locks. Outcomes depend on its sizes and limits, so a change needs a new feature level.
  */
 final class EtcdState {
+    private static final HexFormat HEX = HexFormat.of();
+
     static final int MAX_REVISIONS = 20_000;
     static final long MAX_HISTORY_BYTES = 16L << 20;
 
@@ -266,7 +268,7 @@ final class EtcdState {
             byDeadline.add(after);
             count(after.getPrincipal(), LEASE_BYTES + 3L * after.getOwner().length());
         }
-        markChanged("l" + Hex.of(id), before, after);
+        markChanged("l" + HEX.toHexDigits(id), before, after);
         return before;
     }
 
@@ -344,7 +346,7 @@ final class EtcdState {
     private void setHistory(long revision, @Nullable HistoryRecord after) {
         HistoryRecord before = after == null ? history.remove(revision) : history.put(revision, after);
         historyBytes += heapBytes(after) - heapBytes(before);
-        markChanged("h" + Hex.of(revision), before, after);
+        markChanged("h" + HEX.toHexDigits(revision), before, after);
     }
 
     private static long heapBytes(@Nullable HistoryRecord revision) {
@@ -400,8 +402,8 @@ final class EtcdState {
         Map<String, RevisionsRecord> last =
                 revisions.equals(FIRST) ? Collections.emptyMap() : Collections.singletonMap("r", revisions);
         return Stream.concat(
-                        Stream.concat(records(history, it -> "h" + Hex.of(it)), records(keys, it -> "k" + it)),
-                        Stream.concat(records(leases, it -> "l" + Hex.of(it)), records(last, it -> it)))
+                        Stream.concat(records(history, it -> "h" + HEX.toHexDigits(it)), records(keys, it -> "k" + it)),
+                        Stream.concat(records(leases, it -> "l" + HEX.toHexDigits(it)), records(last, it -> it)))
                 .iterator();
     }
 
@@ -446,7 +448,7 @@ final class EtcdState {
     void finishLoading() {
         for (long lease : keysByLease.keySet()) {
             if (!leases.containsKey(lease)) {
-                throw new IllegalArgumentException("etcd keys have the lease " + Hex.of(lease) + ", which is missing");
+                throw new IllegalArgumentException("etcd keys have the lease " + HEX.toHexDigits(lease) + ", which is missing");
             }
         }
         isLoading = false;
