@@ -49,8 +49,9 @@ final class UpgradeCheck {
         List<String> messages = new ArrayList<>();
         messages.add("feature level " + level + " rises to " + NEWEST_LEVEL + " when all nodes run this version"
                 + " and upgrade.max-feature-level allows it; there is no way back");
+        List<String> next = List.of("read the upgrade steps from level " + level + " on in docs/compatibility.md");
         if (level >= SHARES_LEVEL) {
-            return new Finding("upgrade", Finding.State.NOTE, messages, List.of());
+            return new Finding("upgrade", Finding.State.NOTE, messages, next);
         }
         if (level < STORE_LIMIT_LEVEL) {
             messages.add(store.map(UpgradeCheck::firstStoreLimit)
@@ -69,11 +70,7 @@ final class UpgradeCheck {
             messages.add("a ZooKeeper lock node with an unknown name is then refused while another protocol is ahead");
         }
         messages.add("above about 3,800 changes a second without tag.issued_at, further ones are then refused");
-        return new Finding(
-                "upgrade",
-                Finding.State.NOTE,
-                messages,
-                List.of("read the upgrade steps from level " + level + " on in docs/compatibility.md"));
+        return new Finding("upgrade", Finding.State.NOTE, messages, next);
     }
 
     private static String firstStoreLimit(LimitInfo store) {

@@ -28,6 +28,14 @@ class UpgradeCheckTest {
     }
 
     @Test
+    void it_points_to_the_upgrade_steps_from_each_older_level() {
+        for (int level = FeatureLevel.FIRST; level < FeatureLevel.NEWEST; level++) {
+            assertThat(UpgradeCheck.changes(level, Optional.empty()).next())
+                    .containsExactly("read the upgrade steps from level " + level + " on in docs/compatibility.md");
+        }
+    }
+
+    @Test
     void a_small_store_gets_the_usual_limits() {
         assertThat(changes(4, 1))
                 .contains("store-mib then begins at " + Limit.STORE_MIB.usual() + ",")
