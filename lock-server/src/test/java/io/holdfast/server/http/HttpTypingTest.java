@@ -194,7 +194,7 @@ class HttpTypingTest {
     }
 
     @Test
-    void the_rest_of_a_set_is_a_refusal() {
+    void the_rest_of_a_set_is_a_refusal() throws IOException {
         Want want = Want.getDefaultInstance();
         var refusal =
                 StrictAnswers.of(AcquireAllRequest.newBuilder().addWants(want).addWants(want));
@@ -202,6 +202,7 @@ class HttpTypingTest {
 
         answer.getGrantedBuilder().addHoldsBuilder();
         assertThat(refusal.apply(answer.build()).map(ProblemDetails::reason)).contains("PARTLY_ENDED");
+        assertThat(get("/errors", UTF_8).body()).contains("id=\"PARTLY_ENDED\"");
         answer.getGrantedBuilder().addHoldsBuilder();
         assertThat(refusal.apply(answer.build())).isEmpty();
     }
