@@ -114,7 +114,8 @@ backup:
   # able to mount it, one after the other.
   claimName: ""
 
-# Set these only on the command line, as docs/operators/kubernetes.md shows. No node runs while a step is set.
+# Set these only on the command line, as docs/operators/kubernetes-recovery.md shows.
+# No node runs while a step is set.
 recovery:
   # stop: starts a pod that has the backups. restore: starts a job for each node, which writes a backup to a new volume.
   step: ""

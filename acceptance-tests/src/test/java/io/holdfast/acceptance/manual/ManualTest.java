@@ -103,6 +103,16 @@ class ManualTest {
     }
 
     @Test
+    void the_chart_names_the_page_with_its_recovery_steps() {
+        String page = "docs/operators/kubernetes-recovery.md";
+        Path chart = NamedTests.ROOT.resolve("config/helm/holdfast");
+
+        assertThat(NamedTests.ROOT.resolve(page)).content().contains("recovery.step");
+        assertThat(chart.resolve("templates/NOTES.txt")).content().contains(page);
+        assertThat(chart.resolve("values.yaml")).content().contains(page);
+    }
+
+    @Test
     void every_problem_of_a_node_is_listed_in_its_reference() throws IOException {
         String kinds = Files.readString(
                 NamedTests.ROOT.resolve("lock-server/src/main/java/io/holdfast/server/health/Trouble.java"));
