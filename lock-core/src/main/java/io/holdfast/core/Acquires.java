@@ -72,7 +72,9 @@ final class Acquires {
         if (queueFull.isPresent()) {
             return queueFull.get();
         }
-        if (context.session() != null && !acquire.allowDeadlock() && state.featureLevel() >= FeatureLevel.DEADLOCK_CHECK) {
+        if (context.session() != null
+                && !acquire.allowDeadlock()
+                && state.featureLevel() >= FeatureLevel.DEADLOCK_CHECK) {
             List<WaitForEdge> cycle = deadlocks.findCycle(context.session(), List.of(requested));
             if (!cycle.isEmpty()) {
                 return finish(acquire, context, FinishedRequest.Answer.DEADLOCK, new Outcome.Deadlock(cycle));

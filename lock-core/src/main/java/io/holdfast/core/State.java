@@ -326,7 +326,8 @@ final class State {
         featureLevel = Math.max(featureLevel, level);
         boolean reachesShares = before < FeatureLevel.STORE_SHARES && featureLevel >= FeatureLevel.STORE_SHARES;
         // A new cluster leaves level 1 as soon as it has a leader.
-        boolean keepsRoom = reachesShares && before > FeatureLevel.FIRST && featureLevel >= FeatureLevel.NO_LIMITS_FROM_UPGRADE;
+        boolean keepsRoom =
+                reachesShares && before > FeatureLevel.FIRST && featureLevel >= FeatureLevel.NO_LIMITS_FROM_UPGRADE;
         if (keepsRoom) {
             keepRoom();
         }
@@ -461,7 +462,8 @@ final class State {
     Optional<Outcome> refusalOfNewLocks(List<LockName> names) {
         // A namespace cannot have more locks than the whole store.
         int most = locks.size() + names.size();
-        if (featureLevel < FeatureLevel.LIMITS || (most <= limits.most(Limit.LOCKS) && most <= limits.most(Limit.LOCKS_PER_NAMESPACE))) {
+        if (featureLevel < FeatureLevel.LIMITS
+                || (most <= limits.most(Limit.LOCKS) && most <= limits.most(Limit.LOCKS_PER_NAMESPACE))) {
             return Optional.empty();
         }
         int added = 0;

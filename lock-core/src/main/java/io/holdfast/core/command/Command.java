@@ -47,7 +47,8 @@ public sealed interface Command {
             case GiveUp it -> FeatureLevel.FIRST;
             case Release it -> it.permits == 0 ? FeatureLevel.FIRST : FeatureLevel.HOLD_TERMS;
             case RenewHold it -> FeatureLevel.FIRST;
-            case OpenSession it -> it.metadata.isEmpty() && it.namespace.isEmpty() ? FeatureLevel.FIRST : FeatureLevel.SESSION_METADATA;
+            case OpenSession it ->
+                it.metadata.isEmpty() && it.namespace.isEmpty() ? FeatureLevel.FIRST : FeatureLevel.SESSION_METADATA;
             case CloseSession it -> FeatureLevel.FIRST;
             case RenewSessions it -> FeatureLevel.FIRST;
             case RaiseFeatureLevel it -> FeatureLevel.FIRST;

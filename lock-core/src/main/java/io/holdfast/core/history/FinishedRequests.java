@@ -18,10 +18,10 @@ import java.util.stream.Stream;
 /**
  * The answers to finished requests that have an id (invariant I6).
  *
- * <p>From {@link FeatureLevel#UNDATED_REQUESTS} on, there are three memories, so that one kind of traffic does not shorten
- * the memory for another: for requests with an issue time, for requests without one, and for commands of keyspaces. A
- * full memory forgets its oldest answers. The issue time then shows which requests must be refused. Requests without
- * one are refused before their memory is full.
+ * <p>From {@link FeatureLevel#UNDATED_REQUESTS} on, there are three memories, so that one kind of traffic does not
+ * shorten the memory for another: for requests with an issue time, for requests without one, and for commands of
+ * keyspaces. A full memory forgets its oldest answers. The issue time then shows which requests must be refused.
+ * Requests without one are refused before their memory is full.
  */
 public final class FinishedRequests {
     /** In snapshots, each memory has its own range of ordinals. */

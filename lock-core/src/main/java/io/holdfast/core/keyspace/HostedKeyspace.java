@@ -179,7 +179,8 @@ public interface HostedKeyspace {
     /**
      * Lets this keyspace request a lock for data from before an upgrade, which the lock table does not know yet. Called
      * before a client outside this keyspace acquires or looks at the lock, also during a command of another keyspace,
-     * from {@link io.holdfast.core.model.FeatureLevel#LEASED_KEYS_ARE_LOCKS} on. Must be quick if there is no such data.
+     * from {@link io.holdfast.core.model.FeatureLevel#LEASED_KEYS_ARE_LOCKS} on. Must be quick if there is no such
+     * data.
      *
      * @param name the lock
      */

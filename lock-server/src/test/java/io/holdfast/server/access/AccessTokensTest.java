@@ -48,7 +48,8 @@ class AccessTokensTest {
     @BeforeEach
     void open() throws IOException {
         file = Files.writeString(folder.resolve("tokens"), TOKEN + "\n");
-        door = TestDoor.leading(DoorSecurity.plain(new AccessControl(Optional.of(AccessTokens.in(file)), AuditLog.NONE)));
+        door = TestDoor.leading(
+                DoorSecurity.plain(new AccessControl(Optional.of(AccessTokens.in(file)), AuditLog.NONE)));
         channel = ClientInterceptors.intercept(
                 door.channel, MetadataUtils.newAttachHeadersInterceptor(AccessControl.headers(TOKEN)));
     }

@@ -448,7 +448,8 @@ final class EtcdState {
     void finishLoading() {
         for (long lease : keysByLease.keySet()) {
             if (!leases.containsKey(lease)) {
-                throw new IllegalArgumentException("etcd keys have the lease " + HEX.toHexDigits(lease) + ", which is missing");
+                throw new IllegalArgumentException(
+                        "etcd keys have the lease " + HEX.toHexDigits(lease) + ", which is missing");
             }
         }
         isLoading = false;

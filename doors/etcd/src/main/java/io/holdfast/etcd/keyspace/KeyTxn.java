@@ -36,7 +36,8 @@ final class KeyTxn {
 
     KeyTxn(EtcdRequest request, LockKeys lockKeys) {
         this.request = request;
-        this.newLockKeys = lockKeys.everyLeasedKeyIsLock() ? new LeasedKeys(request, lockKeys) : new TestedKeys(request, lockKeys);
+        this.newLockKeys =
+                lockKeys.everyLeasedKeyIsLock() ? new LeasedKeys(request, lockKeys) : new TestedKeys(request, lockKeys);
         this.reads = new KeyReads(request);
         this.gates = lockKeys.gates();
     }

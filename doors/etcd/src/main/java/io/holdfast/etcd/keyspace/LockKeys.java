@@ -227,7 +227,9 @@ final class LockKeys {
             gates.deleteBefore(lock, Place.of(stored), ofGates);
         }
         long storedToken = tokenRule().onGrant(key, stored, token);
-        state.setKey(key, stored.toBuilder().setToken(storedToken).clearIsInConflict().build());
+        state.setKey(
+                key,
+                stored.toBuilder().setToken(storedToken).clearIsInConflict().build());
     }
 
     // ---- changes of the lock table

@@ -361,7 +361,8 @@ final class EtcdCall {
      */
     void submit(EtcdCommand.Builder command, Consumer<EtcdReply> onReply, Consumer<EtcdError> onError) {
         EtcdCommand built = command.build();
-        boolean isRead = EtcdKeyspace.isQuery(built) && connection.node().featureLevel() >= FeatureLevel.READS_WITHOUT_ENTRY;
+        boolean isRead =
+                EtcdKeyspace.isQuery(built) && connection.node().featureLevel() >= FeatureLevel.READS_WITHOUT_ENTRY;
         execute(built, isRead ? Source.CURRENT_STATE : Source.LOG, onReply, onError);
     }
 

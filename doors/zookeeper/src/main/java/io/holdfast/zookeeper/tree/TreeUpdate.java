@@ -127,7 +127,12 @@ final class TreeUpdate {
 
     /** Changes the data of a node although no client has asked for it. */
     void setDataForStore(Znode node, String data) {
-        var unused = setData(node, data, hasLevel(FeatureLevel.ZOOKEEPER_CHANGES_BY_STORE) ? ZnodeEvent.CHANGED_BY_STORE : ZnodeEvent.DATA_CHANGED);
+        var unused = setData(
+                node,
+                data,
+                hasLevel(FeatureLevel.ZOOKEEPER_CHANGES_BY_STORE)
+                        ? ZnodeEvent.CHANGED_BY_STORE
+                        : ZnodeEvent.DATA_CHANGED);
     }
 
     private Znode setData(Znode node, @Nullable String data, int eventType) {

@@ -186,7 +186,9 @@ final class TreeWrites {
                 require(ZnodePaths.isValid(it.path()), KeeperError.BAD_ARGUMENTS);
                 // A check shows no more than exists, and recipes check the folder of their permission.
                 require(
-                        update.hasLevel(FeatureLevel.ZOOKEEPER_FOLDER_ACCESS) ? access.canFind(it.path()) : access.canRead(it.path()),
+                        update.hasLevel(FeatureLevel.ZOOKEEPER_FOLDER_ACCESS)
+                                ? access.canFind(it.path())
+                                : access.canRead(it.path()),
                         KeeperError.NO_AUTH);
                 yield withVersion(it.path(), it.version());
             }
@@ -468,9 +470,10 @@ final class TreeWrites {
 
     private void addGate(String path, KeyspaceQueues.Participant ahead, Znode.@Nullable Claim claim) {
         // The id of an owner can release its locks. The rule for callers without a name remains for old log entries.
-        String data = update.hasLevel(FeatureLevel.HIDDEN_OWNERS) || !access.caller().isEmpty()
-                ? GateData.pseudonym(ahead)
-                : Bytes.encodeUtf8("holdfast:" + ahead.name());
+        String data =
+                update.hasLevel(FeatureLevel.HIDDEN_OWNERS) || !access.caller().isEmpty()
+                        ? GateData.pseudonym(ahead)
+                        : Bytes.encodeUtf8("holdfast:" + ahead.name());
         var unused = update.add(path, Znode.Kind.GATE, 0, data, claim, "");
     }
 }
