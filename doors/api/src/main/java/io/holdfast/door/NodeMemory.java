@@ -209,7 +209,8 @@ public final class NodeMemory {
             return counted;
         }
 
-        private long held() {
+        /** {@return the bytes that count for the connection} */
+        public long held() {
             return own + ofShared;
         }
 

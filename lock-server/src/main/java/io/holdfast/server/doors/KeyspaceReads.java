@@ -3,6 +3,7 @@ package io.holdfast.server.doors;
 import io.grpc.Context;
 import io.holdfast.core.LockTable;
 import io.holdfast.core.keyspace.Budget;
+import io.holdfast.core.keyspace.EntryBudget;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.door.FrontDoor.Refusal;
 import io.holdfast.door.NodeMemory;
@@ -137,6 +138,13 @@ final class KeyspaceReads {
         private final Deque<ReadGroup> groups = new ArrayDeque<>(0);
         private boolean isAnswering;
 
+        /**
+         * The memory of the connection when it last had no reads. What it holds beyond that is mostly unsent replies.
+         */
+        private volatile long idleBytes;
+
+        private volatile boolean wasLastReplyLarge;
+
         OfConnection(String client, NodeMemory.Account buffers) {
             this.client = client;
             this.buffers = buffers;
@@ -147,6 +155,9 @@ final class KeyspaceReads {
             unanswered.addAndGet(isLinearizable ? 1 : 0);
             Read read = new Read(buffers.hold(command, 0), admission, isLinearizable, reply);
             synchronized (this) {
+                if (groups.isEmpty()) {
+                    idleBytes = buffers.held();
+                }
                 waiting.add(read);
             }
             startGroup();
@@ -192,7 +203,7 @@ final class KeyspaceReads {
                 }
                 isAnswering = true;
             }
-            answerAll(oldest.reads, oldest.isUpToDate);
+            answerWhenSent(oldest.reads, oldest.isUpToDate, endpoint.nanoTime());
         }
 
         private void endOldestGroup() {
@@ -202,6 +213,20 @@ final class KeyspaceReads {
             }
             startGroup();
             answerOldestGroup();
+        }
+
+        /** Waits while many large replies are unsent, because further ones would be refused for lack of memory. */
+        private void answerWhenSent(Deque<Read> reads, boolean isUpToDate, long sinceNanos) {
+            // The wait has a limit, because the memory can also have grown for new watches.
+            if (wasLastReplyLarge && buffers.held() - idleBytes > EntryBudget.MAX_OUTPUT) {
+                if (endpoint.nanoTime() - sinceNanos < OrderedCommands.RETRY_TIME.toNanos()) {
+                    var unused = endpoint.after(
+                            OrderedCommands.RETRY_PAUSE, () -> answerWhenSent(reads, isUpToDate, sinceNanos));
+                    return;
+                }
+                idleBytes = buffers.held();
+            }
+            answerAll(reads, isUpToDate);
         }
 
         private void answerAll(Deque<Read> reads, boolean isUpToDate) {
@@ -214,7 +239,7 @@ final class KeyspaceReads {
                 if (reads.isEmpty()) {
                     endOldestGroup();
                 } else {
-                    answerAll(reads, isUpToDate);
+                    answerWhenSent(reads, isUpToDate, endpoint.nanoTime());
                 }
                 pauseAfterLongRead();
             });
@@ -250,6 +275,7 @@ final class KeyspaceReads {
             Bytes reply =
                     table.keyspace(endpoint.door().keyspace()).query(table.clockNanos(), command, Budget.strict());
             readNanos = endpoint.nanoTime() - start;
+            wasLastReplyLarge = reply.length() > NodeMemory.LARGE_BYTES;
             notifier.replyInLogOrder(buffers.hold(reply, reply.length()), read.reply);
             return true;
         }

@@ -6,6 +6,14 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.google.protobuf.Empty;
+import com.google.protobuf.StringValue;
+import io.grpc.CallOptions;
+import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.protobuf.ProtoUtils;
+import io.grpc.stub.ClientCalls;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.ConfigText;
@@ -131,6 +139,35 @@ class EtcdPortIT {
                                 .asLong()
                         == -1);
         assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(Duration.ofSeconds(2));
+    }
+
+    @Test
+    void parallel_reads_whose_replies_exceed_the_memory_of_the_port_wait_for_their_client() throws Exception {
+        start(FeatureLevel.NEWEST, "header");
+        etcd("n1", "kv/put", "{'key': '" + base64("large") + "', 'value': '" + base64("v".repeat(200_000)) + "'}");
+        // The key is the first field of a range request. The fields of the response are kept as unknown ones.
+        var range = MethodDescriptor.newBuilder(
+                        ProtoUtils.marshaller(StringValue.getDefaultInstance()),
+                        ProtoUtils.marshaller(Empty.getDefaultInstance()))
+                .setType(MethodDescriptor.MethodType.UNARY)
+                .setFullMethodName("etcdserverpb.KV/Range")
+                .build();
+        ManagedChannel channel = NettyChannelBuilder.forTarget("dns:///" + port("n2", "etcd"))
+                .flowControlWindow(16 << 10)
+                .usePlaintext()
+                .build();
+        try {
+            var replies = Stream.generate(() -> ClientCalls.futureUnaryCall(
+                            channel.newCall(range, CallOptions.DEFAULT), StringValue.of("large")))
+                    .limit(200)
+                    .toList();
+
+            for (var reply : replies) {
+                assertThat(reply.get().getSerializedSize()).isGreaterThan(200_000);
+            }
+        } finally {
+            channel.shutdownNow();
+        }
     }
 
     /** {@return the lines of a watch of all keys, after the one that says that it was created} */
