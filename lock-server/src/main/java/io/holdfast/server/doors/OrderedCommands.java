@@ -45,7 +45,10 @@ import org.jspecify.annotations.Nullable;
  * about to be closed.
  */
 final class OrderedCommands {
-    /** How long a command is repeated after its first unknown outcome. Longer than an election takes. */
+    /**
+     * How long a command is repeated after its first unknown outcome, while no command of its connection is applied.
+     * Longer than an election takes.
+     */
     static final Duration RETRY_TIME = Duration.ofSeconds(5);
 
     static final Duration RETRY_PAUSE = Duration.ofMillis(25);
@@ -80,6 +83,9 @@ final class OrderedCommands {
 
     /** The commands without a reply that do not travel as renewals. */
     private final AtomicInteger unansweredOthers = new AtomicInteger();
+
+    /** When this node last applied one of the commands. Many expensive ones can outlast a call to the leader. */
+    private volatile long appliedNanos;
 
     private long lastNumber;
     private long lastExecutedHere;
@@ -150,6 +156,7 @@ final class OrderedCommands {
     OrderedCommands(CommandPath path, NodeMemory.Account buffers) {
         this.buffers = buffers;
         this.path = path;
+        this.appliedNanos = path.nanoTime();
         this.delay = new ForwardDelay(path, this::sendNext);
     }
 
@@ -181,6 +188,9 @@ final class OrderedCommands {
             var unused = reply.whenComplete((any, failure) -> {
                 unansweredOthers.addAndGet(isRenewal ? 0 : -1);
                 delay.replied();
+                if (isInLogOrder && failure == null) {
+                    appliedNanos = path.nanoTime();
+                }
                 pending.cancelWait.run();
             });
             if (isBroken
@@ -211,6 +221,7 @@ final class OrderedCommands {
             RequestId id = new RequestId(firstId.high(), firstId.low() + pending.number);
             if (pending.request == null) {
                 pending.localReply = path.localReplies().expect(id, pending.isInLogOrder, buffers, pending.reply);
+                var unused = pending.localReply.kept().thenRun(() -> appliedNanos = path.nanoTime());
             }
             pending.request = new RequestIdentity.Identified(id, now.getAsLong());
         }
@@ -272,7 +283,7 @@ final class OrderedCommands {
     private boolean hasTime(Pending pending) {
         long now = path.nanoTime();
         pending.repeatedSinceNanos = OptionalLong.of(pending.repeatedSinceNanos.orElse(now));
-        return now - pending.repeatedSinceNanos.getAsLong() < RETRY_TIME.toNanos();
+        return Math.min(now - pending.repeatedSinceNanos.getAsLong(), now - appliedNanos) < RETRY_TIME.toNanos();
     }
 
     /** Called with the lock held. */

@@ -207,6 +207,26 @@ class OrderedCommandsTest {
     }
 
     @Test
+    void commands_are_repeated_for_as_long_as_this_node_applies_some_of_them() {
+        FakePath path = new FakePath(FeatureLevel.NEWEST);
+        path.isDistant = false;
+        path.increment(1);
+        List<CompletableFuture<RedisReply>> replies = List.of(path.increment(), path.increment());
+        path.next().answer();
+        path.catchUp();
+
+        path.next().apply().fail(unknown);
+        path.pass(OrderedCommands.RETRY_TIME);
+        path.notAppliedHere.removeFirst().run();
+        path.next().fail(unknown);
+        path.pass(OrderedCommands.RETRY_PAUSE);
+        path.catchUp();
+        path.answerAll();
+
+        assertThat(numbers(replies)).containsExactly(2L, 3L);
+    }
+
+    @Test
     void a_command_is_not_repeated_after_the_permissions_of_its_client_have_changed() {
         FakePath path = new FakePath(FeatureLevel.NEWEST);
         CompletableFuture<RedisReply> reply = path.increment();
