@@ -392,11 +392,12 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         Counted<byte[]> waiting = buffers().hold(body, 0); // it counts already, and is dropped with the connection
         String client = ClientEntry.of(client().channel()).key();
         CallOrigin origin = new CallOrigin(
-                attributes(client().channel()), task -> site.largeBodies().execute(client, ApiExchange.class, task));
+                attributes(client().channel()),
+                task -> site.largeBodies(route).execute(client, ApiExchange.class, task));
         CompletableFuture.runAsync(
                         () -> waiting.take()
                                 .ifPresent(it -> start(headers, route, parse(route, it, uri), origin, this::run)),
-                        task -> site.largeBodies().execute(client, Integer.highestOneBit(body.length), task))
+                        task -> site.largeBodies(route).execute(client, Integer.highestOneBit(body.length), task))
                 .whenComplete((done, failure) -> {
                     if (failure != null) {
                         run(() -> respond(problem(failure, route.path())));
@@ -493,7 +494,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
                 method,
                 key,
                 form.isStrict() ? StrictAnswers.of(message) : answer -> Optional.empty(),
-                site.largeBodies(),
+                site.largeBodies(route),
                 origin);
     }
 

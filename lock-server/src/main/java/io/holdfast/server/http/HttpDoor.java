@@ -106,6 +106,7 @@ public final class HttpDoor implements AutoCloseable {
                 security,
                 workers,
                 new FairExecutor(jsonThread, FairExecutor.processorTime()),
+                new FairExecutor(jsonThread, FairExecutor.processorTime()),
                 new EventTexts());
         ServerBootstrap bootstrap = new ServerBootstrap()
                 .group(threads)
