@@ -117,7 +117,7 @@ public final class FairWorkQueue<T> {
     }
 
     public boolean hasRequestOf(String client) {
-        return selected != null && selected.client.equals(client)
+        return (selected != null && selected.client.equals(client))
                 ? !selected.requests.isEmpty()
                 : waiting.containsKey(client);
     }
