@@ -130,7 +130,8 @@ public final class ConfigKeys {
             The highest feature level that this node permits. When all members know and permit a higher level, the
             leader raises it, and older versions can no longer read the log. To be able to go back after an upgrade, set
             this to the present level ('holdfast cluster status -o json' shows it) on at least one node before the
-            upgrade. Remove it later, or it holds the cluster back."""));
+            upgrade. Remove it later. If you copy this file, leave this key out: in a later version the number would
+            hold the cluster back."""));
 
     public static final ConfigKey<Long> MAX_REQUEST_BYTES =
             add(size("grpc.max-request-bytes", "1MiB", "16KiB", "2MiB", """

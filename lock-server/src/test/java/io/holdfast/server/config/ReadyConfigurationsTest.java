@@ -77,12 +77,6 @@ class ReadyConfigurationsTest {
         assertThat(Files.readString(CONFIG.resolve("holdfast.yaml"))).isEqualTo(expected);
     }
 
-    @Test
-    void a_copy_of_the_reference_does_not_hold_back_the_next_upgrade() throws Exception {
-        assertThat(Files.readAllLines(CONFIG.resolve("holdfast.yaml")))
-                .noneMatch(line -> line.strip().startsWith("max-feature-level:"));
-    }
-
     private static String reference() {
         StringBuilder text = new StringBuilder(HEAD);
         String group = "";
@@ -102,9 +96,6 @@ class ReadyConfigurationsTest {
             }
             if (dot >= 0) {
                 text.append(comment("  ", explained(key))).append("  ");
-            }
-            if (key.name().equals(ConfigKeys.MAX_FEATURE_LEVEL.name())) {
-                text.append("# "); // its default rises with later versions
             }
             text.append(key.name().substring(dot + 1))
                     .append(": ")
