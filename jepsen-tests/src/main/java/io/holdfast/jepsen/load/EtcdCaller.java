@@ -25,7 +25,19 @@ final class EtcdCaller implements LockCaller {
         /** The client creates its queue key, and holds the lock when no key is older. Only gates make this safe. */
         OLDEST_KEY,
         /** The client tries to create the key with the name of the lock. */
-        SINGLE_KEY
+        SINGLE_KEY;
+
+        /**
+         * {@return this recipe, or another one if the clients of a lock use the other kind of keys} As in etcd, a
+         * single key and the queue keys of the same name do not exclude each other. So each third lock has single keys,
+         * and all others have queue keys.
+         */
+        Recipe forLock(String lock) {
+            if (lock.hashCode() % 3 == 0) {
+                return SINGLE_KEY;
+            }
+            return this == SINGLE_KEY ? OLDEST_KEY : this;
+        }
     }
 
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
@@ -33,7 +45,7 @@ final class EtcdCaller implements LockCaller {
     /** Longer than an election, and shorter than the time in which a load must stop. */
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-    private final Recipe recipe;
+    private final Recipe preferred;
     private final List<String> nodes;
 
     /** Reads tokens, which the etcd protocol shows only to the holder. */
@@ -42,14 +54,16 @@ final class EtcdCaller implements LockCaller {
     private int node;
 
     // The last acquire.
+    private Recipe recipe;
     private String key = "";
     private long lease;
     private long ttlNanos;
     private long renewalSentNanos;
     private long token;
 
-    EtcdCaller(Recipe recipe, List<String> nodes, int firstNode, LockCaller reader) {
-        this.recipe = recipe;
+    EtcdCaller(Recipe preferred, List<String> nodes, int firstNode, LockCaller reader) {
+        this.preferred = preferred;
+        this.recipe = preferred;
         this.nodes = nodes;
         this.node = firstNode % nodes.size();
         this.reader = reader;
@@ -57,6 +71,7 @@ final class EtcdCaller implements LockCaller {
 
     @Override
     public Result acquire(Request request) {
+        recipe = preferred.forLock(request.lock());
         long deadline = System.nanoTime() + request.maxWait().toNanos();
         try {
             ttlNanos = request.ttl().toNanos();
