@@ -189,7 +189,8 @@ export class Acquire {
     // The first answer comes before the end of the wait, because only that one names the holder.
     const firstWithinMs = this.#isQueued ? Infinity : this.#leftMs / 2;
     const blockMs = isOpen ? timing.openTime(request.ttlMs, firstWithinMs) : timing.NOT_OPEN_MS;
-    const answerMs = timing.answerTime(request.ttlMs, nodes.settings.timeoutMs);
+    const limitMs = timing.answerTime(request.ttlMs, nodes.settings.timeoutMs);
+    const answerMs = timing.allowForDistance(limitMs, nodes.roundTripMs);
     const body = { ...this.#body, tag: request.tag, blockMs };
     return nodes.call(`${request.path}/acquire`, body, { timeoutMs, attemptMs: blockMs + answerMs, signal });
   }

@@ -324,7 +324,8 @@ class RenewalGroup {
     const holds = named.map(({ lease: { request, token }, name }) => {
       return { ownerId: request.owner, name, token, ttlMs: request.ttlMs };
     });
-    const ms = timing.renewalTime(Math.min(...due.map((it) => it.request.ttlMs)));
+    const limitMs = timing.renewalTime(Math.min(...due.map((it) => it.request.ttlMs)));
+    const ms = timing.allowForDistance(limitMs, this.nodes.roundTripMs);
     try {
       const { body, sent } = await this.nodes.call("leases/renew", { holds }, { timeoutMs: ms, attemptMs: ms }, route);
       this.#isFailing = false;

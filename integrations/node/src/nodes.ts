@@ -89,6 +89,8 @@ export interface Transport {
   /** All requests but renewals need a permit of this limit. */
   readonly calls: CallLimit;
   readonly clusterId: string;
+  /** The shortest time in which a node has responded. */
+  readonly roundTripMs?: number;
   readonly route: Pick<Route, "close">;
   newRoute(): Transport["route"];
   call(path: string, body: object | null, limits?: Limits, route?: Transport["route"]): Promise<Answer>;
@@ -194,6 +196,7 @@ export class Nodes implements Transport {
   readonly maxQueueMs: number;
   readonly calls = new CallLimit(MAX_CALLS);
   clusterId = "";
+  roundTripMs?: number;
   /** One caller at a time asks for the lease time, and the others use its result. */
   readonly #discovery = new CallLimit(1);
   readonly #secureContext: SecureContext;
@@ -296,7 +299,8 @@ export class Nodes implements Transport {
     let agreeing = 1;
     for (const [node, url] of this.urls.entries()) {
       if (node === first) continue;
-      const ms = 2 * agreeing > this.urls.length ? LAST_OPINION_MS : timing.MAX_ATTEMPT_MS;
+      const limitMs = 2 * agreeing > this.urls.length ? LAST_OPINION_MS : timing.MAX_ATTEMPT_MS;
+      const ms = timing.allowForDistance(limitMs, this.roundTripMs);
       const other = (await this.#exchange(this.route, node, "node", null, ms).catch(() => {}))?.body.clusterId;
       if (other && other !== cluster) {
         const both = `${this.urls[first]!.origin} belongs to the cluster ${cluster}, and ${url.origin} to ${other}`;
@@ -391,7 +395,12 @@ export class Nodes implements Transport {
       let ticks = TICKS_PER_TIMEOUT;
       const timer = setInterval(() => --ticks || request.destroy(new Error("timed out")), ms / TICKS_PER_TIMEOUT);
       request.on("close", () => clearInterval(timer)).on("error", (error) => reject(explain(error, !!request.socket)));
+      let sentAt = performance.now();
+      request.on("finish", () => (sentAt = performance.now())); // the time to connect does not count
       request.on("response", (response) => {
+        if (response.statusCode === 200) {
+          this.roundTripMs = Math.min(this.roundTripMs ?? Infinity, performance.now() - sentAt);
+        }
         const status = response.statusCode ?? 0;
         json(response).then(
           (body) => resolve({ status, body: (body ?? {}) as Body }),

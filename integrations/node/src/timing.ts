@@ -11,6 +11,7 @@ export const NOT_OPEN_MS = 1; // asks a node to answer at once; with 0, it would
 export const ENDLESS_WAIT_MS = 1e12; // a longer wait is sent as one without a limit
 
 const MIN_ATTEMPT_MS = 500; // so that a busy node can answer, however short the TTL is
+const ROUND_TRIPS_PER_ATTEMPT = 7; // a new connection with TLS needs up to three, a request through a follower three more
 const MAX_OPEN_MS = 5000;
 const MAX_POLL_PAUSE_MS = 1000;
 const AFTER_END_OF_WAIT_MS = 50;
@@ -26,6 +27,11 @@ export function withJitter(pauseMs: number): number {
 /** How long a call waits for one node, so that it can try at least three. */
 export function attemptTime(timeoutMs: number): number {
   return Math.min(timeoutMs / 3, MAX_ATTEMPT_MS);
+}
+
+/** Raises the time limit of an attempt if the nodes are too far away to answer within it. */
+export function allowForDistance(limitMs: number, roundTripMs = 0): number {
+  return Math.max(limitMs, Math.min(ROUND_TRIPS_PER_ATTEMPT * roundTripMs, MAX_ATTEMPT_MS));
 }
 
 /** How long a node can keep an acquire open. The next one renews the place in the queue in time. */

@@ -271,7 +271,7 @@ class Acquire:
         # The first answer comes before the end of the wait, because only that one names the holder.
         first_within = math.inf if self._is_queued else self._left() / 2
         open_for = timing.open_time(request.ttl, first_within) if is_open else timing.NOT_OPEN
-        answer_within = timing.answer_time(request.ttl, process.timeout)
+        answer_within = timing.allow_for_distance(timing.answer_time(request.ttl, process.timeout), nodes.round_trip)
         body = {**self._body, "tag": request.tag, "blockMs": round(open_for * 1000)}
         return nodes.call(route, f"{request.path}/acquire", body, timeout, open_for + answer_within, self._is_over)
 

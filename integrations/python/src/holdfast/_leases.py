@@ -427,6 +427,7 @@ class RenewalGroup:
             for it, name in named
         ]
         timeout = timing.renewal_time(min(it.request.ttl for it in due))
+        timeout = timing.allow_for_distance(timeout, self._leases.nodes.round_trip)
         try:
             answer = self._leases.nodes.call(self._route, "leases/renew", {"holds": holds}, timeout, timeout)
         except Unavailable as e:

@@ -145,6 +145,8 @@ class Nodes:
 
     def __init__(self, urls: list[SplitResult], tls: ssl.SSLContext | None, token: str, token_file: str) -> None:
         self.cluster_id = ""
+        self.round_trip: float | None = None
+        """The shortest time in which a node has responded."""
         self._urls, self._tls, self._token, self._token_file = urls, tls, token, token_file
         self._cluster_of: dict[int, str] = {}
         self._lease_time = "0", -math.inf
@@ -327,6 +329,7 @@ class Nodes:
             connection.sock.settimeout(timeout)
         except IndexError:
             connection = self._open(route, node, timeout)
+        sent = now()
         try:
             connection.request("GET" if data is None else "POST", f"{self._urls[node].path}/v1/{path}", data, headers)
             response = connection.getresponse()
@@ -347,6 +350,8 @@ class Nodes:
         is_known = isinstance(answer, dict) and (response.status != 200 or answer.keys() & {"header", "nodeId", "term"})
         if answer is None or not is_known:
             raise _Retry(f"the answer with HTTP status {response.status} is not from Holdfast", True)
+        took = now() - sent
+        self.round_trip = took if self.round_trip is None else min(self.round_trip, took)
         return response.status, answer
 
 

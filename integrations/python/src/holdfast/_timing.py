@@ -17,6 +17,7 @@ PAUSE_AFTER_ERROR = 0.05
 NOT_OPEN = 0.001  # asks a node to answer at once; with 0, it would choose the time itself
 ENDLESS_WAIT = 1e9  # a longer wait is sent as one without a limit
 
+_ROUND_TRIPS_PER_ATTEMPT = 7  # a new connection with TLS needs up to three, and a request through a follower three more
 _MAX_OPEN = 5
 _MAX_POLL_PAUSE = 1
 _AFTER_END_OF_WAIT = 0.05
@@ -42,6 +43,11 @@ def with_jitter(pause: float) -> float:
 def attempt_time(timeout: float) -> float:
     """Returns how long a call waits for one node, so that it can try at least three."""
     return min(timeout / 3, MAX_ATTEMPT)
+
+
+def allow_for_distance(limit: float, round_trip: float | None) -> float:
+    """Raises the time limit of an attempt if the nodes are too far away to answer within it."""
+    return max(limit, min(_ROUND_TRIPS_PER_ATTEMPT * (round_trip or 0), MAX_ATTEMPT))
 
 
 def open_time(ttl: float, first_answer_within: float) -> float:

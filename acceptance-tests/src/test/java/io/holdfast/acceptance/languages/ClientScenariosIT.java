@@ -420,6 +420,22 @@ class ClientScenariosIT {
         }
     }
 
+    /** Near a node, an attempt to renew gets at most a quarter of the TTL, which is less than this round trip. */
+    @Test
+    void all_clients_keep_a_short_lease_at_a_distant_node() throws IOException {
+        try (CountingProxy grpc = proxy(otherCluster.leader(), Kind.JAVA);
+                CountingProxy http = proxy(otherCluster.leader(), Kind.NODE)) {
+            Stream.of(grpc, http).forEach(it -> it.setRoundTrip(Duration.ofMillis(1_300)));
+            List<Driver> holders = Stream.of(Kind.values())
+                    .map(kind -> driver(kind, settings(kind == Kind.JAVA ? grpc : http)))
+                    .toList();
+
+            all(holders, "lock distant* ttl=5", TOKEN);
+
+            awaitRenewal(holders, "distant*");
+        }
+    }
+
     /** {@return a proxy for the port that a kind of client uses} */
     private static CountingProxy proxy(NodeProcess node, Kind kind) throws IOException {
         return new CountingProxy(

@@ -7,8 +7,14 @@ import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.time.Duration;
+import java.util.Arrays;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -19,6 +25,9 @@ final class CountingProxy implements AutoCloseable {
     private final AtomicInteger statusRequests = new AtomicInteger();
     private final Queue<Socket> clients = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean isNextSilent = new AtomicBoolean();
+
+    private final ScheduledExecutorService delayed = Executors.newSingleThreadScheduledExecutor();
+    private volatile Duration delay = Duration.ZERO;
 
     CountingProxy(int port) throws IOException {
         Thread.startVirtualThread(() -> {
@@ -50,11 +59,30 @@ final class CountingProxy implements AutoCloseable {
                 if (new String(bytes, 0, count, ISO_8859_1).startsWith("GET /v1/node ")) {
                     statusRequests.incrementAndGet();
                 }
-                to.getOutputStream().write(bytes, 0, count);
+                send(to, Arrays.copyOf(bytes, count));
             }
-        } catch (IOException e) {
+        } catch (IOException | RejectedExecutionException e) {
             // The other direction has closed the connection.
         }
+    }
+
+    private void send(Socket to, byte[] bytes) throws IOException {
+        if (delay.isZero()) {
+            to.getOutputStream().write(bytes);
+            return;
+        }
+        var unused = delayed.schedule(
+                () -> {
+                    to.getOutputStream().write(bytes);
+                    return null;
+                },
+                delay.toNanos(),
+                TimeUnit.NANOSECONDS);
+    }
+
+    /** Delays all further bytes by half of this time. */
+    void setRoundTrip(Duration roundTrip) {
+        delay = roundTrip.dividedBy(2);
     }
 
     String address() {
@@ -84,6 +112,7 @@ final class CountingProxy implements AutoCloseable {
     @Override
     public void close() throws IOException {
         server.close();
+        delayed.shutdownNow();
         closeClients();
     }
 }

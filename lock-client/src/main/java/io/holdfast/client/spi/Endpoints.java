@@ -60,6 +60,11 @@ public interface Endpoints extends AutoCloseable {
      */
     default void noAnswer(String endpoint, long waitedNanos) {}
 
+    /** {@return the shortest time in which a node has responded, in ns; 0 if that is not known} */
+    default long roundTripNanos() {
+        return 0;
+    }
+
     /**
      * Finds out what is at an endpoint that does not use gRPC. Takes a second at most.
      *

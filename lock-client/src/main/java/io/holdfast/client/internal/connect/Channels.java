@@ -25,6 +25,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAccumulator;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -83,6 +84,8 @@ public final class Channels implements Endpoints {
 
     // A connection that has received nothing since this time is replaced before its next use.
     private final AtomicLong suspectBefore = new AtomicLong(System.nanoTime());
+
+    private final LongAccumulator shortestResponseNanos = new LongAccumulator(Math::min, Long.MAX_VALUE);
 
     // Empty until it is known.
     private volatile String clusterId = "";
@@ -166,6 +169,7 @@ public final class Channels implements Endpoints {
     public <Q, R> R call(String endpoint, MethodDescriptor<Q, R> method, Q request, Duration limit) {
         Lane lane = CallKind.of(method) == CallKind.RENEWAL ? Lane.RENEWALS : Lane.OTHERS;
         SharedStream stream = connection(endpoint).stream(lane, token() + " " + clusterId);
+        long sentNanos = System.nanoTime();
         R response = null;
         if (stream != null) {
             try {
@@ -176,7 +180,17 @@ public final class Channels implements Endpoints {
                 }
             }
         }
-        return response != null ? response : Endpoints.super.call(endpoint, method, request, limit);
+        if (response == null) {
+            response = Endpoints.super.call(endpoint, method, request, limit);
+        }
+        shortestResponseNanos.accumulate(System.nanoTime() - sentNanos);
+        return response;
+    }
+
+    @Override
+    public long roundTripNanos() {
+        long shortest = shortestResponseNanos.get();
+        return shortest == Long.MAX_VALUE ? 0 : shortest;
     }
 
     private Connection connection(String endpoint) {
@@ -263,7 +277,7 @@ public final class Channels implements Endpoints {
         int colon = endpoint.lastIndexOf(':');
         String host = endpoint.substring(0, colon);
         int port = Integer.parseInt(endpoint.substring(colon + 1));
-        NodeSockets sockets = new NodeSockets(host, port);
+        NodeSockets sockets = new NodeSockets(host, port, shortestResponseNanos::accumulate);
         try {
             return new Connection(connect(host, port, sockets), sockets);
         } catch (IllegalArgumentException e) {

@@ -419,7 +419,7 @@ public final class ClusterView {
                 asked.put(
                         endpoint,
                         ClusterServiceGrpc.newFutureStub(connections.to(endpoint))
-                                .withDeadlineAfter(NodeCalls.STATUS_NANOS, TimeUnit.NANOSECONDS)
+                                .withDeadlineAfter(nodes.allowForDistance(NodeCalls.STATUS_NANOS), TimeUnit.NANOSECONDS)
                                 .getNodeStatus(GetNodeStatusRequest.getDefaultInstance()));
             }
         }

@@ -20,10 +20,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
-/** Sends one request to one node, and explains why an endpoint does not answer. Never retries. Thread safe. */
+/** Sends one request to one node, and explains why an endpoint does not answer. Thread safe. */
 final class NodeCalls {
     /** The first time limit for the status of a node. It is short, so that a frozen node costs little time. */
     static final long STATUS_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    /** A new connection with TLS needs three round trips, and a request through a follower three more. */
+    private static final int ROUND_TRIPS_PER_ATTEMPT = 7;
+
+    /** A slow first response must not let a frozen node keep an attempt for longer than this. */
+    private static final long MAX_DISTANT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private final List<String> configured;
     private final Endpoints connections;
@@ -64,8 +70,28 @@ final class NodeCalls {
         }
     }
 
+    /** {@return a time limit for one attempt, raised if the nodes are too far away to answer within it} */
+    long allowForDistance(long limitNanos) {
+        return Math.max(
+                limitNanos, Math.min(ROUND_TRIPS_PER_ATTEMPT * connections.roundTripNanos(), MAX_DISTANT_NANOS));
+    }
+
     /** Asks a node for its status, and waits for the response. */
     GetNodeStatusResponse status(String endpoint, boolean withDigest, long limitNanos) {
+        long firstLimit = allowForDistance(limitNanos);
+        try {
+            return statusWithin(endpoint, withDigest, firstLimit);
+        } catch (StatusRuntimeException e) {
+            // A client learns the distance only while it opens its first connection.
+            long rest = allowForDistance(limitNanos) - firstLimit;
+            if (rest <= 0 || e.getStatus().getCode() != Status.Code.DEADLINE_EXCEEDED) {
+                throw e;
+            }
+            return statusWithin(endpoint, withDigest, rest);
+        }
+    }
+
+    private GetNodeStatusResponse statusWithin(String endpoint, boolean withDigest, long limitNanos) {
         return send(
                 ClusterServiceGrpc.getGetNodeStatusMethod(),
                 GetNodeStatusRequest.newBuilder().setDigest(withDigest).build(),
@@ -82,7 +108,7 @@ final class NodeCalls {
     void requestStatus(String endpoint, Consumer<GetNodeStatusResponse> answered, Runnable done) {
         // Outside of the caller's gRPC context, which may be cancelled before the response arrives.
         Context.ROOT.run(() -> ClusterServiceGrpc.newStub(connections.to(endpoint))
-                .withDeadlineAfter(STATUS_NANOS, TimeUnit.NANOSECONDS)
+                .withDeadlineAfter(allowForDistance(STATUS_NANOS), TimeUnit.NANOSECONDS)
                 .getNodeStatus(GetNodeStatusRequest.getDefaultInstance(), new StreamObserver<>() {
                     @Override
                     public void onNext(GetNodeStatusResponse status) {

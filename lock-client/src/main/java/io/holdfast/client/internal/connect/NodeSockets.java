@@ -4,8 +4,10 @@ import io.grpc.EquivalentAddressGroup;
 import io.grpc.NameResolver;
 import io.grpc.StatusOr;
 import java.io.FilterInputStream;
+import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -15,6 +17,8 @@ import java.net.URI;
 import java.net.UnknownHostException;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.function.LongConsumer;
 import javax.net.SocketFactory;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +34,7 @@ final class NodeSockets extends SocketFactory {
 
     private final String host;
     private final int port;
+    private final LongConsumer roundTrips;
 
     // Written by the thread that reads from the socket.
     private volatile long receivedNanos = System.nanoTime();
@@ -41,8 +46,10 @@ final class NodeSockets extends SocketFactory {
      * Creates a factory.
      *
      * @param host name or address of the node; IPv6 addresses in brackets
+     * @param roundTrips receives the time from the first bytes that a socket sends to the first that it receives, in ns
      */
-    NodeSockets(String host, int port) {
+    NodeSockets(String host, int port, LongConsumer roundTrips) {
+        this.roundTrips = roundTrips;
         this.host = host;
         this.port = port;
     }
@@ -136,6 +143,24 @@ final class NodeSockets extends SocketFactory {
     }
 
     private final class RecordingSocket extends Socket {
+        private volatile OptionalLong firstSentNanos = OptionalLong.empty();
+
+        /** Only the thread that reads from the socket uses it. */
+        private boolean hasReceived;
+
+        @Override
+        public OutputStream getOutputStream() throws IOException {
+            return new FilterOutputStream(super.getOutputStream()) {
+                @Override
+                public void write(byte[] from, int offset, int length) throws IOException {
+                    if (firstSentNanos.isEmpty()) {
+                        firstSentNanos = OptionalLong.of(System.nanoTime());
+                    }
+                    out.write(from, offset, length);
+                }
+            };
+        }
+
         @Override
         public InputStream getInputStream() throws IOException {
             return new FilterInputStream(super.getInputStream()) {
@@ -150,12 +175,16 @@ final class NodeSockets extends SocketFactory {
                 }
             };
         }
-    }
 
-    private int received(int result) {
-        if (result >= 0) {
-            receivedNanos = System.nanoTime();
+        private int received(int result) {
+            if (result >= 0) {
+                receivedNanos = System.nanoTime();
+                if (!hasReceived) {
+                    hasReceived = true;
+                    firstSentNanos.ifPresent(sent -> roundTrips.accept(System.nanoTime() - sent));
+                }
+            }
+            return result;
         }
-        return result;
     }
 }

@@ -140,7 +140,8 @@ public final class Router implements AutoCloseable {
             String endpoint = cluster.target();
             // A lease counts from here (I3): before the request leaves, and after its wait in the queue of this client.
             ClientClock.Reading sent = clock.read();
-            long limit = schedule.begin(Math.max(calls.averageNanos(), timeouts.assumedNanos()));
+            long usualNanos = Math.max(calls.averageNanos(), timeouts.assumedNanos());
+            long limit = schedule.begin(Math.max(usualNanos, allowForDistance(0) / RetrySchedule.ATTEMPT_FACTOR));
             CallFailure failure;
             boolean isSent = false;
             try {
@@ -178,6 +179,11 @@ public final class Router implements AutoCloseable {
             }
             clock.sleep(pause.getAsLong());
         }
+    }
+
+    /** {@return a time limit for one attempt, raised if the nodes are too far away to answer within it} */
+    public long allowForDistance(long limitNanos) {
+        return nodes.allowForDistance(limitNanos);
     }
 
     /** {@return whether TLS is the reason why a node closes connections; opens a connection to find out} */

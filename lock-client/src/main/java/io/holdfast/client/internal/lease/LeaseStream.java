@@ -123,7 +123,8 @@ public final class LeaseStream implements RenewalSender {
     }
 
     /** Leaves the node if the response does not arrive in time. */
-    private void expectResponse(RenewalBatch batch, long limitNanos) {
+    private void expectResponse(RenewalBatch batch, long wantedNanos) {
+        long limitNanos = router.allowForDistance(wantedNanos);
         if (batch.expectResponseBy(clock.nanoTime() + limitNanos)) {
             var unused = agenda.after(limitNanos, () -> {
                 if (sent == batch && stream != null) {
