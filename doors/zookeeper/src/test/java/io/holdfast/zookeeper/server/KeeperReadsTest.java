@@ -70,6 +70,29 @@ class KeeperReadsTest {
         assertThat(client.receive().orElseThrow().error()).isZero();
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void only_linearizable_reads_share_the_entries_of_a_pipeline_until_it_only_reads(boolean hasLocalReads) {
+        MemoryNode shared = hasLocalReads ? localNode() : node;
+        WireClient threads = WireClient.of(shared);
+        threads.create("/a", PERSISTENT);
+        shared.isStopped = true;
+        for (int i = 0; i < 5; i++) {
+            threads.send(OpCode.create, WireClient.creation("/a/" + i, PERSISTENT));
+        }
+        shared.isStopped = false;
+        for (int i = 0; i < 5; i++) {
+            assertThat(threads.receive()).isPresent();
+        }
+        int before = shared.commands;
+
+        for (int i = 0; i < 100; i++) {
+            assertThat(threads.exists("/a/4")).isTrue();
+        }
+
+        assertThat(shared.commands - before).isEqualTo(hasLocalReads ? 0 : 64);
+    }
+
     @Test
     void a_local_read_behind_a_write_is_answered_with_it_and_keeps_no_later_write_waiting() {
         MemoryNode local = localNode();
@@ -130,6 +153,10 @@ class KeeperReadsTest {
                         .isEqualTo(expected);
             }
             assertThat(threads.receive()).isEmpty();
+            // After a pipeline, linearizable reads would all go through the log in the next round.
+            for (int i = 0; i < 64; i++) {
+                assertThat(threads.exists("/a")).isTrue();
+            }
         }
     }
 
