@@ -24,6 +24,7 @@ import io.holdfast.server.grpc.TestDoor;
 import io.holdfast.server.overload.Classification;
 import io.holdfast.server.proposer.NoAnswerException;
 import io.holdfast.v1.ErrorReason;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -115,6 +116,21 @@ class DoorEndpointTest {
         assertThat(ReplicatedKeyspace.decodeReply(((Outcome.KeyspaceReply) small).reply()))
                 .isEqualTo(new RedisReply.Bulk(bytes));
         assertThat(sendTyped("GET", "b").join()).containsExactly(new Outcome.AlreadyAnswered());
+    }
+
+    @Test
+    void a_distant_follower_overlaps_its_calls_only_if_no_leader_can_have_version_0_4() {
+        DoorEndpoint endpoint = follower.door.doorEndpoints().getFirst();
+        follower.cluster.forwardTrip = Duration.ofMillis(80);
+        follower.store
+                .submit(new Command.RaiseFeatureLevel(FeatureLevel.FORWARDED_CLIENTS - 1))
+                .toCompletableFuture()
+                .join();
+        assertThat(endpoint.overlapsCalls()).isFalse();
+
+        raiseToNewest();
+
+        assertThat(endpoint.overlapsCalls()).isTrue();
     }
 
     @Test

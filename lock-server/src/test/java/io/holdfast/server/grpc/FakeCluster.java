@@ -1,6 +1,7 @@
 package io.holdfast.server.grpc;
 
 import io.holdfast.server.routing.Cluster;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -59,5 +60,13 @@ public final class FakeCluster implements Cluster {
     @Override
     public synchronized View view() {
         return new View(isLeading() ? Role.LEADER : Role.FOLLOWER, 7, leaderId, isLeading(), members, waiting);
+    }
+
+    /** The time that a forwarded command is in the network. */
+    public volatile Duration forwardTrip = Duration.ZERO;
+
+    @Override
+    public long forwardTripNanos() {
+        return forwardTrip.toNanos();
     }
 }
