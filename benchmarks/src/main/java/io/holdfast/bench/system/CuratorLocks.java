@@ -1,31 +1,41 @@
 package io.holdfast.bench.system;
 
+import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.framework.recipes.locks.InterProcessMutex;
 import org.apache.curator.retry.RetryForever;
+import org.apache.zookeeper.Watcher;
+import org.apache.zookeeper.client.ConnectStringParser;
+import org.apache.zookeeper.client.StaticHostProvider;
 
 /** Callers that use the InterProcessMutex of Curator, at ZooKeeper or at the ZooKeeper ports of Holdfast. */
 final class CuratorLocks {
-    private static final int CONNECTIONS = 4;
+
     private static final int CALLER_TTL_MILLIS = 30_000;
     private static final int CONNECT_MILLIS = 15_000;
     private static final int RETRY_MILLIS = 20;
 
     private final List<CuratorFramework> connections = new ArrayList<>();
 
-    /** Opens the connections. Each chooses one of the servers at random. */
+    /**
+     * Opens one connection to each server. With the client's random choice, a result would depend on how many
+     * connections happen to reach the leader.
+     */
     void connect(Stream<String> servers) throws InterruptedException {
-        String endpoints = servers.collect(Collectors.joining(","));
-        for (int i = 0; i < CONNECTIONS; i++) {
+        List<String> order = new ArrayList<>(servers.toList());
+        for (int i = 0; i < order.size(); i++) {
+            Collections.rotate(order, 1);
             CuratorFramework connection = CuratorFrameworkFactory.builder()
-                    .connectString(endpoints)
+                    .connectString(String.join(",", order))
+                    .ensembleTracker(false)
+                    .zookeeperFactory(CuratorLocks::withFixedSeed)
                     .sessionTimeoutMs(CALLER_TTL_MILLIS)
                     .connectionTimeoutMs(CONNECT_MILLIS)
                     .retryPolicy(new RetryForever(RETRY_MILLIS))
@@ -36,12 +46,19 @@ final class CuratorLocks {
         }
     }
 
+    /** {@return a client that shuffles its servers in the same way as all others} */
+    private static org.apache.zookeeper.ZooKeeper withFixedSeed(
+            String servers, int timeoutMillis, Watcher watcher, boolean canBeReadOnly) throws IOException {
+        var hosts = new StaticHostProvider(new ConnectStringParser(servers).getServerAddresses(), 1);
+        return new org.apache.zookeeper.ZooKeeper(servers, timeoutMillis, watcher, canBeReadOnly, hosts);
+    }
+
     CuratorFramework connection() {
         return connections.getFirst();
     }
 
     BenchCaller caller(int number) {
-        return new Caller(connections.get(number % CONNECTIONS));
+        return new Caller(List.copyOf(connections), number);
     }
 
     void disconnect() {
@@ -49,17 +66,20 @@ final class CuratorLocks {
         connections.clear();
     }
 
-    /** A caller with a mutex for each name, as Curator needs it. */
+    /** A caller with a mutex for each name, as Curator needs it. Its names use the connections in turn. */
     private static final class Caller implements BenchCaller {
-        private final CuratorFramework connection;
+        private final List<CuratorFramework> connections;
+        private final int number;
         private final Map<String, InterProcessMutex> locks = new HashMap<>();
 
-        Caller(CuratorFramework connection) {
-            this.connection = connection;
+        Caller(List<CuratorFramework> connections, int number) {
+            this.connections = connections;
+            this.number = number;
         }
 
         @Override
         public Object acquire(String name) throws Exception {
+            CuratorFramework connection = connections.get((number + locks.size()) % connections.size());
             InterProcessMutex lock =
                     locks.computeIfAbsent(name, key -> new InterProcessMutex(connection, "/locks/" + key));
             lock.acquire();
