@@ -93,6 +93,14 @@ final class FaultRunCommand implements Callable<ExitCode> {
     private boolean hasSeparateConnections;
 
     @Option(
+            names = "--think-time",
+            paramLabel = "DURATION",
+            converter = Durations.Converter.class,
+            description =
+                    "The mean pause of a client before each lock that it uses (default: none). Fenced workloads and holders ignore it.")
+    private Duration thinkTime = Duration.ZERO;
+
+    @Option(
             names = "--against",
             paramLabel = "redis",
             description =
@@ -144,7 +152,8 @@ final class FaultRunCommand implements Callable<ExitCode> {
                 clients,
                 hosts,
                 nodeOptions.electionTimeoutMillis(),
-                hasSeparateConnections);
+                hasSeparateConnections,
+                thinkTime.toMillis());
     }
 
     private Workload workload(String title) {

@@ -35,7 +35,7 @@ final class LoadClient implements Consumer<StopSignal> {
 
     @Override
     public void accept(StopSignal stop) {
-        for (int life = 1; !stop.isSet(); life++) {
+        for (int life = 1; think(stop); life++) {
             // A client that stopped without a release continues as another one.
             RecordingCaller calls = new RecordingCaller(recorder, caller, name + "/" + life);
             String lock = plan.anyLock(random, recorder.now());
@@ -46,6 +46,14 @@ final class LoadClient implements Consumer<StopSignal> {
                 hold(calls, lock, mode, stop);
             }
         }
+    }
+
+    /** Pauses before the next lock, and returns whether the load continues. */
+    private boolean think(StopSignal stop) {
+        if (plan.thinkTime().isPositive()) {
+            pause(stop, 2 * plan.thinkTime().toNanos());
+        }
+        return !stop.isSet();
     }
 
     private void readOften(RecordingCaller calls, String lock, RecordedMode mode, StopSignal stop) {

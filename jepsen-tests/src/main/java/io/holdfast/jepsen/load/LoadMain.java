@@ -12,6 +12,7 @@ import io.lettuce.core.RedisClient;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -47,6 +48,7 @@ public final class LoadMain {
      * @param clients how many clients each task has here
      * @param allClients how many clients each task has in all processes
      * @param hasSeparateConnections whether each gRPC client has its own connections
+     * @param thinkMillis the mean pause of a client before each lock that it uses
      * @param endpoints of the nodes; empty if the clients use the locks of a real Redis
      * @param doors the addresses for the clients of each other protocol, by the name of its door
      * @param originNanos when the history started, in terms of {@link System#nanoTime()}, which all processes of a
@@ -60,6 +62,7 @@ public final class LoadMain {
             int clients,
             int allClients,
             boolean hasSeparateConnections,
+            long thinkMillis,
             List<String> endpoints,
             Map<String, List<String>> doors,
             long originNanos,
@@ -220,7 +223,8 @@ public final class LoadMain {
                             prefix + (i + 1), plan, ofTask.get(i), resource, recorder, new Random(random.nextLong())));
                 }
             } else {
-                all.addAll(ClientLoadRun.clients(prefix, plan, ofTask, recorder));
+                all.addAll(ClientLoadRun.clients(
+                        prefix, plan.withThinkTime(Duration.ofMillis(order.thinkMillis())), ofTask, recorder));
             }
         }
         return all;

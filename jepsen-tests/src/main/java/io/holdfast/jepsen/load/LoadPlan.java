@@ -16,6 +16,7 @@ import java.util.Random;
  * @param publishes whether each holder publishes its name
  * @param era after this time all clients use new locks, because the search of a checker takes longer the longer the
  *     history of a lock is; zero to keep the locks
+ * @param thinkTime the mean pause of a client before each lock that it uses
  */
 public record LoadPlan(
         long seed,
@@ -24,11 +25,16 @@ public record LoadPlan(
         List<RecordedMode> modes,
         Duration ttl,
         boolean publishes,
-        Duration era) {
+        Duration era,
+        Duration thinkTime) {
     /** Copies the lists. */
     public LoadPlan {
         locks = List.copyOf(locks);
         modes = List.copyOf(modes);
+    }
+
+    LoadPlan withThinkTime(Duration time) {
+        return new LoadPlan(seed, clients, locks, modes, ttl, publishes, era, time);
     }
 
     /** {@return one of the locks that are used at a time of the history} */

@@ -133,6 +133,7 @@ public enum Workload {
                 modes,
                 ttl(),
                 this == ELECTION,
-                this == LONG_PAUSE ? ERA.multipliedBy(10) : ERA);
+                this == LONG_PAUSE ? ERA.multipliedBy(10) : ERA,
+                Duration.ZERO);
     }
 }

@@ -65,6 +65,7 @@ final class ClientLoad implements AutoCloseable {
                         clients,
                         spec.clients(),
                         spec.hasSeparateConnections(),
+                        spec.thinkMillis(),
                         endpoints,
                         doors,
                         originNanos,

@@ -16,6 +16,7 @@ import java.util.stream.Collectors;
  * @param clientHosts the number of processes that run the clients
  * @param electionTimeoutMillis the shortest election timeout of the nodes; 0 for their default
  * @param hasSeparateConnections whether each client has its own connections, instead of those of its process
+ * @param thinkMillis the mean pause of a client before each lock that it uses
  */
 public record RunSpec(
         List<Workload> workloads,
@@ -26,7 +27,8 @@ public record RunSpec(
         int clients,
         int clientHosts,
         long electionTimeoutMillis,
-        boolean hasSeparateConnections) {
+        boolean hasSeparateConnections,
+        long thinkMillis) {
     /** Copies the lists. */
     public RunSpec {
         workloads = List.copyOf(workloads);
@@ -43,7 +45,7 @@ public record RunSpec(
             int clients,
             int clientHosts,
             long electionTimeoutMillis) {
-        this(workloads, nemeses, seconds, seed, nodes, clients, clientHosts, electionTimeoutMillis, false);
+        this(workloads, nemeses, seconds, seed, nodes, clients, clientHosts, electionTimeoutMillis, false, 0);
     }
 
     /** {@return the name of the run in reports and folders} */
@@ -63,6 +65,7 @@ public record RunSpec(
                 + (nemeses.isEmpty() ? "" : " --nemesis " + String.join(",", nemeses)) + " --time " + seconds
                 + "s --seed " + seed + " --nodes " + nodes + " --clients " + clients
                 + (hasSeparateConnections ? " --separate-connections" : "")
+                + (thinkMillis == 0 ? "" : " --think-time " + thinkMillis + "ms")
                 + (electionTimeoutMillis == 0 ? "" : " --election-timeout " + electionTimeoutMillis + "ms");
     }
 }

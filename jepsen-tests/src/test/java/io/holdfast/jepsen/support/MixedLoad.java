@@ -30,7 +30,14 @@ public final class MixedLoad {
         List<String> locks =
                 IntStream.range(0, 4).mapToObj(i -> Names.fresh("load")).toList();
         return new LoadPlan(
-                seed, clients, locks, List.of(RecordedMode.EXCLUSIVE), Duration.ofSeconds(1), false, Duration.ZERO);
+                seed,
+                clients,
+                locks,
+                List.of(RecordedMode.EXCLUSIVE),
+                Duration.ofSeconds(1),
+                false,
+                Duration.ZERO,
+                Duration.ZERO);
     }
 
     /** Half of the clients use the library, half use the protocol directly. */
