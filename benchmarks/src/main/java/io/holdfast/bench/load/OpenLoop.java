@@ -43,7 +43,8 @@ final class OpenLoop {
      */
     LoadInterval run(int warm, int seconds, Runnable onMeasure) throws Exception {
         List<BenchCaller> callers = new ArrayList<>();
-        for (int i = 0; i < CALLERS; i++) {
+        // Each caller of etcd renews a lease, so unused ones would be a load of their own.
+        for (int i = 0; i < Math.min(CALLERS, arrivals.nameCount()); i++) {
             callers.add(system.caller(i));
         }
         long began = System.nanoTime();
