@@ -60,9 +60,10 @@ import org.slf4j.LoggerFactory;
 public final class Node implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Node.class);
 
-    // Together with the two seconds for Raft, a stop takes less than five seconds.
+    // These leave some time for Raft within the five seconds of a stop.
     private static final Duration DRAIN_TIMEOUT = Duration.ofMillis(600);
-    private static final Duration TRANSFER_TIMEOUT = Duration.ofMillis(1_200);
+    private static final long MIN_TRANSFER_MILLIS = 1_200;
+    private static final long MAX_TRANSFER_MILLIS = 2_500;
     private static final Duration DOOR_TIMEOUT = Duration.ofMillis(400);
 
     private static final Duration HTTP_REQUEST_TIMEOUT = Duration.ofSeconds(10);
@@ -518,7 +519,10 @@ public final class Node implements AutoCloseable {
         boolean isLeader = cluster.isLeading();
         boolean isDrained = proposer.drain(DRAIN_TIMEOUT);
         if (isLeader && raft != null && cluster.view().members().size() > 1) {
-            boolean isTransferred = raft.transferLeadership(TRANSFER_TIMEOUT);
+            // Distant nodes have longer election timeouts, and need longer for a transfer.
+            long millis = Math.clamp(
+                    config.get(ConfigKeys.ELECTION_TIMEOUT_MAX).toMillis(), MIN_TRANSFER_MILLIS, MAX_TRANSFER_MILLIS);
+            boolean isTransferred = raft.transferLeadership(Duration.ofMillis(millis));
             LOG.info(
                     "Leadership {}{}",
                     isTransferred ? "transferred" : "not transferred; the other members will elect a leader",
