@@ -29,9 +29,12 @@ export function attemptTime(timeoutMs: number): number {
   return Math.min(timeoutMs / 3, MAX_ATTEMPT_MS);
 }
 
-/** Raises the time limit of an attempt if the nodes are too far away to answer within it. */
+/**
+ * Raises the time limit of an attempt if the nodes are too far away to answer within it. The limit is at most doubled,
+ * so that a renewal still has time for a second node.
+ */
 export function allowForDistance(limitMs: number, roundTripMs = 0): number {
-  return Math.max(limitMs, Math.min(ROUND_TRIPS_PER_ATTEMPT * roundTripMs, MAX_ATTEMPT_MS));
+  return Math.max(limitMs, Math.min(ROUND_TRIPS_PER_ATTEMPT * roundTripMs, 2 * limitMs, MAX_ATTEMPT_MS));
 }
 
 /** How long a node can keep an acquire open. The next one renews the place in the queue in time. */

@@ -222,6 +222,7 @@ class Nodes:
         agreeing = 1
         for node in (it for it in range(len(self._urls)) if it != first):
             timeout = _LAST_OPINION_SECONDS if 2 * agreeing > len(self._urls) else timing.MAX_ATTEMPT
+            timeout = timing.allow_for_distance(timeout, self.round_trip)
             with suppress(_Retry):
                 other = self._exchange(route, node, "node", None, timeout)[1].get("clusterId")
                 if other and other != cluster:

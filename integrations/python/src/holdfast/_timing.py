@@ -46,8 +46,11 @@ def attempt_time(timeout: float) -> float:
 
 
 def allow_for_distance(limit: float, round_trip: float | None) -> float:
-    """Raises the time limit of an attempt if the nodes are too far away to answer within it."""
-    return max(limit, min(_ROUND_TRIPS_PER_ATTEMPT * (round_trip or 0), MAX_ATTEMPT))
+    """Raises the time limit of an attempt if the nodes are too far away to answer within it.
+
+    The limit is at most doubled, so that a renewal still has time for a second node.
+    """
+    return max(limit, min(_ROUND_TRIPS_PER_ATTEMPT * (round_trip or 0), 2 * limit, MAX_ATTEMPT))
 
 
 def open_time(ttl: float, first_answer_within: float) -> float:

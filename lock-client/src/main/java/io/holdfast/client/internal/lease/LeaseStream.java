@@ -124,7 +124,8 @@ public final class LeaseStream implements RenewalSender {
 
     /** Leaves the node if the response does not arrive in time. */
     private void expectResponse(RenewalBatch batch, long wantedNanos) {
-        long limitNanos = router.allowForDistance(wantedNanos);
+        // At most two fifths of the TTL instead of a quarter, so that there is still time for a second node.
+        long limitNanos = Math.min(router.allowForDistance(wantedNanos), wantedNanos / 5 * 8);
         if (batch.expectResponseBy(clock.nanoTime() + limitNanos)) {
             var unused = agenda.after(limitNanos, () -> {
                 if (sent == batch && stream != null) {
