@@ -5,6 +5,7 @@ import static io.holdfast.jepsen.wire.EtcdGateway.bytes;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.holdfast.jepsen.history.Answer;
 import io.holdfast.jepsen.history.RecordedLease;
+import io.holdfast.jepsen.neighbour.NeighbourRound.Result;
 import io.holdfast.jepsen.wire.EtcdGateway;
 import java.io.IOException;
 import java.time.Duration;
@@ -118,6 +119,11 @@ final class EtcdCaller implements LockCaller {
                 return grantedIfAlive(granted.getAsLong());
             }
         } while (pauseBefore(deadline));
+        if (recipe == Recipe.LOCK_SERVICE) {
+            // After a delete, a late Lock call would create the key again, and this acquire could have two grants.
+            call("lease/revoke", Map.of("ID", lease));
+            return Result.ended(Answer.NO, "RELEASED");
+        }
         JsonNode left = call(
                         "kv/txn",
                         Map.of(
@@ -129,10 +135,7 @@ final class EtcdCaller implements LockCaller {
         if (!left.get(1).get("response_delete_range").has("deleted")) {
             return Result.ended(Answer.NO, "EXPIRED");
         }
-        if (recipe == Recipe.LOCK_SERVICE) {
-            call("lease/revoke", Map.of("ID", lease)); // a late Lock call can create the key again
-            return Result.ended(Answer.NO, "RELEASED");
-        }
+
         return Result.ended(Answer.NO, isMine(left.get(0).get("response_range")) ? "RELEASED" : "TIMED_OUT");
     }
 
