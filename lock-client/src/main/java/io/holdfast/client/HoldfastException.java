@@ -10,7 +10,14 @@ public abstract sealed class HoldfastException extends RuntimeException {
 
     /** {@return whether the request may have had an effect} */
     public boolean mayHaveTakenEffect() {
-        return false;
+        // No subclass may override this. On JDK 25.0.3, a virtual thread that was parked while the first override was
+        // loaded still runs the inlined method of this class in its catch block.
+        return this instanceof ClientClosed
+                || this instanceof ServerFault
+                || (this instanceof Unavailable unavailable && unavailable.outcomeUnknown)
+                || (this instanceof Denied denied && denied.outcomeUnknown)
+                || (this instanceof LimitReached limit && limit.outcomeUnknown)
+                || (this instanceof TooLate late && !late.sentOnce);
     }
 
     /** A value is outside its limits. The request had no effect, and a retry does not help. */
@@ -124,11 +131,6 @@ public abstract sealed class HoldfastException extends RuntimeException {
             super(message);
             this.outcomeUnknown = outcomeUnknown;
         }
-
-        @Override
-        public boolean mayHaveTakenEffect() {
-            return outcomeUnknown;
-        }
     }
 
     /**
@@ -158,11 +160,6 @@ public abstract sealed class HoldfastException extends RuntimeException {
             super(message);
             this.outcomeUnknown = outcomeUnknown;
         }
-
-        @Override
-        public boolean mayHaveTakenEffect() {
-            return outcomeUnknown;
-        }
     }
 
     /** The client was closed before or during this call. If the call waited for a lock, it has given up. */
@@ -172,11 +169,6 @@ public abstract sealed class HoldfastException extends RuntimeException {
         /** Creates it. */
         public ClientClosed() {
             super("the client is closed");
-        }
-
-        @Override
-        public boolean mayHaveTakenEffect() {
-            return true;
         }
     }
 
@@ -221,11 +213,6 @@ public abstract sealed class HoldfastException extends RuntimeException {
             super(message);
             this.outcomeUnknown = outcomeUnknown;
         }
-
-        @Override
-        public boolean mayHaveTakenEffect() {
-            return outcomeUnknown;
-        }
     }
 
     /**
@@ -264,11 +251,6 @@ public abstract sealed class HoldfastException extends RuntimeException {
             super(message);
             this.sentOnce = sentOnce;
         }
-
-        @Override
-        public boolean mayHaveTakenEffect() {
-            return !sentOnce;
-        }
     }
 
     /** A node refused an operation of an administrator. The request had no effect. */
@@ -306,11 +288,6 @@ public abstract sealed class HoldfastException extends RuntimeException {
          */
         public ServerFault(String message) {
             super(message);
-        }
-
-        @Override
-        public boolean mayHaveTakenEffect() {
-            return true;
         }
     }
 
