@@ -100,6 +100,10 @@ final class TraceSteps {
     }
 
     private record Members(Set<String> previous, Set<String> members) {
+        boolean isOnly(String node) {
+            return previous.isEmpty() && members.equals(Set.of(node));
+        }
+
         String text() {
             return previous.isEmpty() ? "<<" + set(members) + ">>" : "<<" + set(previous) + ", " + set(members) + ">>";
         }
@@ -221,6 +225,7 @@ final class TraceSteps {
                 }
                 Long known = appliedTerms.put(entry.index(), entry.term());
                 if (entry.term() > 0 && (known == null || !known.equals(entry.term()))) {
+                    commitIfAlone(event, entry);
                     add(event, "apply", event.node(), entry(entry));
                 }
             }
@@ -264,14 +269,22 @@ final class TraceSteps {
 
     /** Adds the entries that a leader has created before it sends them. */
     private void create(Event event, Entry last) {
-        Term term = term(event.term());
-        if (last.term() != event.term() || last.index() <= term.lastCreated.index()) {
+        create(event, event.term(), last);
+    }
+
+    private void create(Event event, long number, Entry last) {
+        Term term = term(number);
+        if (last.term() != number || last.index() <= term.lastCreated.index()) {
             return;
         }
         configurations.subMap(term.lastCreated, false, last, true).forEach((entry, members) -> {
-            if (entry.term() == event.term() && isChange(entry)) {
+            if (entry.term() == number && isChange(entry)) {
                 createCommands(event, new Entry(entry.term(), entry.index() - 1));
-                add(event, "change", event.node(), ", members |-> " + members.text());
+                Map.Entry<Entry, Members> before = configurations.lowerEntry(entry);
+                if (before != null && before.getValue().isOnly(term.leader)) {
+                    commitOwnLog(event, term);
+                }
+                add(event, "change", term.leader, ", members |-> " + members.text());
                 term.lastCreated = entry;
             }
         });
@@ -312,6 +325,34 @@ final class TraceSteps {
         }
         term.confirmed.put(event.node(), index);
         add(event, "commit", term.leader, entry);
+    }
+
+    /**
+     * Adds the commit of a leader that is the only member, and so gets no confirmation. Once the old members have
+     * committed their removal, its next list of members also commits the entries that are still in flight.
+     */
+    private void commitIfAlone(Event event, Entry applied) {
+        Term term = term(applied.term());
+        Map.Entry<Entry, Members> latest = configurations.lowerEntry(applied);
+        if (latest != null && !latest.getValue().previous().isEmpty()) {
+            latest = configurations.ceilingEntry(applied);
+        }
+        if (latest != null
+                && latest.getKey().term() == applied.term()
+                && latest.getValue().isOnly(term.leader)) {
+            create(event, applied.term(), latest.getKey());
+            create(event, applied.term(), applied);
+            commitOwnLog(event, term);
+        }
+    }
+
+    /** The specification ignores this commit unless the leader has a majority. */
+    private void commitOwnLog(Event event, Term term) {
+        if (term.lastCreated.index() > term.lastWritten) {
+            add(event, "write", term.leader, entry(term.lastCreated));
+            term.lastWritten = term.lastCreated.index();
+        }
+        add(event, "commit", term.leader, entry(term.lastCreated));
     }
 
     private void add(Event event, String what, String node, String fields) {

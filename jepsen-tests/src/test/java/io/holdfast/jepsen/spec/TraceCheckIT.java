@@ -66,6 +66,36 @@ class TraceCheckIT {
             n2 {"at":8,"event":"confirm","term":1,"entry":[1,2],"disk":[1,2]}
             n1 {"at":9,"event":"apply","entry":[1,2],"leaseTime":1,"holds":[]}
             """.replace("INDEX", Integer.toString(index));
+        assertThat(problems(events, folder))
+                .hasSize(isAllowed ? 0 : 1)
+                .allMatch(problem -> problem.contains("\"at\":7"));
+    }
+
+    /** Entry 1 begins the removal of n2, and entry 3 ends it. */
+    @ParameterizedTest
+    @CsvSource({"1, true", "0, false"})
+    void a_leader_commits_alone_only_after_the_other_member_has_confirmed_its_removal(
+            int confirmed, boolean isAllowed, @TempDir Path folder) throws IOException, InterruptedException {
+        String events = """
+                n2 {"at":1,"event":"vote","for":"n1","term":1,"entry":[0,-1],"own":[0,-1]}
+                n1 {"at":2,"event":"send","to":"n2","term":1,"log":[[0,-1],[1,0]]}
+                n2 {"at":3,"event":"confirm","term":1,"entry":[1,0],"disk":[1,0]}
+                n1 {"at":4,"event":"members","entry":[1,0],"members":["n1","n2"],"previous":[]}
+                n1 {"at":5,"event":"send","to":"n2","term":1,"log":[[1,0],[1,2]]}
+                n2 {"at":6,"event":"confirm","term":1,"entry":[1,INDEX],"disk":[1,INDEX]}
+                n1 {"at":7,"event":"members","entry":[1,1],"members":["n1"],"previous":["n1","n2"]}
+                n1 {"at":8,"event":"apply","entry":[1,2],"leaseTime":1,"holds":[]}
+                n1 {"at":9,"event":"members","entry":[1,3],"members":["n1"],"previous":[]}
+                n1 {"at":10,"event":"apply","entry":[1,4],"leaseTime":1,"holds":[]}
+                """.replace("INDEX", Integer.toString(confirmed));
+
+        assertThat(problems(events, folder))
+                .hasSize(isAllowed ? 0 : 1)
+                .allMatch(problem -> problem.contains("\"at\":7"));
+    }
+
+    /** Checks events that each begin with the name of their node. */
+    private List<String> problems(String events, Path folder) throws IOException, InterruptedException {
         for (String line : events.lines().toList()) {
             Files.writeString(
                     folder.resolve(line.substring(0, 2) + TraceCheck.SUFFIX),
@@ -73,10 +103,7 @@ class TraceCheckIT {
                     StandardOpenOption.CREATE,
                     StandardOpenOption.APPEND);
         }
-
-        assertThat(check.check(TraceCheck.traces(folder)).problems())
-                .hasSize(isAllowed ? 0 : 1)
-                .allMatch(problem -> problem.contains("\"at\":7"));
+        return check.check(TraceCheck.traces(folder)).problems();
     }
 
     /** The vote for the second leader is changed: its log ends before entries that the first leader has committed. */
