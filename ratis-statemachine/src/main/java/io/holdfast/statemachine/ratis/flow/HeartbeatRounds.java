@@ -41,7 +41,7 @@ public final class HeartbeatRounds {
      * @param wake runs at the start of each round
      * @param meter has the round trip to the follower
      */
-    public record Sender(Runnable wake, RoundTripMeter meter) {}
+    public record Sender(Runnable wake, RecentMinimum meter) {}
 
     private record Round(
             long number,

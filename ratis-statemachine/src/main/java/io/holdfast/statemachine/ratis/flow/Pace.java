@@ -17,6 +17,12 @@ public final class Pace {
     /** The usual time of a step is the median of this many, so a single pause does not change it. */
     private final long[] recentNanos = new long[5];
 
+    /**
+     * The work of a step is judged by the shortest recent one. One pause of a node lengthens all steps in flight, and
+     * must not delay the steps after it.
+     */
+    private final RecentMinimum shortest = new RecentMinimum();
+
     private int oldest;
     private long usualNanos;
     private long startedNanos;
@@ -33,6 +39,7 @@ public final class Pace {
         long[] sorted = recentNanos.clone();
         Arrays.sort(sorted);
         usualNanos = sorted[sorted.length / 2];
+        shortest.add(tookNanos);
     }
 
     /**
@@ -58,7 +65,7 @@ public final class Pace {
             return Long.MAX_VALUE;
         }
         // Without the second term, a burst would fill the pipeline, and later steps would wait for a whole round trip.
-        long gapNanos = Math.max(usualNanos - roundTripNanos, usualNanos / MAX_IN_FLIGHT);
+        long gapNanos = Math.max(shortest.nanos() - roundTripNanos, usualNanos / MAX_IN_FLIGHT);
         return Math.max(0, gapNanos - (nowNanos - startedNanos));
     }
 }

@@ -3,7 +3,7 @@ package io.holdfast.statemachine.ratis.wire;
 import io.holdfast.statemachine.ratis.flow.AppendSequence;
 import io.holdfast.statemachine.ratis.flow.HeartbeatRounds;
 import io.holdfast.statemachine.ratis.flow.Pace;
-import io.holdfast.statemachine.ratis.flow.RoundTripMeter;
+import io.holdfast.statemachine.ratis.flow.RecentMinimum;
 import java.io.IOException;
 import java.net.ProtocolException;
 import java.net.SocketTimeoutException;
@@ -80,7 +80,7 @@ final class PeerAppender extends LogAppenderBase {
     private final ReentrantLock lock = new ReentrantLock();
     private final AppendSequence<Outgoing> sequence = new AppendSequence<>(new Progress());
     private final Pace pace = new Pace();
-    private final RoundTripMeter roundTrip = new RoundTripMeter();
+    private final RecentMinimum roundTrip = new RecentMinimum();
     private @Nullable AppendPipe pipe;
     private int failures;
     private long lastSentRound;

@@ -46,8 +46,19 @@ class PaceTest {
     }
 
     @Test
+    void a_pause_that_lengthens_all_steps_in_flight_does_not_delay_later_ones_but_lasting_work_does() {
+        Pace pace = after(190, 290, 280, 270, 260, 250);
+        assertThat(pace.nanosToWait(1_000, 1, ROUND_TRIP)).isEqualTo(30);
+
+        for (int i = 0; i < Pace.MAX_IN_FLIGHT; i++) {
+            pace.ended(250);
+        }
+        assertThat(pace.nanosToWait(1_000, 1, ROUND_TRIP)).isEqualTo(90);
+    }
+
+    @Test
     void the_round_trip_is_the_shortest_of_the_recent_heartbeats() {
-        RoundTripMeter meter = new RoundTripMeter();
+        RecentMinimum meter = new RecentMinimum();
         meter.add(90);
         meter.add(40);
         meter.add(70);
@@ -66,8 +77,8 @@ class PaceTest {
     void the_round_trip_to_a_majority_leaves_out_distant_followers_and_those_that_are_not_reached() {
         HeartbeatRounds rounds = new HeartbeatRounds();
         assertThat(rounds.roundTripNanos()).isZero();
-        RoundTripMeter near = new RoundTripMeter();
-        RoundTripMeter distant = new RoundTripMeter();
+        RecentMinimum near = new RecentMinimum();
+        RecentMinimum distant = new RecentMinimum();
         rounds.addSender(new HeartbeatRounds.Sender(() -> {}, distant));
         rounds.addSender(new HeartbeatRounds.Sender(() -> {}, near));
         near.add(2);

@@ -3,27 +3,27 @@ package io.holdfast.statemachine.ratis.flow;
 import java.util.Arrays;
 
 /**
- * Estimates the round trip to one node as the shortest time of its recent heartbeats, which contains almost no work.
+ * The shortest of the last 16 times. For the heartbeats to a node, it contains almost no work, and is the round trip.
  * One thread at a time can change it, and any thread can read it.
  */
-public final class RoundTripMeter {
+public final class RecentMinimum {
     private final long[] recentNanos = new long[16];
     private long count;
     private volatile long shortestNanos;
 
-    /** Records the time from a heartbeat to its reply. */
+    /** Records a time, and forgets the oldest one. */
     public void add(long tookNanos) {
         recentNanos[(int) (count++ % recentNanos.length)] = tookNanos;
         shortestNanos = Arrays.stream(recentNanos).limit(count).min().orElseThrow();
     }
 
-    /** Forgets all times, because the node is not reached any more. */
+    /** Forgets all times. */
     public void clear() {
         count = 0;
         shortestNanos = 0;
     }
 
-    /** {@return the round trip in ns; 0 if it is not known} */
+    /** {@return the shortest time in ns; 0 if there is none} */
     public long nanos() {
         return shortestNanos;
     }
