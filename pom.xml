@@ -20,6 +20,7 @@
     <module>lock-core</module>
     <module>ratis-statemachine</module>
     <module>doors/api</module>
+    <module>test-support</module>
     <module>doors</module>
     <module>doors/redis</module>
     <module>doors/etcd</module>
@@ -237,6 +238,11 @@
       <dependency>
         <groupId>io.holdfast</groupId>
         <artifactId>cli</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.holdfast</groupId>
+        <artifactId>test-support</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -8,7 +8,7 @@ import io.holdfast.bench.report.Plots;
 import io.holdfast.bench.report.ResultFormat;
 import io.holdfast.bench.report.RoundSummary;
 import io.holdfast.bench.report.Tables;
-import io.holdfast.bench.system.Servers;
+import io.holdfast.support.server.Servers;
 import io.holdfast.bench.system.SystemChoice;
 import io.holdfast.bench.system.SystemType;
 import java.io.IOException;

@@ -13,7 +13,7 @@ import io.holdfast.client.HoldfastClient;
 import io.holdfast.jepsen.network.NamespaceNetwork;
 import io.holdfast.jepsen.network.NodeAddress;
 import io.holdfast.jepsen.network.Site;
-import io.holdfast.jepsen.network.SystemCommand;
+import io.holdfast.support.server.SystemCommand;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;

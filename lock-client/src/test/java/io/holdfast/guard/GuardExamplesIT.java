@@ -1,5 +1,9 @@
 package io.holdfast.guard;
 
+import io.holdfast.support.server.RedisServer;
+import java.nio.file.Path;
+import org.junit.jupiter.api.io.TempDir;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -125,11 +129,10 @@ class GuardExamplesIT {
 
     @Test
     @SuppressWarnings("UnnecessaryMethodReference") // the class of a real client does not implement Eval
-    void redis() throws Exception {
-        Optional<TestRedis> redis = TestRedis.start();
-        assumeThat(redis).as("redis-server is installed").isPresent();
-        try (TestRedis server = redis.orElseThrow();
-                TestRedis.Connection jedis = server.connect()) {
+    void redis(@TempDir Path folder) throws Exception {
+assumeTrue(RedisServer.isInstalled(), "needs " + RedisServer.NEEDS);
+try (RedisServer server = new RedisServer(folder);
+EvalConnection jedis = new EvalConnection(server)) {
             // docs:begin redis
             RedisFence.SET
                     .execute(jedis::eval, "status/nightly", lock, "RUNNING")

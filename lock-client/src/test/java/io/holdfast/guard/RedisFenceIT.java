@@ -1,5 +1,9 @@
 package io.holdfast.guard;
 
+import io.holdfast.support.server.RedisServer;
+import org.awaitility.Awaitility;
+import io.holdfast.support.server.Servers;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assumptions.assumeThat;
@@ -17,22 +21,22 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** With a real Redis, where one is installed. */
 class RedisFenceIT {
-    private static Optional<TestRedis> redis = Optional.empty();
+    private static Optional<RedisServer> redis = Optional.empty();
 
     @BeforeAll
-    static void start() throws IOException {
-        redis = TestRedis.start();
-        assumeThat(redis).as("redis-server is installed").isPresent();
+    static void start(@TempDir Path folder) throws IOException {
+assumeTrue(RedisServer.isInstalled(), "needs " + RedisServer.NEEDS);
+redis = Optional.of(new RedisServer(folder));
     }
 
     @AfterAll
     static void stop() {
-        redis.ifPresent(TestRedis::close);
+        redis.ifPresent(RedisServer::close);
     }
 
     @Test
     void an_older_token_is_refused_with_the_newest_and_changes_nothing() throws IOException {
-        try (TestRedis.Connection connection = redis.orElseThrow().connect()) {
+        try (EvalConnection connection = new EvalConnection(redis.orElseThrow())) {
             assertThat(RedisFence.SET.execute(connection, "stock/7", 200, "0").isAccepted())
                     .isTrue();
 
@@ -49,7 +53,7 @@ class RedisFenceIT {
 
     @Test
     void tokens_are_compared_with_all_64_bits() throws IOException {
-        try (TestRedis.Connection connection = redis.orElseThrow().connect()) {
+        try (EvalConnection connection = new EvalConnection(redis.orElseThrow())) {
             RedisFence many = RedisFence.SET;
             many.execute(connection, "big", Long.MAX_VALUE - 1, "a").orElseThrow();
             many.execute(connection, "big", Long.MAX_VALUE - 1, "b").orElseThrow();
@@ -64,7 +68,7 @@ class RedisFenceIT {
 
     @Test
     void a_write_that_fails_half_way_has_stored_its_token() throws IOException {
-        try (TestRedis.Connection connection = redis.orElseThrow().connect()) {
+        try (EvalConnection connection = new EvalConnection(redis.orElseThrow())) {
             RedisFence half = RedisFence.of("redis.call('SET', KEYS[1], ARGV[1]) redis.call('LPUSH', KEYS[1], 'x')");
             assertThatExceptionOfType(UncheckedIOException.class)
                     .isThrownBy(
@@ -77,8 +81,10 @@ class RedisFenceIT {
 
     @Test
     void the_token_is_in_the_slot_of_its_key(@TempDir Path folder) throws IOException {
-        try (TestRedis cluster = TestRedis.startCluster(folder).orElseThrow();
-                TestRedis.Connection connection = cluster.connect()) {
+        try (RedisServer cluster = new RedisServer(folder, "--cluster-enabled", "yes", "--cluster-port", Integer.toString(Servers.freePort()));
+EvalConnection connection = new EvalConnection(cluster)) {
+connection.call(List.of("CLUSTER", "ADDSLOTSRANGE", "0", "16383"));
+Awaitility.await().until(() -> connection.call(List.of("CLUSTER", "INFO")).contains("cluster_state:ok"));
             for (String key :
                     List.of("stock/7", "{user7}.stock", "stock.{user7}", "odd}key", "{}odd", "a{b", "{a}", "a")) {
                 assertThat(RedisFence.SET.execute(connection, key, 200, key).isAccepted())
@@ -94,7 +100,7 @@ class RedisFenceIT {
     /** Earlier versions kept the token of {@code {user7}.stock} under {@code fencing:{{user7}.stock}}. */
     @Test
     void tokens_are_compatible_with_earlier_versions_in_both_directions() throws IOException {
-        try (TestRedis.Connection connection = redis.orElseThrow().connect()) {
+        try (EvalConnection connection = new EvalConnection(redis.orElseThrow())) {
             String former = "fencing:{{user7}.stock}";
             connection.eval("return redis.call('SET', KEYS[1], ARGV[1])", List.of(former), List.of("1000"));
             assertThat(RedisFence.SET.execute(connection, "{user7}.stock", 999, "late"))
@@ -108,7 +114,7 @@ class RedisFenceIT {
     void many_writers_write_in_the_order_of_their_tokens() throws Exception {
         RedisFence append = RedisFence.of("redis.call('APPEND', KEYS[1], ARGV[1])");
         List<Long> accepted = Crowd.write(16, 1_000, () -> {
-            TestRedis.Connection connection = redis.orElseThrow().connect();
+            EvalConnection connection = new EvalConnection(redis.orElseThrow());
             return new Crowd.Writer() {
                 @Override
                 public boolean write(long token) {
@@ -122,7 +128,7 @@ class RedisFenceIT {
             };
         });
 
-        try (TestRedis.Connection connection = redis.orElseThrow().connect()) {
+        try (EvalConnection connection = new EvalConnection(redis.orElseThrow())) {
             assertThat(connection.get("log").strip().split(" "))
                     .containsExactly(accepted.stream().map(String::valueOf).toArray(String[]::new));
         }

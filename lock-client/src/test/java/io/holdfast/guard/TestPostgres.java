@@ -1,5 +1,7 @@
 package io.holdfast.guard;
 
+import java.util.Map;
+import io.holdfast.support.server.PostgresServer;
 import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -13,43 +15,20 @@ import java.util.Objects;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
-/**
- * A real PostgreSQL, started once for all test classes; each has a database of its own. If the tests run as root, it
- * runs in a user namespace, because PostgreSQL refuses to run as root.
- */
+/** A real PostgreSQL, started once for all test classes; each has a database of its own. */
 public final class TestPostgres implements BeforeAllCallback {
     private String url = "";
 
-    private record Running(EmbeddedPostgres server) implements AutoCloseable {
-        static Running start() {
-            try {
-                // Tests write a lot and do not need durability.
-                return new Running(EmbeddedPostgres.builder()
-                        .setServerConfig("fsync", "off")
-                        .setServerConfig("max_connections", "60")
-                        .start());
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-        }
+    /** Tests write a lot and do not need durability. */
+private static final Map<String, String> SETTINGS = Map.of("fsync", "off", "max_connections", "60");
 
-        @Override
-        public void close() throws IOException {
-            server.close();
-        }
-    }
-
-    @Override
-    public void beforeAll(ExtensionContext context) throws SQLException {
-        Running running = (Running) context.getRoot()
+@Override public void beforeAll(ExtensionContext context) throws SQLException {
+        PostgresServer server = (PostgresServer) context.getRoot()
                 .getStore(ExtensionContext.Namespace.GLOBAL)
-                .getOrComputeIfAbsent("PostgreSQL", key -> Running.start());
-        EmbeddedPostgres server = Objects.requireNonNull(running).server();
+                .getOrComputeIfAbsent("PostgreSQL", key -> new PostgresServer(SETTINGS));
         String database = context.getRequiredTestClass().getSimpleName().toLowerCase(Locale.ROOT);
-        try (Connection connection = server.getPostgresDatabase().getConnection()) {
-            connection.createStatement().execute("CREATE DATABASE " + database);
-        }
-        url = server.getJdbcUrl("postgres", database);
+        Objects.requireNonNull(server).execute("CREATE DATABASE " + database);
+url = server.url(database);
     }
 
     String url() {

@@ -1,5 +1,6 @@
 package io.holdfast.acceptance.libraries;
 
+import io.holdfast.support.client.RespClient;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -50,7 +51,7 @@ class RedisLibrariesIT {
         List<String> nodes = cluster.doorAddresses("redis");
         for (String node : nodes) {
             await().atMost(Duration.ofMinutes(1))
-                    .until(() -> RedisLine.send(node, List.of(List.of("SCARD", "none")))
+                    .until(() -> RespClient.lastReply(node, List.of(List.of("SCARD", "none")))
                             .equals(":0"));
         }
         List<String> command = new ArrayList<>(List.of(program.split(" ", -1)));

@@ -2,7 +2,7 @@ package io.holdfast.acceptance.programs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.jepsen.network.SystemCommand;
+import io.holdfast.support.server.SystemCommand;
 import io.holdfast.jepsen.process.ClassArchive;
 import io.holdfast.jepsen.process.RealCluster;
 import io.holdfast.jepsen.wire.HarnessToken;

@@ -1,6 +1,6 @@
 package io.holdfast.acceptance.programs;
 
-import io.holdfast.jepsen.network.SystemCommand;
+import io.holdfast.support.server.SystemCommand;
 import io.holdfast.statemachine.port.Ports;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -2,7 +2,7 @@ package io.holdfast.acceptance.programs;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.holdfast.jepsen.network.SystemCommand;
+import io.holdfast.support.server.SystemCommand;
 import io.holdfast.jepsen.process.JavaCommand;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,7 +3,7 @@ package io.holdfast.acceptance.programs;
 import static io.holdfast.acceptance.programs.FailoverScenario.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.holdfast.jepsen.network.SystemCommand;
+import io.holdfast.support.server.SystemCommand;
 import io.holdfast.statemachine.port.Ports;
 import java.io.IOException;
 import java.nio.file.Files;

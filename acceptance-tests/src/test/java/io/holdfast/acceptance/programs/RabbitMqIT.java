@@ -4,7 +4,7 @@ import static io.holdfast.acceptance.programs.FailoverScenario.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.acceptance.ports.ProtectedCluster;
-import io.holdfast.jepsen.network.SystemCommand;
+import io.holdfast.support.server.SystemCommand;
 import io.holdfast.jepsen.wire.HarnessToken;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,5 +1,9 @@
 package io.holdfast.bench.system;
 
+import io.holdfast.statemachine.disk.Folders;
+import io.holdfast.statemachine.port.Ports;
+import io.holdfast.support.server.EtcdServers;
+import io.holdfast.support.server.Servers;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.kv.TxnResponse;
@@ -23,17 +27,16 @@ import org.awaitility.Awaitility;
 /** Three etcd nodes. */
 final class Etcd extends EtcdLocks implements LockSystem.Leader {
     private static final int NODES = 3;
-    private static final int FIRST_PORT = 12_379;
-    private static final int PORT_STEP = 100;
-    private static final Duration TIMEOUT = Duration.ofSeconds(30);
-
-    private final Servers servers;
+    
+private final Path folder;
+private final EtcdServers servers;
 
     private final boolean usesTransactions;
 
     /** Prepares a cluster whose callers use either a {@link TransactionCaller} or the lock API. */
     Etcd(Path folder, boolean usesTransactions) {
-        this.servers = new Servers(folder);
+        this.folder = folder;
+this.servers = new EtcdServers(folder, NODES, Ports::free);
         this.usesTransactions = usesTransactions;
     }
 
@@ -84,73 +87,26 @@ final class Etcd extends EtcdLocks implements LockSystem.Leader {
 
     @Override
     public Optional<String> missing() {
-        return Servers.find("etcd").isPresent() ? Optional.empty() : Optional.of("etcd (Debian: etcd-server)");
+        return EtcdServers.isInstalled() ? Optional.empty() : Optional.of(EtcdServers.NEEDS);
     }
 
     @Override
     public void start() throws IOException {
-        servers.deleteData();
+        Folders.delete(folder);
         revive();
-        connect(endpoints());
+        connect(servers.endpoints());
     }
 
     @Override
     public void revive() throws IOException {
-        for (int node = 1; node <= NODES; node++) {
-            if (!servers.isRunning("n" + node)) {
-                servers.start("n" + node, command(node));
-            }
-        }
-        try (Client client = Client.builder().endpoints(endpoint(1)).build()) {
-            Awaitility.await("etcd serves").atMost(TIMEOUT).ignoreExceptions().until(() -> {
-                for (int node = 1; node <= NODES; node++) {
-                    if (status(client, node).getLeader() == 0) {
-                        return false;
-                    }
-                }
-                return true;
-            });
-        }
-    }
+servers.start();
+}
 
-    private static List<String> command(int node) {
-        String peers = "n1=" + peerAddress(1) + ",n2=" + peerAddress(2) + ",n3=" + peerAddress(3);
-        return List.of(
-                "etcd",
-                "--name=n" + node,
-                "--data-dir=data",
-                "--listen-client-urls=" + endpoint(node),
-                "--advertise-client-urls=" + endpoint(node),
-                "--listen-peer-urls=" + peerAddress(node),
-                "--initial-advertise-peer-urls=" + peerAddress(node),
-                "--initial-cluster=" + peers,
-                "--initial-cluster-state=new",
-                "--log-level=warn");
-    }
-
-    private static String endpoint(int node) {
-        return "http://127.0.0.1:" + (FIRST_PORT + PORT_STEP * (node - 1));
-    }
-
-    private static String peerAddress(int node) {
-        return "http://127.0.0.1:" + (FIRST_PORT + 1 + PORT_STEP * (node - 1));
-    }
-
-    private static List<String> endpoints() {
-        return List.of(endpoint(1), endpoint(2), endpoint(3));
-    }
-
-    private static StatusResponse status(Client client, int node)
-            throws InterruptedException, ExecutionException, TimeoutException {
-        return client.getMaintenanceClient().statusMember(endpoint(node)).get(2, TimeUnit.SECONDS);
-    }
-
-    @Override
-    public void killLeader() throws Exception {
-        for (int node = 1; node <= NODES; node++) {
-            StatusResponse status = status(anyClient(), node);
+@Override public void killLeader() throws Exception {
+for (String endpoint : servers.endpoints()) {
+StatusResponse status = anyClient().getMaintenanceClient().statusMember(endpoint).get(2, TimeUnit.SECONDS);
             if (status.getLeader() == status.getHeader().getMemberId()) {
-                servers.kill("n" + node);
+                servers.kill(endpoint);
                 return;
             }
         }
@@ -159,12 +115,12 @@ final class Etcd extends EtcdLocks implements LockSystem.Leader {
 
     @Override
     public List<ProcessHandle> servers() {
-        return servers.running();
+        return servers.processes();
     }
 
     @Override
     public void stop() throws InterruptedException {
         disconnect();
-        servers.stop();
+        servers.close();
     }
 }

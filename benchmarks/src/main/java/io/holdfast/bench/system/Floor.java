@@ -1,5 +1,7 @@
 package io.holdfast.bench.system;
 
+import io.holdfast.statemachine.disk.Folders;
+import io.holdfast.support.server.Servers;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -22,7 +24,8 @@ final class Floor implements LockSystem, BenchCaller {
     private static final int FIRST_PORT = 17_600;
     private static final byte[] RECORD = new byte[FloorNode.RECORD_BYTES];
 
-    private final Servers servers;
+    private final Path folder;
+private final Servers servers;
     private final Lock sending = new ReentrantLock();
 
     /** The callers that wait for an answer, oldest first. Guarded by {@link #sending}. */
@@ -32,7 +35,8 @@ final class Floor implements LockSystem, BenchCaller {
     private InputStream answers = InputStream.nullInputStream();
 
     Floor(Path folder) {
-        this.servers = new Servers(folder);
+        this.folder = folder;
+this.servers = new Servers(folder);
     }
 
     @Override
@@ -42,7 +46,7 @@ final class Floor implements LockSystem, BenchCaller {
 
     @Override
     public void start() throws IOException {
-        servers.deleteData();
+        Folders.delete(folder);
         String node = FloorNode.class.getName();
         servers.start("n1", Servers.javaCommand(node, port(0), port(1), port(2)));
         servers.start("n2", Servers.javaCommand(node, port(1)));

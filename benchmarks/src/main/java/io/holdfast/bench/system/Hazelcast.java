@@ -1,5 +1,7 @@
 package io.holdfast.bench.system;
 
+import io.holdfast.statemachine.disk.Folders;
+import io.holdfast.support.server.Servers;
 import com.hazelcast.client.HazelcastClient;
 import com.hazelcast.client.config.ClientConfig;
 import com.hazelcast.config.Config;
@@ -38,7 +40,7 @@ final class Hazelcast implements LockSystem {
 
     @Override
     public void start() throws IOException {
-        servers.deleteData();
+        Folders.delete(folder);
         for (int node = 1; node <= NODES; node++) {
             servers.start("n" + node, Servers.javaCommand("-Xmx1g", Member.class.getName(), Integer.toString(node)));
         }

@@ -1,5 +1,7 @@
 package io.holdfast.bench.system;
 
+import io.holdfast.statemachine.disk.Folders;
+import io.holdfast.support.server.Servers;
 import io.holdfast.client.ClientTls;
 import io.holdfast.client.HoldfastClient;
 import java.io.IOException;
@@ -34,7 +36,7 @@ final class HoldfastWithTls implements LockSystem {
 
     @Override
     public void start() throws IOException, InterruptedException {
-        servers.deleteData();
+        Folders.delete(folder);
         Process certificates = new ProcessBuilder(launcher, "certs", "127.0.0.1", "--dir", folder.toString())
                 .redirectErrorStream(true)
                 .redirectOutput(folder.resolve("certs.log").toFile())

@@ -1,5 +1,8 @@
 package io.holdfast.bench.system;
 
+import io.holdfast.support.server.RedisServer;
+import io.holdfast.statemachine.disk.Folders;
+import io.holdfast.support.server.Servers;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -11,49 +14,34 @@ import java.util.concurrent.ExecutionException;
  * service.
  */
 final class Redis extends RedisLocks {
-    private static final String PORT = "16390";
+    private final Path folder;
+private volatile Optional<RedisServer> server = Optional.empty();
 
-    private final Servers servers;
-
-    Redis(Path folder) {
-        this.servers = new Servers(folder);
+Redis(Path folder) {
+this.folder = folder;
     }
 
     @Override
     public Optional<String> missing() {
-        return Servers.find("redis-server").isPresent()
-                ? Optional.empty()
-                : Optional.of("redis-server (Debian: redis-server)");
+        return RedisServer.isInstalled() ? Optional.empty() : Optional.of(RedisServer.NEEDS);
     }
 
     @Override
     public void start() throws IOException, InterruptedException, ExecutionException {
-        servers.deleteData();
-        servers.start(
-                "n1",
-                List.of(
-                        "redis-server",
-                        "--port",
-                        PORT,
-                        "--bind",
-                        "127.0.0.1",
-                        "--appendonly",
-                        "yes",
-                        "--appendfsync",
-                        "always",
-                        "--save",
-                        ""));
-        connect("127.0.0.1:" + PORT);
+        Folders.delete(folder);
+        RedisServer started = new RedisServer(folder, "--appendonly", "yes", "--appendfsync", "always");
+server = Optional.of(started);
+connect(started.address());
     }
 
     @Override
     public List<ProcessHandle> servers() {
-        return servers.running();
+        return server.map(RedisServer::processes).orElse(List.of());
     }
 
     @Override
     public void stop() throws InterruptedException {
         disconnect();
-        servers.stop();
+        server.ifPresent(RedisServer::close);
     }
 }

@@ -1,5 +1,14 @@
 package io.holdfast.bench.system;
 
+import io.holdfast.statemachine.disk.Folders;
+import io.holdfast.support.server.ZooKeeperServers;
+import org.apache.zookeeper.KeeperException;
+import io.holdfast.statemachine.port.Ports;
+import org.apache.zookeeper.CreateMode;
+import java.util.Queue;
+import io.holdfast.support.client.KeeperSession;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import io.holdfast.support.server.Servers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,16 +25,16 @@ import org.awaitility.Awaitility;
 
 /** Three ZooKeeper servers, and the InterProcessMutex of Curator. */
 final class ZooKeeper implements LockSystem, LockSystem.Leases, LockSystem.Reads, LockSystem.Leader {
-    private static final int NODES = 3;
-    private static final int FIRST_PORT = 12_181;
-    private static final Duration TIMEOUT = Duration.ofSeconds(40);
-
-    private final Servers servers;
+    private final Path folder;
+private final ZooKeeperServers servers;
     private final CuratorLocks locks = new CuratorLocks();
-    private final List<ZooKeeperSession> sessions = new ArrayList<>();
+    private final Queue<KeeperSession> sessions = new ConcurrentLinkedQueue<>();
+private final Queue<Thread> renewers = new ConcurrentLinkedQueue<>();
 
     ZooKeeper(Path folder) {
-        this.servers = new Servers(folder);
+        this.folder = folder;
+// The default configuration, except for the shortest TTL and the number of connections from one machine.
+this.servers = new ZooKeeperServers(folder, (main, config) -> Servers.javaCommand("-Xmx1000m", main, config), Ports::free, "minSessionTimeout=1000", "maxClientCnxns=0");
     }
 
     @Override
@@ -35,87 +44,18 @@ final class ZooKeeper implements LockSystem, LockSystem.Leases, LockSystem.Reads
 
     @Override
     public void start() throws Exception {
-        servers.deleteData();
-        for (int node = 1; node <= NODES; node++) {
-            Path home = servers.folder("n" + node);
-            Files.writeString(Files.createDirectories(home.resolve("data")).resolve("myid"), node + "\n");
-            Files.writeString(home.resolve("zoo.cfg"), configuration(node));
-        }
-        revive();
-        locks.connect(IntStream.rangeClosed(1, NODES).mapToObj(ZooKeeper::endpoint));
+        Folders.delete(folder);
+revive();
+locks.connect(servers.addresses().stream());
         locks.connection().createContainers("/kept");
     }
 
-    /**
-     * {@return the default configuration, except for the shortest TTL and the number of connections from one machine}
-     */
-    private static String configuration(int node) {
-        StringBuilder text = new StringBuilder("""
-                tickTime=2000
-                initLimit=10
-                syncLimit=5
-                minSessionTimeout=1000
-                maxClientCnxns=0
-                dataDir=data
-                clientPortAddress=127.0.0.1
-                4lw.commands.whitelist=srvr
-                """);
-        text.append("clientPort=").append(FIRST_PORT + node - 1).append('\n');
-        for (int other = 1; other <= NODES; other++) {
-            int port = FIRST_PORT + 100 + other;
-            text.append("server." + other + "=127.0.0.1:" + port + ":" + (port + 100) + "\n");
-        }
-        return text.toString();
-    }
+    @Override public void revive() throws IOException {
+servers.start();
+}
 
-    private static String endpoint(int node) {
-        return "127.0.0.1:" + (FIRST_PORT + node - 1);
-    }
-
-    @Override
-    public void revive() throws IOException {
-        for (int node = 1; node <= NODES; node++) {
-            if (!servers.isRunning("n" + node)) {
-                servers.start(
-                        "n" + node,
-                        Servers.javaCommand(
-                                "-Xmx1000m",
-                                "-Dzookeeper.admin.enableServer=false",
-                                "org.apache.zookeeper.server.quorum.QuorumPeerMain",
-                                "zoo.cfg"));
-            }
-        }
-        Awaitility.await("ZooKeeper serves")
-                .atMost(TIMEOUT)
-                .until(() -> IntStream.rangeClosed(1, NODES)
-                                .allMatch(node -> !mode(node).isEmpty())
-                        && leader() > 0);
-    }
-
-    private static int leader() {
-        return IntStream.rangeClosed(1, NODES)
-                .filter(node -> mode(node).equals("leader"))
-                .findFirst()
-                .orElse(0);
-    }
-
-    /** {@return leader or follower; empty if the server does not answer} */
-    private static String mode(int node) {
-        try {
-            String answer = FourLetterWordMain.send4LetterWord("127.0.0.1", FIRST_PORT + node - 1, "srvr");
-            return answer.lines()
-                    .filter(line -> line.startsWith("Mode: "))
-                    .map(line -> line.substring("Mode: ".length()))
-                    .findFirst()
-                    .orElse("");
-        } catch (IOException | SSLContextException e) {
-            return ""; // the server does not run yet
-        }
-    }
-
-    @Override
-    public void killLeader() throws InterruptedException {
-        servers.kill("n" + leader());
+@Override public void killLeader() {
+servers.kill(servers.leader());
     }
 
     @Override
@@ -131,9 +71,10 @@ final class ZooKeeper implements LockSystem, LockSystem.Leases, LockSystem.Reads
     public Lost keep(int count, int ttlSeconds) throws Exception {
         AtomicLong lost = new AtomicLong();
         CallerThreads.each(count, i -> {
-            ZooKeeperSession session = session(ttlSeconds);
-            session.createEphemeral("/kept/" + i);
-            session.keepAlive(lost::incrementAndGet);
+            KeeperSession session = holderOf("/kept/" + i, ttlSeconds);
+Thread renewer = CallerThreads.threads().newThread(() -> renew(session, lost));
+renewers.add(renewer);
+renewer.start();
         });
         return lost::get;
     }
@@ -145,18 +86,31 @@ final class ZooKeeper implements LockSystem, LockSystem.Leases, LockSystem.Reads
     @Override
     public long abandon(String name, int ttlSeconds) throws Exception {
         locks.connection().createContainers("/locks/" + name);
-        ZooKeeperSession session = session(ttlSeconds);
-        session.createEphemeral("/locks/" + name + "/_c_silent-lock--000000000");
-        return session.ttlMillis();
-    }
+        return holderOf("/locks/" + name + "/_c_silent-lock--000000000", ttlSeconds).grantedTimeout().toMillis();
+}
 
-    private ZooKeeperSession session(int ttlSeconds) throws IOException {
-        ZooKeeperSession session = new ZooKeeperSession(FIRST_PORT, ttlSeconds * 1_000);
-        synchronized (sessions) {
-            sessions.add(session);
-        }
-        return session;
-    }
+/** {@return a new session with one ephemeral node} */
+private KeeperSession holderOf(String path, int ttlSeconds) throws IOException, KeeperException {
+KeeperSession session = new KeeperSession(servers.addresses().subList(0, 1), 0, Duration.ofSeconds(ttlSeconds), Duration.ofMinutes(1), Optional.empty());
+session.open();
+sessions.add(session);
+var unused = session.create(path, CreateMode.EPHEMERAL);
+return session;
+}
+
+/** Renews a session after each third of its TTL, until it is lost or the thread is interrupted. */
+private static void renew(KeeperSession session, AtomicLong lost) {
+try {
+while (true) {
+Thread.sleep(session.grantedTimeout().dividedBy(3));
+session.ping();
+}
+} catch (IOException | KeeperException e) {
+lost.incrementAndGet();
+} catch (InterruptedException e) {
+Thread.currentThread().interrupt();
+}
+}
 
     @Override
     public void read(String name) throws Exception {
@@ -172,18 +126,18 @@ final class ZooKeeper implements LockSystem, LockSystem.Leases, LockSystem.Reads
 
     @Override
     public List<ProcessHandle> servers() {
-        return servers.running();
+        return servers.processes();
     }
 
     @Override
     public void stop() throws Exception {
         locks.disconnect();
-        synchronized (sessions) {
-            for (ZooKeeperSession session : sessions) {
-                session.close();
-            }
-            sessions.clear();
-        }
-        servers.stop();
+        renewers.forEach(Thread::interrupt);
+renewers.clear();
+for (KeeperSession session : sessions) {
+session.disconnect();
+}
+sessions.clear();
+        servers.close();
     }
 }

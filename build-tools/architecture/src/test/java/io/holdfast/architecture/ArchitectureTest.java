@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 /**
  * Checks the dependencies between the packages of all modules.
  *
- * <p>The harness, the benchmarks, the stage of the examples and the store for tests use every layer on purpose, so only
+ * <p>The harness, the benchmarks, the stage of the examples and the support for tests use every layer on purpose, so only
  * the rules for names, sizes and cycles apply to them.
  */
 class ArchitectureTest {
@@ -70,7 +70,7 @@ class ArchitectureTest {
     private static final JavaClasses ALL = new ClassFileImporter().importPaths(classFolders());
 
     private static final JavaClasses PRODUCT = ALL.that(resideOutsideOfPackages(
-            HARNESS, "io.holdfast.bench..", "io.holdfast.examples.stage..", "io.holdfast.testing.."));
+            HARNESS, "io.holdfast.bench..", "io.holdfast.examples.stage..", "io.holdfast.testing..", "io.holdfast.support.."));
 
     private static final DescribedPredicate<JavaClass> IN_DOORS = inModule("doors/[a-z]+");
     private static final DescribedPredicate<JavaClass> IN_A_DOOR = IN_DOORS.and(not(inModule("doors/api")));
@@ -316,16 +316,6 @@ class ArchitectureTest {
     }
 
     /** The public client is one package, because programs import its classes from there. */
-    @Test
-    void only_tests_use_the_test_doubles_of_the_doors() {
-        check(noClasses()
-                .that()
-                .resideOutsideOfPackage("io.holdfast.door.testing")
-                .should()
-                .dependOnClassesThat()
-                .resideInAPackage("io.holdfast.door.testing"));
-    }
-
     @Test
     void a_package_has_at_most_25_classes() {
         Map<String, Long> sizes = handWrittenClasses()

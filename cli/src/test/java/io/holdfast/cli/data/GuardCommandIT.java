@@ -1,5 +1,7 @@
 package io.holdfast.cli.data;
 
+import java.util.Map;
+import io.holdfast.support.server.PostgresServer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -20,11 +22,11 @@ import org.junit.jupiter.api.Test;
 /** Tests the command that installs the guard in a real PostgreSQL, and the demo with and without that database. */
 @Tag("faults")
 class GuardCommandIT {
-    private static EmbeddedPostgres postgres;
+    private static PostgresServer postgres;
 
     @BeforeAll
     static void start() throws Exception {
-        postgres = EmbeddedPostgres.start();
+        postgres = new PostgresServer(Map.of());
         run("CREATE TABLE stock (item int PRIMARY KEY, amount int NOT NULL)");
         run("INSERT INTO stock VALUES (7, 1)");
     }
@@ -35,10 +37,7 @@ class GuardCommandIT {
     }
 
     private static void run(String sql) throws SQLException {
-        try (Connection connection = postgres.getPostgresDatabase().getConnection();
-                Statement statement = connection.createStatement()) {
-            statement.execute(sql);
-        }
+        postgres.execute(sql);
     }
 
     private static String refusal(String sql) throws SQLException {
@@ -52,7 +51,7 @@ class GuardCommandIT {
 
     private static CommandLineRun guard(String... options) throws Exception {
         List<String> arguments = new ArrayList<>(List.of(
-                "guard", "postgres", "--url", "postgresql://postgres@127.0.0.1:" + postgres.getPort() + "/postgres"));
+                "guard", "postgres", "--url", "postgresql://postgres@127.0.0.1:" + postgres.port() + "/postgres"));
         arguments.addAll(List.of(options));
         return CommandLineRun.withoutServer(arguments.toArray(new String[0]));
     }
@@ -103,7 +102,7 @@ class GuardCommandIT {
                 .startsWith("holdfast: cannot connect to the database jdbc:postgresql://127.0.0.1:1/none: ")
                 .hasLineCount(1);
 
-        String url = "jdbc:postgresql://127.0.0.1:" + postgres.getPort() + "/postgres";
+        String url = "jdbc:postgresql://127.0.0.1:" + postgres.port() + "/postgres";
         assertThat(CommandLineRun.withoutServer("guard", "postgres", "--install", "--url", url)
                         .err())
                 .contains("the URL names no user; add one")
@@ -151,7 +150,7 @@ class GuardCommandIT {
                 "--ttl",
                 "3s",
                 "--postgres",
-                "postgresql://postgres@127.0.0.1:" + postgres.getPort() + "/postgres");
+                "postgresql://postgres@127.0.0.1:" + postgres.port() + "/postgres");
         assertThat(demo.code()).as(demo.out() + demo.err()).isZero();
         assertThat(demo.out()).containsPattern("refuses the write: write to holdfast_demo.stock .*token \\d+ is newer");
         assertThat(refusal("SELECT 1 FROM holdfast_demo.stock")).isEqualTo("42P01"); // it is gone

@@ -1,5 +1,7 @@
 package io.holdfast.redis;
 
+import io.holdfast.support.server.RedisServer;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.keyspace.Budget;
@@ -59,9 +61,9 @@ class RedisComparisonIT {
     @Test
     void random_sequences_get_the_same_replies_and_notifications() throws Exception {
         List<String> scripts = RandomCommands.libraryScripts();
-        try (RealRedis redis = RealRedis.start(folder);
-                RespConnection connection = new RespConnection(redis.port);
-                RespConnection listener = new RespConnection(redis.port)) {
+        try (RedisServer redis = startRedis(folder);
+                RespConnection connection = new RespConnection(redis.port());
+                RespConnection listener = new RespConnection(redis.port())) {
             connection.call("CONFIG", "SET", "notify-keyspace-events", "KAn");
             listener.call("PSUBSCRIBE", "__keyspace@*");
             List<String> differences = new ArrayList<>();
@@ -222,11 +224,11 @@ class RedisComparisonIT {
         List<String> scripts = RandomCommands.libraryScripts();
         Subscriptions subscriptions = new Subscriptions();
         InMemoryCommands commands = new InMemoryCommands(subscriptions);
-        try (RealRedis redis = RealRedis.start(folder);
+        try (RedisServer redis = startRedis(folder);
                 TestServer door = new TestServer(1 << 20, commands, subscriptions)) {
             for (int seed = 0; seed < 150 && differences.size() < 10; seed++) {
                 int present = seed;
-                String difference = lasting(() -> compareServers(present, scripts, redis.port, door.port()));
+                String difference = lasting(() -> compareServers(present, scripts, redis.port(), door.port()));
                 if (!difference.isEmpty()) {
                     differences.add("seed " + seed + ": " + difference);
                 }
@@ -290,8 +292,8 @@ class RedisComparisonIT {
     private void assertSameResults(Stream<String> scripts) throws Exception {
 
         List<String> differences = new ArrayList<>();
-        try (RealRedis redis = RealRedis.start(folder);
-                RespConnection connection = new RespConnection(redis.port)) {
+        try (RedisServer redis = startRedis(folder);
+                RespConnection connection = new RespConnection(redis.port())) {
             Keyspace keyspace = new Keyspace(LIMITS, new TokenCounter(0).withRealClock());
             int count = 0;
             for (Iterator<String> each = scripts.iterator(); each.hasNext() && differences.size() < 10; ) {
@@ -399,4 +401,9 @@ class RedisComparisonIT {
             default -> actual.equals(expected);
         };
     }
+
+private static RedisServer startRedis(Path folder) throws IOException {
+assumeTrue(RedisServer.isInstalled(), "needs " + RedisServer.NEEDS);
+return new RedisServer(folder);
+}
 }

@@ -4,7 +4,7 @@ import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
-import io.holdfast.door.testing.KeyspaceTable;
+import io.holdfast.support.door.KeyspaceTable;
 import io.holdfast.redis.keyspace.KeyspaceMessage;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
 import io.holdfast.redis.value.RedisReply;

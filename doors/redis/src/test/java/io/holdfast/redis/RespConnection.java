@@ -1,118 +1,55 @@
 package io.holdfast.redis;
 
-import io.holdfast.redis.value.RedisReply;
-import java.io.BufferedInputStream;
-import java.io.DataInputStream;
-import java.io.EOFException;
 import java.io.IOException;
-import java.io.OutputStream;
-import java.net.InetAddress;
-import java.net.Socket;
-import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
+import java.util.stream.Collectors;
+import io.holdfast.redis.value.RedisReply;
 import java.util.List;
-
-/** A blocking client for the Redis protocol, version 2 and 3. Pushed messages are read like replies. */
+import io.holdfast.support.client.RespClient;
+/** A {@link RespClient} whose replies have the types of the door, so that tests can compare them. */
 public final class RespConnection implements AutoCloseable {
-    private final Socket socket;
-    private final DataInputStream input;
-    private final OutputStream output;
+    private final RespClient client;
 
     public RespConnection(int port) throws IOException {
-        socket = new Socket(InetAddress.getLoopbackAddress(), port);
-        socket.setTcpNoDelay(true);
-        socket.setSoTimeout(20_000);
-        input = new DataInputStream(new BufferedInputStream(socket.getInputStream(), 1 << 16));
-        output = socket.getOutputStream();
+        client = new RespClient("127.0.0.1:" + port);
     }
 
     public RedisReply call(String... command) throws IOException {
-        send(List.of(List.of(command)));
-        return readReply();
+        return typed(client.call(List.of(command)));
     }
 
     /** Sends several commands at once; the caller reads a reply for each. */
     public void send(List<List<String>> commands) throws IOException {
-        StringBuilder bytes = new StringBuilder();
-        for (List<String> command : commands) {
-            bytes.append('*').append(command.size()).append("\r\n");
-            for (String word : command) {
-                bytes.append('$')
-                        .append(word.length())
-                        .append("\r\n")
-                        .append(word)
-                        .append("\r\n");
-            }
-        }
-        sendBytes(bytes.toString());
+        client.write(commands.stream().map(RespClient::encode).collect(Collectors.joining()));
     }
 
     public void sendBytes(String bytes) throws IOException {
-        output.write(bytes.getBytes(StandardCharsets.ISO_8859_1));
-        output.flush();
+        client.write(bytes);
     }
 
     public RedisReply readReply() throws IOException {
-        int type = input.readByte();
-        String line = readLine();
-        return switch (type) {
-            case '+' -> new RedisReply.Status(line);
-            case '-' -> new RedisReply.ErrorReply(line);
-            case ':' -> new RedisReply.Int(Long.parseLong(line));
-            case ',' -> new RedisReply.Decimal(decimal(line));
+        return typed(client.read());
+    }
+
+    private static RedisReply typed(RespClient.Value value) {
+        String text = value.text();
+        List<RedisReply> items = value.items().stream().map(RespConnection::typed).toList();
+        return switch (value.line().charAt(0)) {
+            case '+' -> new RedisReply.Status(text);
+            case '-' -> new RedisReply.ErrorReply(text);
+            case ':' -> new RedisReply.Int(Long.parseLong(text));
+            case ',' -> new RedisReply.Decimal(Double.parseDouble(text.replace("inf", "Infinity")));
             case '_' -> RedisReply.NULL;
-            case '$' -> {
-                int length = Integer.parseInt(line);
-                if (length < 0) {
-                    yield RedisReply.NULL;
-                }
-                byte[] bytes = input.readNBytes(length + 2);
-                yield new RedisReply.Bulk(new String(bytes, 0, length, StandardCharsets.ISO_8859_1));
-            }
-            case '*', '>' -> {
-                int count = Integer.parseInt(line);
-                yield count < 0 ? RedisReply.NULL_ARRAY : new RedisReply.Array(readReplies(count));
-            }
-            case '#' -> new RedisReply.Bool(line.equals("t"));
-            case '~' -> new RedisReply.Members(readReplies(Integer.parseInt(line)));
-            case '%' -> new RedisReply.Mapping(readReplies(2 * Integer.parseInt(line)));
-            default -> throw new IOException("unexpected reply: " + (char) type + line);
+            case '$' -> value.line().equals("$-1") ? RedisReply.NULL : new RedisReply.Bulk(text);
+            case '*', '>' -> text.equals("-1") ? RedisReply.NULL_ARRAY : new RedisReply.Array(items);
+            case '#' -> new RedisReply.Bool(text.equals("t"));
+            case '~' -> new RedisReply.Members(items);
+            case '%' -> new RedisReply.Mapping(items);
+            default -> throw new IllegalStateException("unexpected reply: " + value.line());
         };
-    }
-
-    private List<RedisReply> readReplies(int count) throws IOException {
-        List<RedisReply> items = new ArrayList<>();
-        for (int i = 0; i < count; i++) {
-            items.add(readReply());
-        }
-        return items;
-    }
-
-    private static double decimal(String text) {
-        return switch (text) {
-            case "inf" -> Double.POSITIVE_INFINITY;
-            case "-inf" -> Double.NEGATIVE_INFINITY;
-            default -> Double.parseDouble(text);
-        };
-    }
-
-    private String readLine() throws IOException {
-        StringBuilder line = new StringBuilder();
-        while (true) {
-            int next = input.read();
-            if (next < 0) {
-                throw new EOFException("the server closed the connection");
-            }
-            if (next == '\r') {
-                input.readByte();
-                return line.toString();
-            }
-            line.append((char) next);
-        }
     }
 
     @Override
     public void close() throws IOException {
-        socket.close();
+        client.close();
     }
 }

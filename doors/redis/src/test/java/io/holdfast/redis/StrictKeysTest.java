@@ -1,6 +1,6 @@
 package io.holdfast.redis;
 
-import static io.holdfast.door.testing.KeyspaceTable.SECOND;
+import static io.holdfast.support.door.KeyspaceTable.SECOND;
 import static io.holdfast.redis.RedisTable.command;
 import static io.holdfast.redis.RedisTable.error;
 import static io.holdfast.redis.RedisTable.reply;

@@ -1,5 +1,8 @@
 package io.holdfast.examples.stage;
 
+import java.util.Map;
+import io.holdfast.support.server.PostgresServer;
+import java.util.Objects;
 import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -15,9 +18,9 @@ final class StageDatabase implements AutoCloseable {
     private static final String SCHEMA = "holdfast_examples";
 
     private final String server;
-    private final Optional<EmbeddedPostgres> own;
+    private final Optional<PostgresServer> own;
 
-    private StageDatabase(String server, Optional<EmbeddedPostgres> own) {
+    private StageDatabase(String server, Optional<PostgresServer> own) {
         this.server = server;
         this.own = own;
     }
@@ -41,10 +44,10 @@ final class StageDatabase implements AutoCloseable {
 
     private static StageDatabase started() {
         try {
-            EmbeddedPostgres postgres = EmbeddedPostgres.start();
-            return new StageDatabase(postgres.getJdbcUrl("postgres", "postgres"), Optional.of(postgres));
-        } catch (IOException e) {
-            throw new UncheckedIOException("PostgreSQL does not start; name one that runs with --postgres", e);
+            PostgresServer postgres = new PostgresServer(Map.of());
+return new StageDatabase(postgres.url(), Optional.of(postgres));
+} catch (UncheckedIOException e) {
+            throw new UncheckedIOException("PostgreSQL does not start; name one that runs with --postgres", Objects.requireNonNull(e.getCause()));
         }
     }
 
@@ -87,12 +90,6 @@ final class StageDatabase implements AutoCloseable {
     }
 
     private void stop() {
-        try {
-            if (own.isPresent()) {
-                own.get().close();
-            }
-        } catch (IOException e) {
-            throw new UncheckedIOException("PostgreSQL does not stop", e);
-        }
+        own.ifPresent(PostgresServer::close);
     }
 }

@@ -1,5 +1,6 @@
 package io.holdfast.jepsen.load;
 
+import io.holdfast.support.client.RespClient;
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.core.model.Bounds;
@@ -239,7 +240,7 @@ public final class StoreFiller {
     }
 
     private String redis(String... words) {
-        return RedisLine.send(
+        return RespClient.lastReply(
                 leader.listens().doorAddress("redis"), List.of(List.of("AUTH", HarnessToken.VALUE), List.of(words)));
     }
 }

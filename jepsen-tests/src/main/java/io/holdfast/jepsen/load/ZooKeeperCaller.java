@@ -1,8 +1,10 @@
 package io.holdfast.jepsen.load;
 
+import io.holdfast.jepsen.wire.HarnessToken;
+import java.util.Optional;
 import io.holdfast.jepsen.history.Answer;
 import io.holdfast.jepsen.history.RecordedLease;
-import io.holdfast.jepsen.wire.KeeperSession;
+import io.holdfast.support.client.KeeperSession;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;
@@ -18,7 +20,12 @@ import org.apache.zookeeper.KeeperException;
  * until its own is the first. Only gates make this safe, and only notifications let it continue.
  */
 final class ZooKeeperCaller implements LockCaller {
-    private static final long TTL_NANOS = KeeperSession.TIMEOUT.toNanos();
+/** The shortest timeout that a node grants. */
+private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(4);
+
+private static final Duration REPLY_TIMEOUT = Duration.ofMillis(2_500);
+
+    private static final long TTL_NANOS = SESSION_TIMEOUT.toNanos();
     private static final Duration PAUSE = Duration.ofMillis(50);
 
     private final KeeperSession session;
@@ -29,7 +36,7 @@ final class ZooKeeperCaller implements LockCaller {
     private String node = "";
 
     ZooKeeperCaller(List<String> nodes, int firstNode, LockCaller reader) {
-        this.session = new KeeperSession(nodes, firstNode);
+        this.session = new KeeperSession(nodes, firstNode, SESSION_TIMEOUT, REPLY_TIMEOUT, Optional.of("default:" + HarnessToken.VALUE));
         this.reader = reader;
     }
 

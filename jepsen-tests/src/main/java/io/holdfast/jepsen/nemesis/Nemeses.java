@@ -33,7 +33,7 @@ public final class Nemeses {
     /** The start of the names of all disk faults. Nodes may log errors about a bad disk. */
     public static final String DISK = "disk-";
 
-    /** Needs a {@link io.holdfast.jepsen.process.SmallDisk}. */
+    /** Needs a {@link io.holdfast.support.server.SmallDisk}. */
     public static final String FULL_DISK = DISK + "full";
 
     /** The start of the names of all power failures, which need a {@link io.holdfast.jepsen.process.PowerSupply}. */

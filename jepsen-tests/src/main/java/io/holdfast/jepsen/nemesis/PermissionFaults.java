@@ -1,5 +1,6 @@
 package io.holdfast.jepsen.nemesis;
 
+import io.holdfast.support.client.RespClient;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.jepsen.process.NodeProcess;
@@ -110,7 +111,7 @@ final class PermissionFaults {
             List<List<String>> commands = Stream.concat(
                             token.stream().map(it -> List.of("AUTH", it)), Stream.of(List.of("EXISTS", "intruder")))
                     .toList();
-            if (RedisLine.send(node.listens().doorAddress("redis"), commands).startsWith(":")) {
+            if (RespClient.lastReply(node.listens().doorAddress("redis"), commands).startsWith(":")) {
                 wasServed("a Redis command");
             }
             LockSupport.parkNanos(PAUSE.toNanos());

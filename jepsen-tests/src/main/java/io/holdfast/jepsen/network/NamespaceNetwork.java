@@ -1,5 +1,6 @@
 package io.holdfast.jepsen.network;
 
+import io.holdfast.support.server.SystemCommand;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package io.holdfast.jepsen.process;
 
 import io.holdfast.jepsen.network.NetworkHost;
-import io.holdfast.jepsen.network.SystemCommand;
+import io.holdfast.support.server.SystemCommand;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.holdfast.jepsen.process;
 
-import io.holdfast.jepsen.network.SystemCommand;
+import io.holdfast.support.server.SystemCommand;
 import io.holdfast.statemachine.disk.Folders;
 import java.io.IOException;
 import java.io.InputStream;

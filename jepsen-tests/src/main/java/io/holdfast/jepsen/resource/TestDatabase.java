@@ -1,5 +1,7 @@
 package io.holdfast.jepsen.resource;
 
+import java.util.Map;
+import io.holdfast.support.server.PostgresServer;
 import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -7,12 +9,9 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 
-/**
- * A PostgreSQL server with a table of numbers. PostgreSQL refuses to run as root, so for root it runs in a user
- * namespace.
- */
+/** A PostgreSQL server with a table of numbers. */
 public final class TestDatabase implements AutoCloseable {
-    private final EmbeddedPostgres server;
+    private final PostgresServer server;
 
     /** Starts the server. */
     public TestDatabase() {
@@ -21,32 +20,22 @@ public final class TestDatabase implements AutoCloseable {
 
     /** Starts a server that accepts this many connections. */
     public TestDatabase(int maxConnections) {
-        try {
-            server = EmbeddedPostgres.builder()
-                    .setServerConfig("max_connections", Integer.toString(maxConnections))
-                    .start();
-            try (Connection connection = server.getPostgresDatabase().getConnection();
-                    Statement statement = connection.createStatement()) {
-                statement.execute(PostgresResource.TABLE);
-            }
-        } catch (IOException e) {
-            throw new UncheckedIOException("cannot start PostgreSQL", e);
-        } catch (SQLException e) {
+        server = new PostgresServer(Map.of("max_connections", Integer.toString(maxConnections)));
+try {
+server.execute(PostgresResource.TABLE);
+} catch (SQLException e) {
+server.close();
             throw new IllegalStateException("cannot create the table", e);
         }
     }
 
     /** {@return the address for clients} */
     public String address() {
-        return server.getJdbcUrl("postgres", "postgres");
+        return server.url();
     }
 
     @Override
     public void close() {
-        try {
-            server.close();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        server.close();
     }
 }

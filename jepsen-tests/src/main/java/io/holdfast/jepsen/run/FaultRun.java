@@ -26,7 +26,7 @@ import io.holdfast.jepsen.process.JavaCommand;
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.PowerSupply;
 import io.holdfast.jepsen.process.RealCluster;
-import io.holdfast.jepsen.process.SmallDisk;
+import io.holdfast.support.server.SmallDisk;
 import io.holdfast.jepsen.process.TestPrincipals;
 import io.holdfast.jepsen.spec.TraceCheck;
 import io.holdfast.jepsen.wire.HarnessToken;
@@ -45,6 +45,9 @@ import java.util.stream.IntStream;
  * Runs clients against a cluster while faults happen, repairs everything, and collects the evidence for the checkers.
  */
 public final class FaultRun {
+/** Enough for some nodes with short logs, and filled quickly. */
+private static final int SMALL_DISK_MEBIBYTES = 400;
+
     /** Nodes take snapshots and purge their logs all the time, so that faults happen meanwhile. */
     private static final String SETTINGS = """
         snapshot:
@@ -127,7 +130,7 @@ public final class FaultRun {
                 Network network =
                         spec.nemeses().contains(Nemeses.CLOCKS) ? new ClockedNetwork(links, folder, 1) : links) {
             if (spec.nemeses().contains(Nemeses.FULL_DISK)) {
-                disk.mount();
+                disk.mount(SMALL_DISK_MEBIBYTES);
             }
             JavaCommand withDisk = hasNemesis(Nemeses.DISK) ? BadDisk.in(java, folder) : java;
             return run(network, hasNemesis(Nemeses.POWER) ? PowerSupply.in(withDisk, folder) : withDisk);

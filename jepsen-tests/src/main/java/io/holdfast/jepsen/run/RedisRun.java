@@ -4,7 +4,7 @@ import io.holdfast.jepsen.evidence.Evidence;
 import io.holdfast.jepsen.evidence.EvidenceFolder;
 import io.holdfast.jepsen.network.NetworkHost;
 import io.holdfast.jepsen.process.JavaCommand;
-import io.holdfast.jepsen.process.RedisServer;
+import io.holdfast.support.server.RedisServer;
 import io.holdfast.jepsen.resource.NumberService;
 import java.io.IOException;
 import java.nio.file.Files;

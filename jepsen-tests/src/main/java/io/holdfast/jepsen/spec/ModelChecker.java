@@ -1,7 +1,7 @@
 package io.holdfast.jepsen.spec;
 
 import io.holdfast.jepsen.process.JavaCommand;
-import io.holdfast.jepsen.process.Reaper;
+import io.holdfast.support.server.Reaper;
 import io.holdfast.statemachine.disk.Folders;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

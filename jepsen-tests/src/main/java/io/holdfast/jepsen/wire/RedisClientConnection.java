@@ -1,5 +1,6 @@
 package io.holdfast.jepsen.wire;
 
+import io.holdfast.support.client.RespClient;
 import com.google.protobuf.ByteString;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -20,9 +21,7 @@ public final class RedisClientConnection extends PipelinedConnection {
 
     /** {@return a command with these words in ASCII} */
     public static WireRequest command(List<String> words) {
-        StringBuilder text = new StringBuilder("*" + words.size() + "\r\n");
-        words.forEach(word -> text.append("$" + word.length() + "\r\n" + word + "\r\n"));
-        return WireRequest.of(ByteString.copyFromUtf8(text.toString()));
+        return WireRequest.of(ByteString.copyFromUtf8(RespClient.encode(words)));
     }
 
     @Override

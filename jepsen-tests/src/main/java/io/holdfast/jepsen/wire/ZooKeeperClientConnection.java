@@ -1,5 +1,6 @@
 package io.holdfast.jepsen.wire;
 
+import io.holdfast.support.client.JuteFrames;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
@@ -68,18 +69,7 @@ public final class ZooKeeperClientConnection extends PipelinedConnection {
     }
 
     private static WireRequest frame(Record... records) {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        try {
-            for (Record record : records) {
-                record.serialize(BinaryOutputArchive.getArchive(bytes), "record");
-            }
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        return WireRequest.of(ByteString.copyFrom(ByteBuffer.allocate(Integer.BYTES + bytes.size())
-                .putInt(bytes.size())
-                .put(bytes.toByteArray())
-                .array()));
+        return WireRequest.of(ByteString.copyFrom(JuteFrames.frame(records)));
     }
 
     private static ReplyHeader header(ByteString reply) throws IOException {

@@ -1,5 +1,6 @@
 package io.holdfast.jepsen.cluster;
 
+import io.holdfast.support.client.RespClient;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -107,7 +108,7 @@ class UpgradeIT {
     }
 
     private static String redis(NodeProcess node, List<String> command) {
-        return RedisLine.send(
+        return RespClient.lastReply(
                 node.listens().doorAddress("redis"), List.of(List.of("AUTH", HarnessToken.VALUE), command));
     }
 

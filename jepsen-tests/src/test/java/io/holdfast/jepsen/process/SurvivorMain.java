@@ -1,5 +1,6 @@
 package io.holdfast.jepsen.process;
 
+import io.holdfast.support.server.Reaper;
 import java.io.IOException;
 
 /** A JVM that starts a child as the harness does, prints its pid, and waits to be killed. */

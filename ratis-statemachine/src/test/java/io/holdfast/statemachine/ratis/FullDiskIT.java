@@ -1,5 +1,7 @@
 package io.holdfast.statemachine.ratis;
 
+import io.holdfast.support.server.SmallDisk;
+import static org.assertj.core.api.Assumptions.assumeThatCode;
 import static io.holdfast.statemachine.ratis.Replicas.PATIENCE;
 import static io.holdfast.statemachine.ratis.Replicas.acquire;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -39,7 +41,8 @@ class FullDiskIT {
     void startThree() throws Exception {
         // If the log of a leader fails, threads of Ratis end with exceptions.
         Awaitility.doNotCatchUncaughtExceptionsByDefault();
-        disk = SmallDisk.mount(folder.resolve(SMALL), 9);
+        disk = new SmallDisk(folder.resolve(SMALL));
+assumeThatCode(() -> disk.mount(9)).as("needs the right to mount a file system").doesNotThrowAnyException();
         replicas = Replicas.start(folder, 3);
         lead("n1"); // a leader with such a small disk transfers leadership at the first check
         awaitSavedTerm();

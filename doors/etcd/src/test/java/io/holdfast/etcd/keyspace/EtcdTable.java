@@ -8,7 +8,7 @@ import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
-import io.holdfast.door.testing.KeyspaceTable;
+import io.holdfast.support.door.KeyspaceTable;
 import io.holdfast.etcd.v1.EtcdCommand;
 import io.holdfast.etcd.v1.EtcdReply;
 import io.holdfast.etcd.v1.KeyValue;

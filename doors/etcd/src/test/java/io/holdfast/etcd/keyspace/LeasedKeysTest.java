@@ -1,6 +1,6 @@
 package io.holdfast.etcd.keyspace;
 
-import static io.holdfast.door.testing.KeyspaceTable.SECOND;
+import static io.holdfast.support.door.KeyspaceTable.SECOND;
 import static io.holdfast.etcd.keyspace.EtcdCommands.check;
 import static io.holdfast.etcd.keyspace.EtcdCommands.createIfMissing;
 import static io.holdfast.etcd.keyspace.EtcdCommands.delete;

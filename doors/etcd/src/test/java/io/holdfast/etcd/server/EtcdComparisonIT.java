@@ -1,5 +1,8 @@
 package io.holdfast.etcd.server;
 
+import io.holdfast.support.server.Servers;
+import io.holdfast.support.server.EtcdServers;
+import java.net.URI;
 import static io.holdfast.etcd.keyspace.KeyRange.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -63,26 +66,20 @@ class EtcdComparisonIT {
     @EnumSource
     @Execution(ExecutionMode.CONCURRENT)
     void the_door_answers_like_etcd(Protocol protocol, @TempDir Path folder) throws IOException, InterruptedException {
-        assumeTrue(
-                Stream.of(System.getenv("PATH").split(File.pathSeparator, -1))
-                        .anyMatch(path -> Files.isExecutable(Path.of(path, "etcd"))),
-                "etcd is not installed (Debian: apt-get install etcd-server), so answers cannot be compared");
-        int port = freePort();
-        Process etcd = startEtcd(folder, port);
-        try (InMemoryNode node = new InMemoryNode();
+        assumeTrue(EtcdServers.isInstalled(), "needs " + EtcdServers.NEEDS);
+EtcdServers etcd = new EtcdServers(folder, 1, Servers::freePort);
+etcd.start();
+int port = URI.create(etcd.endpoints().getFirst()).getPort();
+try (etcd; InMemoryNode node = new InMemoryNode();
                 EtcdTestClient real = new EtcdTestClient(protocol, port);
                 EtcdTestClient ours = new EtcdTestClient(protocol, node.port)) {
-            await().atMost(Duration.ofSeconds(60))
-                    .ignoreExceptions()
-                    .until(() -> real.http("/health").getResponseCode() == 200);
+            
             for (long seed = SEED + (protocol == Protocol.GRPC ? 0 : 1); seed < SEED + SEQUENCES; seed += 2) {
                 // A restart takes longer as the history grows.
                 Runnable restart = seed < SEED + 100 || seed % 100 < 2 ? node::restart : () -> {};
                 compare(new Sequence(real, seed), new Sequence(ours, seed), seed, restart);
             }
-        } finally {
-            etcd.destroyForcibly().waitFor();
-        }
+        } 
     }
 
     private static void compare(Sequence real, Sequence ours, long seed, Runnable restart) {
@@ -215,25 +212,5 @@ class EtcdComparisonIT {
         }
     }
 
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0)) {
-            return socket.getLocalPort();
-        }
-    }
-
-    private static Process startEtcd(Path folder, int port) throws IOException {
-        String clients = "http://127.0.0.1:" + port;
-        String peers = "http://127.0.0.1:" + freePort();
-        return new ProcessBuilder(
-                        "etcd",
-                        "--data-dir=" + folder.resolve("data"),
-                        "--listen-client-urls=" + clients,
-                        "--advertise-client-urls=" + clients,
-                        "--listen-peer-urls=" + peers,
-                        "--initial-advertise-peer-urls=" + peers,
-                        "--initial-cluster=default=" + peers)
-                .redirectErrorStream(true)
-                .redirectOutput(folder.resolve("etcd.log").toFile())
-                .start();
-    }
+    
 }

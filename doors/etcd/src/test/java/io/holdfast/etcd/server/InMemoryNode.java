@@ -1,5 +1,7 @@
 package io.holdfast.etcd.server;
 
+import io.holdfast.support.door.FakeNode;
+import io.holdfast.etcd.keyspace.EtcdKeyspace;
 import com.sun.management.ThreadMXBean;
 import io.holdfast.core.command.Applied;
 import io.holdfast.core.command.Command;
@@ -17,7 +19,7 @@ import io.holdfast.door.FrontDoor.Refusal;
 import io.holdfast.door.NodeMemory;
 import io.holdfast.door.OpenDoor;
 import io.holdfast.door.RequestClass;
-import io.holdfast.door.testing.FakeDoorClient;
+import io.holdfast.support.door.FakeDoorClient;
 import io.holdfast.etcd.keyspace.EtcdTable;
 import io.holdfast.etcd.keyspace.KeyRange;
 import io.holdfast.etcd.v1.EtcdCommand;
@@ -44,17 +46,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 
 /** The real door and the real lock table on a port, without Raft. Lease time stands still unless a test moves it. */
-final class InMemoryNode implements DoorContext, DoorCluster, AutoCloseable {
-    static final int MAX_COMMAND_BYTES = 255 << 10;
-
-    final EtcdTable store;
-
-    /** The callers by their access tokens. If there is any, each call needs one. */
-    final Map<String, DoorCaller> callers = new ConcurrentHashMap<>();
-
-    final List<String> audit = new CopyOnWriteArrayList<>();
-    final NodeMemory buffers = new NodeMemory(32L << 20);
-    final int port;
+final class InMemoryNode extends FakeNode<EtcdTable> implements DoorCluster, AutoCloseable {
+ final int port;
 
     final AtomicLong reads = new AtomicLong();
 
@@ -92,17 +85,14 @@ final class InMemoryNode implements DoorContext, DoorCluster, AutoCloseable {
     }
 
     InMemoryNode(int featureLevel) {
-        store = new EtcdTable(featureLevel);
+        super(new EtcdTable(featureLevel), EtcdKeyspace.TYPE);
         Channel server = new ServerBootstrap()
                 .group(threads)
                 .channel(NioServerSocketChannel.class)
                 .childHandler(new ChannelInitializer<>() {
                     @Override
                     protected void initChannel(Channel channel) {
-                        // It is never closed, so that tests see bytes that the door does not return.
-                        door.serve(channel, new Client(buffers.open(() -> {
-                            var unused = channel.close();
-                        })));
+                        door.serve(channel, new Client(openAccount(channel)));
                     }
                 })
                 .bind("127.0.0.1", 0)
@@ -183,32 +173,7 @@ final class InMemoryNode implements DoorContext, DoorCluster, AutoCloseable {
     @Override
     public synchronized <T> T readHere(Function<HostedKeyspace, T> query) {
         reads.incrementAndGet();
-        return query.apply(store.keyspace());
-    }
-
-    @Override
-    public <T> T get(DoorSetting<T> setting) {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public synchronized int featureLevel() {
-        return store.table.featureLevel();
-    }
-
-    @Override
-    public OptionalLong firstToken() {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public int maxCommandBytes() {
-        return MAX_COMMAND_BYTES;
-    }
-
-    @Override
-    public void onMessageThread(Runnable task) {
-        throw new UnsupportedOperationException();
+        return super.readHere(query);
     }
 
     @Override

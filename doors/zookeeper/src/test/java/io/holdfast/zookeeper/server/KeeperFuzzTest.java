@@ -1,5 +1,6 @@
 package io.holdfast.zookeeper.server;
 
+import io.holdfast.support.client.JuteFrames;
 import static io.holdfast.zookeeper.protocol.KeeperError.SYSTEM_ERROR;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -46,7 +47,7 @@ class KeeperFuzzTest {
                         ? new RandomRequests.Call(OpCode.setWatches2, requests.watches(0), null)
                         : requests.next();
                 byte[] frame =
-                        damage(WireClient.frame(new RequestHeader(xid, call.opCode()), call.request()), 12, random);
+                        damage(JuteFrames.frame(new RequestHeader(xid, call.opCode()), call.request()), 12, random);
                 int split = random.nextInt(frame.length);
                 client.write(Arrays.copyOf(frame, split));
                 client.write(Arrays.copyOfRange(frame, split, frame.length));
@@ -66,10 +67,10 @@ class KeeperFuzzTest {
         RandomRequests requests = new RandomRequests(random, "/missing");
         for (int i = 0; i < 10 * SEEDS; i++) {
             WireClient client = new WireClient(WireClient.wire(node));
-            byte[] handshake = WireClient.frame(new ConnectRequest(0, 0, 1, 0, new byte[16], false));
+            byte[] handshake = JuteFrames.frame(new ConnectRequest(0, 0, 1, 0, new byte[16], false));
             client.write(random.nextBoolean() ? handshake : damage(handshake, 0, random));
             RandomRequests.Call call = requests.next();
-            client.write(damage(WireClient.frame(new RequestHeader(1, call.opCode()), call.request()), 0, random));
+            client.write(damage(JuteFrames.frame(new RequestHeader(1, call.opCode()), call.request()), 0, random));
             client.disconnect();
             node.reload();
         }
@@ -132,7 +133,7 @@ class KeeperFuzzTest {
             node.pass(Duration.ofHours(2));
             node.pass(Duration.ofHours(2));
 
-            assertThat(node.table.lockCount()).as("seed %d", seed).isZero();
+            assertThat(node.store.table.lockCount()).as("seed %d", seed).isZero();
             assertThat(((TreeKeyspace) node.keyspace()).figures().gates())
                     .as("seed %d", seed)
                     .isZero();

@@ -54,7 +54,7 @@ class KeeperLimitsTest {
 
     @Test
     void in_a_full_store_a_multi_changes_nothing_and_a_client_can_connect_and_delete() {
-        node.apply(new Command.SetLimit(Limit.STORE_MIB, 1, node.request()));
+        node.apply(new Command.SetLimit(Limit.STORE_MIB, 1, node.store.request()));
         int created = 0;
         while (client.tryCreate("/" + "x".repeat(4_000) + created, PERSISTENT) == 0) {
             created++;
@@ -68,8 +68,8 @@ class KeeperLimitsTest {
                 .contains(SYSTEM_ERROR);
 
         assertThat(client.takeEvents()).isEmpty();
-        assertThat(node.table.lockCount()).isZero();
-        node.apply(new Command.SetLimit(Limit.STORE_MIB, 0, node.request()));
+        assertThat(node.store.table.lockCount()).isZero();
+        node.apply(new Command.SetLimit(Limit.STORE_MIB, 0, node.store.request()));
         assertThat(WireClient.of(node).delete("/" + "x".repeat(4_000) + 0)).isZero();
     }
 
@@ -77,7 +77,7 @@ class KeeperLimitsTest {
     void a_multi_that_exceeds_its_budget_changes_nothing() {
         List<String> prefixes =
                 IntStream.range(0, 3_000).mapToObj(i -> i == 0 ? "" : "x" + i).toList();
-        node.principals.put("token", new DoorCaller("shop", "shop", false, prefixes, prefixes));
+        node.callers.put("token", new DoorCaller("shop", "shop", false, prefixes, prefixes));
         client.auth("shop:token");
 
         assertThat(client.multi(Collections.nCopies(1_000, Op.setData("/", new byte[0], -1))))
@@ -89,7 +89,7 @@ class KeeperLimitsTest {
 
     @Test
     void the_limits_of_the_lock_table_apply() {
-        node.apply(new Command.SetLimit(Limit.WAITERS_PER_LOCK, 1, node.request()));
+        node.apply(new Command.SetLimit(Limit.WAITERS_PER_LOCK, 1, node.store.request()));
         client.create("/job", PERSISTENT);
 
         assertThat(IntStream.range(0, 3).map(i -> client.tryCreate("/job/lock-", EPHEMERAL_SEQUENTIAL)))
@@ -107,10 +107,10 @@ class KeeperLimitsTest {
 
         node.pass(Duration.ofMinutes(1));
 
-        assertThat(node.holders("job")).isEmpty();
-        assertThat(node.table.lockCount()).isOne();
+        assertThat(node.store.holders("job")).isEmpty();
+        assertThat(node.store.table.lockCount()).isOne();
         node.pass(Duration.ZERO);
-        assertThat(node.table.lockCount()).isZero();
+        assertThat(node.store.table.lockCount()).isZero();
     }
 
     @Test

@@ -49,7 +49,7 @@ class KeeperPermissionsTest {
     }
 
     private void allow(String name, String prefix) {
-        node.principals.put(
+        node.callers.put(
                 name + "-token", new DoorCaller(name, name, prefix.isEmpty(), List.of(prefix), List.of(prefix)));
     }
 
@@ -79,7 +79,7 @@ class KeeperPermissionsTest {
 
         shop.multi(List.of(Op.check("/orders", -1), Op.delete("/orders/1", -1)));
 
-        assertThat(node.holders("orders/1")).isEmpty();
+        assertThat(node.store.holders("orders/1")).isEmpty();
     }
 
     private static int create(WireClient client, String path, CreateMode mode, List<ACL> acl) {
@@ -94,7 +94,7 @@ class KeeperPermissionsTest {
     @Test
     void a_holder_whose_token_was_removed_is_disconnected_until_it_learns_of_the_expiry() {
         WireClient shop = holder();
-        node.principals.remove("shop-token");
+        node.callers.remove("shop-token");
 
         assertClosedWithoutReply(shop.resume(node), "shop:shop-token");
         node.pass(Duration.ofMillis(WireClient.TIMEOUT_MILLIS));
@@ -104,7 +104,7 @@ class KeeperPermissionsTest {
 
     @Test
     void a_holder_with_credentials_for_zookeeper_continues_after_the_first_principal_is_created() {
-        node.principals.clear();
+        node.callers.clear();
         WireClient early = as("old");
         early.create("/job", EPHEMERAL);
         createPrincipals();
@@ -118,7 +118,7 @@ class KeeperPermissionsTest {
     }
 
     private void useCertificateOf(String name) {
-        node.certificate = Optional.ofNullable(node.principals.get(name + "-token"));
+        node.certificate = Optional.ofNullable(node.callers.get(name + "-token"));
     }
 
     @Test
@@ -134,7 +134,7 @@ class KeeperPermissionsTest {
             node.pass(Duration.ofMillis(WireClient.TIMEOUT_MILLIS / 4));
         }
 
-        assertThat(node.holders("orders/1")).hasSize(1);
+        assertThat(node.store.holders("orders/1")).hasSize(1);
     }
 
     @Test
@@ -193,7 +193,7 @@ class KeeperPermissionsTest {
                         mail.delete("/orders/own/open"),
                         mail.delete("/orders/leaf")))
                 .containsOnly(NO_AUTH);
-        assertThat(node.holders("orders/leader").getFirst().terms().value()).isEmpty();
+        assertThat(node.store.holders("orders/leader").getFirst().terms().value()).isEmpty();
         assertThat(List.of(shop.data("/orders/own"), as("ops").data("/orders/own")))
                 .containsOnly("x");
         assertThat(shop.call(OpCode.getACL, new GetACLRequest("/orders/own"))
@@ -216,7 +216,7 @@ class KeeperPermissionsTest {
 
     @Test
     void the_acl_of_a_creator_without_a_name_is_refused() {
-        node.principals.clear();
+        node.callers.clear();
 
         assertThat(create(as("old"), "/a", PERSISTENT, ZooDefs.Ids.CREATOR_ALL_ACL))
                 .isEqualTo(INVALID_ACL);
@@ -304,7 +304,7 @@ class KeeperPermissionsTest {
     @Test
     void a_session_moves_only_for_its_own_principal() {
         WireClient shop = holder();
-        node.table = node.copy();
+        node.store.table = node.store.copy();
 
         WireClient mail = shop.resume(node);
         assertClosedWithoutReply(mail, "mail:mail-token");
@@ -320,7 +320,7 @@ class KeeperPermissionsTest {
     @Test
     void a_client_whose_token_was_removed_cannot_keep_its_lock_with_pings_or_handshakes() {
         WireClient shop = holder();
-        node.principals.remove("shop-token");
+        node.callers.remove("shop-token");
         shop.send(OpCode.ping);
         assertThat(shop.receive()).isEmpty();
         assertThat(shop.isOpen()).isFalse();
@@ -330,7 +330,7 @@ class KeeperPermissionsTest {
             node.pass(Duration.ofMillis(WireClient.TIMEOUT_MILLIS / 3));
         }
 
-        assertThat(node.holders("orders/1")).isEmpty();
+        assertThat(node.store.holders("orders/1")).isEmpty();
     }
 
     @Test
@@ -349,7 +349,7 @@ class KeeperPermissionsTest {
         WireClient narrowed = as("mail");
         removed.call(OpCode.addWatch, new AddWatchRequest("/orders", 1));
         narrowed.watch("/orders/2");
-        node.principals.remove("shop-token");
+        node.callers.remove("shop-token");
         allow("mail", "stock/");
 
         as("ops").create("/orders/2", PERSISTENT);
@@ -362,7 +362,7 @@ class KeeperPermissionsTest {
 
     @Test
     void watches_from_before_the_first_access_token_do_not_pass_to_a_principal() {
-        node.principals.clear();
+        node.callers.clear();
         WireClient early = WireClient.of(node);
         early.call(OpCode.addWatch, new AddWatchRequest("/", 1));
         createPrincipals();

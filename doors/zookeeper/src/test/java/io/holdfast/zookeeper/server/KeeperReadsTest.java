@@ -33,14 +33,14 @@ class KeeperReadsTest {
     void reads_after_the_first_command_write_nothing() {
         client.create("/a", PERSISTENT, "one");
         int before = node.commands;
-        String digest = node.table.digest();
+        String digest = node.store.table.digest();
 
         assertThat(client.data("/a")).isEqualTo("one");
         assertThat(client.children("/")).contains("a");
         assertThat(client.exists("/b")).isFalse();
 
         assertThat(node.commands).isEqualTo(before);
-        assertThat(node.table.digest()).isEqualTo(digest);
+        assertThat(node.store.table.digest()).isEqualTo(digest);
     }
 
     @Test
@@ -205,10 +205,10 @@ class KeeperReadsTest {
         client.disconnect();
 
         passInSteps(TIMEOUT.minusMillis(250));
-        assertThat(node.holders("job")).hasSize(1);
+        assertThat(node.store.holders("job")).hasSize(1);
         passInSteps(Duration.ofMillis(500));
 
-        assertThat(node.holders("job")).isEmpty();
+        assertThat(node.store.holders("job")).isEmpty();
     }
 
     @Test
@@ -240,7 +240,7 @@ class KeeperReadsTest {
         WireClient holder = WireClient.of(node);
         holder.create("/holder", EPHEMERAL);
         client.create("/waiter", EPHEMERAL);
-        LockTable backup = node.copy();
+        LockTable backup = node.store.copy();
         holder.delete("/holder");
         assertThat(client.exists("/holder")).isFalse();
         client.disconnect();

@@ -1,5 +1,6 @@
 package io.holdfast.zookeeper.server;
 
+import io.holdfast.support.client.JuteFrames;
 import static io.holdfast.zookeeper.server.WireClient.creation;
 import static org.apache.zookeeper.CreateMode.CONTAINER;
 import static org.apache.zookeeper.CreateMode.EPHEMERAL;
@@ -37,11 +38,11 @@ class KeeperSessionsTest {
         client.disconnect();
 
         node.pass(TIMEOUT.minusNanos(1));
-        assertThat(node.holders("job")).hasSize(1);
-        assertThat(node.table.nextDeadlineNanos()).hasValue(node.table.clockNanos() + 1);
+        assertThat(node.store.holders("job")).hasSize(1);
+        assertThat(node.store.table.nextDeadlineNanos()).hasValue(node.store.table.clockNanos() + 1);
         node.pass(Duration.ofNanos(1));
 
-        assertThat(node.holders("job")).isEmpty();
+        assertThat(node.store.holders("job")).isEmpty();
         WireClient late = client.resume(node);
         assertThat(late.session.getTimeOut()).isZero();
         assertThat(late.session.getSessionId()).isZero();
@@ -59,7 +60,7 @@ class KeeperSessionsTest {
 
     @Test
     void an_old_client_gets_no_read_only_flag() throws Exception {
-        byte[] frame = WireClient.frame(new ConnectRequest(0, 0, 1, 0, new byte[16], false));
+        byte[] frame = JuteFrames.frame(new ConnectRequest(0, 0, 1, 0, new byte[16], false));
         frame[3]--;
         WireClient.Wire wire = WireClient.wire(node);
         wire.write(Arrays.copyOf(frame, frame.length - 1));
@@ -262,7 +263,7 @@ class KeeperSessionsTest {
 
     @Test
     void a_client_does_not_resume_a_session_from_a_backup_that_lacks_its_lock() {
-        LockTable backup = node.copy();
+        LockTable backup = node.store.copy();
         client.create("/job", EPHEMERAL);
         client.disconnect();
         node.restore(backup);
@@ -286,7 +287,7 @@ class KeeperSessionsTest {
         ofLevel.pass(Duration.ofSeconds(seconds - 1));
         assertThat(user.watch("/used")).isTrue();
 
-        ofLevel.table = ofLevel.copy();
+        ofLevel.store.table = ofLevel.store.copy();
         ofLevel.pass(Duration.ofSeconds(1));
 
         assertThat(user.takeEvents()).containsExactly("NodeDeleted /used");

@@ -37,7 +37,7 @@ class LeaderValuesTest {
     }
 
     private String value() {
-        return node.holders("job").getFirst().terms().value();
+        return node.store.holders("job").getFirst().terms().value();
     }
 
     private void campaign(String name, String owner, String value) {

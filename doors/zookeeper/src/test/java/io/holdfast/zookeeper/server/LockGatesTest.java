@@ -40,8 +40,8 @@ class LockGatesTest {
     }
 
     private HoldView holder(String lock) {
-        assertThat(node.holders(lock)).hasSize(1);
-        return node.holders(lock).getFirst();
+        assertThat(node.store.holders(lock)).hasSize(1);
+        return node.store.holders(lock).getFirst();
     }
 
     @Test
@@ -95,7 +95,7 @@ class LockGatesTest {
         assertThat(List.of(client.delete(gate), client.setData(gate, new byte[0])))
                 .containsOnly(NO_AUTH);
         client.watch(gate);
-        node.table = node.copy();
+        node.store.table = node.store.copy();
         node.release("job", "java");
         assertThat(client.takeEvents()).containsExactly("NodeDeleted " + gate);
         assertThat(client.stat(own).getMzxid())
@@ -121,7 +121,7 @@ class LockGatesTest {
         assertThat(client.multi(List.of(createOp("/job/" + prefix, EPHEMERAL_SEQUENTIAL))))
                 .containsExactly(BAD_ARGUMENTS);
         assertThat(client.children("/job")).isEmpty();
-        assertThat(node.table.waiterCount()).isZero();
+        assertThat(node.store.table.waiterCount()).isZero();
 
         node.release("job", "java");
         client.create("/job/" + prefix, EPHEMERAL_SEQUENTIAL);
@@ -147,7 +147,7 @@ class LockGatesTest {
         assertThat(nodes.subList(1, 5).stream().map(it -> client.stat(it).getMzxid()))
                 .isSorted();
         long first = client.stat(nodes.get(1)).getMzxid();
-        assertThat(node.table.checkToken(new LockName("job"), new FencingToken(first)))
+        assertThat(node.store.table.checkToken(new LockName("job"), new FencingToken(first)))
                 .isInstanceOf(TokenStatus.Current.class);
 
         client.delete(nodes.get(1));
@@ -166,7 +166,7 @@ class LockGatesTest {
         next.create("/job/latch-", EPHEMERAL_SEQUENTIAL);
         next.watch(held);
 
-        node.apply(new Command.Revoke(new LockName("job"), holder("job").token(), node.request(), 1, "test", "ops"));
+        node.apply(new Command.Revoke(new LockName("job"), holder("job").token(), node.store.request(), 1, "test", "ops"));
         node.pass(Duration.ofNanos(1));
 
         assertThat(next.takeEvents()).containsExactly("NodeDeleted " + held);
@@ -179,7 +179,7 @@ class LockGatesTest {
         next.watch("/job/1");
 
         node.apply(
-                new Command.Revoke(new LockName("job/1"), holder("job/1").token(), node.request(), 1, "test", "ops"));
+                new Command.Revoke(new LockName("job/1"), holder("job/1").token(), node.store.request(), 1, "test", "ops"));
         node.pass(Duration.ofNanos(1));
 
         assertThat(next.takeEvents()).containsExactly("NodeDeleted /job/1");
@@ -202,7 +202,7 @@ class LockGatesTest {
         client.create("/job/a__READ__", EPHEMERAL_SEQUENTIAL);
 
         assertThat(client.children("/job")).hasSize(1);
-        assertThat(node.holders("job")).hasSize(2);
+        assertThat(node.store.holders("job")).hasSize(2);
     }
 
     @Test
@@ -226,7 +226,7 @@ class LockGatesTest {
     void a_writer_that_has_lost_its_lock_gets_no_read_lock_and_no_new_token() {
         client.create("/job/a-__WRIT__", EPHEMERAL_SEQUENTIAL);
         node.acquire("job", "java");
-        node.apply(new Command.Revoke(new LockName("job"), holder("job").token(), node.request(), 0, "test", "ops"));
+        node.apply(new Command.Revoke(new LockName("job"), holder("job").token(), node.store.request(), 0, "test", "ops"));
 
         assertThat(client.tryCreate("/job/b-__READ__0000000000", EPHEMERAL)).isEqualTo(NO_AUTH);
 
@@ -292,14 +292,14 @@ class LockGatesTest {
         Duration grace = Duration.ofSeconds(2);
 
         node.apply(new Command.Revoke(
-                new LockName("job"), holder("job").token(), node.request(), grace.toNanos(), "test", "ops"));
+                new LockName("job"), holder("job").token(), node.store.request(), grace.toNanos(), "test", "ops"));
 
         assertThat(client.takeEvents()).containsExactly("NodeDataChanged " + own);
         assertThat(client.data(own)).isEqualTo("__REVOKE__");
         client.watch(own);
         node.pass(grace);
         assertThat(client.takeEvents()).containsExactly("NodeDeleted " + own);
-        assertThat(node.table.lockCount()).isZero();
+        assertThat(node.store.table.lockCount()).isZero();
     }
 
     @Test
@@ -315,8 +315,8 @@ class LockGatesTest {
                         createOp("/busy", EPHEMERAL))))
                 .containsExactly(0, 0, NODE_EXISTS);
 
-        assertThat(node.holders("held")).hasSize(1);
-        assertThat(node.holders("job")).isEmpty();
+        assertThat(node.store.holders("held")).hasSize(1);
+        assertThat(node.store.holders("job")).isEmpty();
         assertThat(client.takeEvents()).as("a gate to wait for").containsExactly("NodeCreated /busy");
         node.release("busy", "java");
         assertThat(client.delete("/busy")).isEqualTo(NO_NODE);
@@ -342,7 +342,7 @@ class LockGatesTest {
         node.pass(Duration.ofMillis(WireClient.TIMEOUT_MILLIS));
 
         assertThat(WireClient.of(node).children("/job")).isEmpty();
-        assertThat(node.table.waiterCount()).isZero();
+        assertThat(node.store.table.waiterCount()).isZero();
     }
 
     @Test
@@ -350,6 +350,6 @@ class LockGatesTest {
         client.create("/" + "x".repeat(513), EPHEMERAL);
         client.create("/lock-", EPHEMERAL_SEQUENTIAL);
 
-        assertThat(node.table.lockCount()).isZero();
+        assertThat(node.store.table.lockCount()).isZero();
     }
 }

@@ -1,5 +1,6 @@
 package io.holdfast.zookeeper.server;
 
+import io.holdfast.support.door.FakeNode;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.LockTable;
@@ -26,8 +27,8 @@ import io.holdfast.door.DoorContext;
 import io.holdfast.door.DoorSetting;
 import io.holdfast.door.NodeMemory;
 import io.holdfast.door.RequestClass;
-import io.holdfast.door.testing.FakeDoorClient;
-import io.holdfast.door.testing.KeyspaceTable;
+import io.holdfast.support.door.FakeDoorClient;
+import io.holdfast.support.door.KeyspaceTable;
 import io.holdfast.zookeeper.tree.TreeKeyspace;
 import io.holdfast.zookeeper.tree.TreeReply;
 import io.netty.buffer.UnpooledByteBufAllocator;
@@ -51,16 +52,13 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** A node in memory and in virtual time: a lock table, the door, and a log that a test can stop. */
-final class MemoryNode extends KeyspaceTable implements DoorContext {
+final class MemoryNode extends FakeNode<KeyspaceTable> {
     static final int MAX_REQUEST_BYTES = 64 << 10;
 
     /** Tests leave replies unread, which is no leak. */
     private static final UnpooledByteBufAllocator NOT_TRACKED = new UnpooledByteBufAllocator(false, true);
 
-    /** The principals by access token. If there is any, clients need credentials. */
-    final Map<String, DoorCaller> principals = new HashMap<>();
-
-    final List<String> audit = new ArrayList<>();
+    
 
     /** The commands that are submitted, but not applied yet. */
     final Deque<Submitted> log = new ArrayDeque<>();
@@ -74,13 +72,11 @@ final class MemoryNode extends KeyspaceTable implements DoorContext {
     /** The caller of connections that do not log in, as if they had its certificate. */
     Optional<DoorCaller> certificate = Optional.empty();
 
-    /** A closed connection keeps its account, so that tests see bytes that the door does not return. */
-    NodeMemory buffers = new NodeMemory(32L << 20);
+    
 
     int commands;
 
-    /** Empty keeps all reads in the log. */
-    OptionalLong firstToken = OptionalLong.of(0);
+    
 
     /** The linearizable reads that wait for the leader. */
     final Deque<Runnable> reads = new ArrayDeque<>();
@@ -104,9 +100,9 @@ final class MemoryNode extends KeyspaceTable implements DoorContext {
     }
 
     MemoryNode(int featureLevel, KeeperSettings settings) {
-        super(featureLevel, List.of(TreeKeyspace.TYPE));
+        super(new KeyspaceTable(featureLevel, List.of(TreeKeyspace.TYPE)), TreeKeyspace.TYPE);
         timer.freezeTime();
-        door = new KeeperConnections(this, settings, () -> nowNanos);
+        door = new KeeperConnections(this, settings, () -> store.nowNanos);
     }
 
     EmbeddedChannel connect() {
@@ -114,9 +110,7 @@ final class MemoryNode extends KeyspaceTable implements DoorContext {
         channel.freezeTime();
         channel.config().setAllocator(NOT_TRACKED);
         channels.add(channel);
-        door.serve(channel, new Client(buffers.open(() -> {
-            var unused = channel.close();
-        })));
+        door.serve(channel, new Client(openAccount(channel)));
         return channel;
     }
 
@@ -136,7 +130,7 @@ final class MemoryNode extends KeyspaceTable implements DoorContext {
     }
 
     void pass(Duration time) {
-        nowNanos += time.toNanos();
+        store.nowNanos += time.toNanos();
         channels.forEach(channel -> channel.advanceTimeBy(time.toNanos(), TimeUnit.NANOSECONDS));
         if (!isStopped) {
             deliver(List.of(), null);
@@ -146,7 +140,7 @@ final class MemoryNode extends KeyspaceTable implements DoorContext {
 
     /** Applies an entry with a later lease time, before any timer of this node is due. */
     void applyAhead(Duration time) {
-        nowNanos += time.toNanos();
+        store.nowNanos += time.toNanos();
         deliver(List.of(), null);
         settle();
     }
@@ -164,8 +158,8 @@ final class MemoryNode extends KeyspaceTable implements DoorContext {
 
     /** Applies an entry, and passes its messages and its reply on in the order of a real node. */
     private void deliver(List<Command> entry, @Nullable CompletableFuture<Bytes> receiver) {
-        wallMillis = 1_000 + table.appliedIndex();
-        Applied applied = applyEntry(entry);
+        store.wallMillis = 1_000 + store.table.appliedIndex();
+        Applied applied = store.applyEntry(entry);
         applied.messages().stream().filter(it -> it.command() < 0).forEach(it -> door.onMessage(it.content()));
         if (receiver != null) {
             Outcome.KeyspaceReply reply =
@@ -179,7 +173,7 @@ final class MemoryNode extends KeyspaceTable implements DoorContext {
 
     /** Takes a lock, or waits for it, as a client that does not use this door. */
     void acquire(String name, String owner, HoldTerms terms) {
-        apply(acquireCommand(name, owner, terms));
+        apply(store.acquireCommand(name, owner, terms));
     }
 
     void acquire(String name, String owner) {
@@ -187,65 +181,38 @@ final class MemoryNode extends KeyspaceTable implements DoorContext {
     }
 
     void release(String name, String owner) {
-        apply(releaseCommand(name, owner));
+        apply(store.releaseCommand(name, owner));
     }
 
     void proclaim(String name, String owner, String value) {
         apply(new Command.Proclaim(
-                new LeaseOwner.OneShot(owner), new LockName(name), request(), Optional.empty(), value));
+                new LeaseOwner.OneShot(owner), new LockName(name), store.request(), Optional.empty(), value));
     }
 
-    HostedKeyspace keyspace() {
-        return table.keyspace(TreeKeyspace.TYPE);
-    }
+    
 
     /** Continues from a backup, with greater tokens than those of the lost history. */
     void restore(LockTable backup) {
-        long index = table.appliedIndex() + 1;
+        long index = store.table.appliedIndex() + 1;
         firstToken = OptionalLong.of(index * FencingToken.PER_ENTRY);
-        table = backup;
-        var unused = table.apply(new Position(index, nowNanos, 1_000 + index), List.of());
+        store.table = backup;
+        var unused = store.table.apply(new Position(index, store.nowNanos, 1_000 + index), List.of());
     }
 
     /**
      * Checks that the whole table can be restored from its images, and from the changes that these calls have saved.
-     * Continues with the latter. A test that uses this must not use {@link #copy}.
+     * Continues with the latter. A test that uses this must not use {@link KeyspaceTable#copy}.
      */
     void reload() {
-        Changes changes = table.takeChanges();
+        Changes changes = store.table.takeChanges();
         changes.gone().forEach(saved::remove);
         changes.present().forEach(image -> saved.put(image.key(), image));
         changes.forgotten().forEach(it -> saved.subMap(it.from(), it.to()).clear());
-        List<Object> expected = List.of(table.digest(), table.bytes());
-        for (Iterable<Image> images : List.of(table.images(), saved.values())) {
-            table = LockTable.restore(Limits.DEFAULT, changes.store(), images, List.of(TreeKeyspace.TYPE));
-            assertThat(List.<Object>of(table.digest(), table.bytes())).isEqualTo(expected);
+        List<Object> expected = List.of(store.table.digest(), store.table.bytes());
+        for (Iterable<Image> images : List.of(store.table.images(), saved.values())) {
+            store.table = LockTable.restore(Limits.DEFAULT, changes.store(), images, List.of(TreeKeyspace.TYPE));
+            assertThat(List.<Object>of(store.table.digest(), store.table.bytes())).isEqualTo(expected);
         }
-    }
-
-    @Override
-    public <T> T get(DoorSetting<T> setting) {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public int featureLevel() {
-        return table.featureLevel();
-    }
-
-    @Override
-    public OptionalLong firstToken() {
-        return firstToken;
-    }
-
-    @Override
-    public int maxCommandBytes() {
-        return 255 << 10;
-    }
-
-    @Override
-    public void onMessageThread(Runnable task) {
-        timer.eventLoop().execute(task);
     }
 
     @Override
@@ -264,15 +231,12 @@ final class MemoryNode extends KeyspaceTable implements DoorContext {
         return log.getLast().reply;
     }
 
-    @Override
-    public <T> T readHere(Function<HostedKeyspace, T> query) {
-        return query.apply(keyspace());
-    }
+    
 
     private final class Client extends FakeDoorClient {
 
         Client(NodeMemory.Account account) {
-            super(account, principals);
+            super(account, callers);
         }
 
         @Override
@@ -296,7 +260,7 @@ final class MemoryNode extends KeyspaceTable implements DoorContext {
                 RequestClass requestClass,
                 CompletableFuture<Bytes> reply) {
             Bytes encoded = command.apply(caller().orElseThrow());
-            Runnable read = () -> reply.complete(keyspace().query(table.clockNanos(), encoded, Budget.strict()));
+            Runnable read = () -> reply.complete(keyspace().query(store.table.clockNanos(), encoded, Budget.strict()));
             if (isLinearizable || !reads.isEmpty()) {
                 reads.add(read);
             } else {

@@ -139,7 +139,7 @@ final class RecipeHistory {
 
     private void stepOfNative(String name, String owner) {
         boolean holds =
-                node.holders(name).stream().anyMatch(it -> it.owner().toString().equals(owner));
+                node.store.holders(name).stream().anyMatch(it -> it.owner().toString().equals(owner));
         // A program that changes its protocol publishes the same value with both.
         String value = oneOf(random, List.of("", "host:80", oneOf(random, clients).id));
         int kind = random.nextInt(4);
@@ -151,7 +151,7 @@ final class RecipeHistory {
         } else if (kind == 0) {
             LeaseOwner other = new LeaseOwner.OneShot(NATIVES.get(1 - NATIVES.indexOf(owner)));
             long ttl = Duration.ofHours(1).toNanos();
-            node.apply(new Command.HandOff(self, new LockName(name), node.request(), Optional.empty(), other, ttl, ""));
+            node.apply(new Command.HandOff(self, new LockName(name), node.store.request(), Optional.empty(), other, ttl, ""));
         } else if (kind == 1) {
             node.proclaim(name, owner, value);
         } else {
@@ -161,11 +161,11 @@ final class RecipeHistory {
 
     /** A revoked holder does not count any more. Its token must stop it. */
     private void revoke(String name) {
-        List<HoldView> holders = node.holders(name);
+        List<HoldView> holders = node.store.holders(name);
         if (!holders.isEmpty()) {
             HoldView hold = oneOf(random, holders);
             steps.add("revoke " + hold.owner());
-            node.apply(new Command.Revoke(hold.name(), hold.token(), node.request(), 0, "test", "ops"));
+            node.apply(new Command.Revoke(hold.name(), hold.token(), node.store.request(), 0, "test", "ops"));
             for (RecipeClient client : clients) {
                 client.places.values().removeIf(it -> !it.path.isEmpty() && !client.wire.exists(it.path));
             }
@@ -203,7 +203,7 @@ final class RecipeHistory {
         for (String lock : LOCKS) {
             List<Believer> believers = believers(lock);
             require(believers.size() < 2 || believers.stream().allMatch(Believer::isReader), CONFLICT);
-            boolean isDelayed = node.table
+            boolean isDelayed = node.store.table
                     .lock(new LockName(nameInTable(lock)), 0)
                     .filter(it -> it.delayRemainingNanos() > 0)
                     .isPresent();
@@ -222,7 +222,7 @@ final class RecipeHistory {
     }
 
     private List<Believer> believers(String lock) {
-        List<HoldView> holders = node.holders(nameInTable(lock));
+        List<HoldView> holders = node.store.holders(nameInTable(lock));
         List<Believer> believers = new ArrayList<>();
         for (HoldView hold : holders) {
             if (NATIVES.contains(hold.owner().toString())) {
@@ -239,7 +239,7 @@ final class RecipeHistory {
                 boolean tableAgrees = (recipe.shape() != Recipe.Shape.SIBLINGS || client.places.size() == 1)
                         && holders.stream().anyMatch(it -> it.owner().toString().contains(session));
                 TokenStatus status =
-                        node.table.checkToken(new LockName(nameInTable(lock)), new FencingToken(stat.getMzxid()));
+                        node.store.table.checkToken(new LockName(nameInTable(lock)), new FencingToken(stat.getMzxid()));
                 require(
                         !tableAgrees || stat.getVersion() > 0 || status instanceof TokenStatus.Current,
                         "the lock table does not know the token of its holder");
@@ -256,7 +256,7 @@ final class RecipeHistory {
         for (boolean hasReleased = true; hasReleased; ) {
             hasReleased = false;
             for (String lock : LOCKS) {
-                for (HoldView hold : node.holders(nameInTable(lock))) {
+                for (HoldView hold : node.store.holders(nameInTable(lock))) {
                     if (NATIVES.contains(hold.owner().toString())) {
                         node.release(nameInTable(lock), hold.owner().toString());
                         hasReleased = true;
@@ -274,7 +274,7 @@ final class RecipeHistory {
             }
         }
         require(clients.stream().allMatch(it -> it.places.isEmpty()), "a client waits for ever");
-        require(node.table.lockCount() == 0, "a lock is left");
+        require(node.store.table.lockCount() == 0, "a lock is left");
         require(((TreeKeyspace) node.keyspace()).figures().gates() == 0, "a gate is left");
     }
 }

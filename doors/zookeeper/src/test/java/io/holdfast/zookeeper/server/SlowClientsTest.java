@@ -38,7 +38,7 @@ class SlowClientsTest {
             client.send(OpCode.ping);
         }
 
-        assertThat(node.holders("job")).hasSize(1);
+        assertThat(node.store.holders("job")).hasSize(1);
         setWritable(true);
         assertThat(client.receive().orElseThrow().xid()).isPositive();
     }
@@ -51,7 +51,7 @@ class SlowClientsTest {
             setWritable(true);
         }
 
-        assertThat(node.holders("job")).hasSize(1);
+        assertThat(node.store.holders("job")).hasSize(1);
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.holdfast.zookeeper.server;
 
+import static io.holdfast.support.client.JuteFrames.frame;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -132,7 +133,7 @@ final class WireClient {
 
     WireClient open(MemoryNode node) {
         sendHandshake(0, new byte[16], 0);
-        if (!node.principals.isEmpty()) {
+        if (!node.callers.isEmpty()) {
             node.pass(SessionBatches.INTERVAL);
         }
         assertThat(receiveHandshake()).as("has a session").isTrue();
@@ -144,7 +145,7 @@ final class WireClient {
         WireClient next = new WireClient(wire(node));
         next.lastZxid = lastZxid;
         next.sendHandshake(session.getSessionId(), session.getPasswd(), lastZxid);
-        if (!node.principals.isEmpty()) {
+        if (!node.callers.isEmpty()) {
             node.pass(SessionBatches.INTERVAL);
         }
         var unused = next.receiveHandshake();
@@ -161,20 +162,7 @@ final class WireClient {
         return read().map(frame -> decode(session, frame).getTimeOut() > 0).orElse(false);
     }
 
-    static byte[] frame(Record... records) {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        try {
-            for (Record record : records) {
-                record.serialize(BinaryOutputArchive.getArchive(bytes), "record");
-            }
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        return ByteBuffer.allocate(4 + bytes.size())
-                .putInt(bytes.size())
-                .put(bytes.toByteArray())
-                .array();
-    }
+    
 
     private static <R extends Record> R decode(R record, ByteBuffer body) {
         byte[] bytes = new byte[body.remaining()];

@@ -1,5 +1,6 @@
 package io.holdfast.zookeeper.server;
 
+import io.holdfast.support.client.JuteFrames;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -137,7 +138,7 @@ class ZooKeeperComparisonIT {
         /** Unlike ZooKeeper, the door refuses the read node of a writer that does not hold its lock. */
         private RandomRequests.Call nextComparable() {
             RandomRequests.Call call = requests.next();
-            return new String(WireClient.frame(call.request()), ISO_8859_1).contains("__READ__0")
+            return new String(JuteFrames.frame(call.request()), ISO_8859_1).contains("__READ__0")
                     ? nextComparable()
                     : call;
         }
@@ -244,7 +245,7 @@ class ZooKeeperComparisonIT {
                 case GetEphemeralsResponse it -> new TreeSet<>(it.getEphemerals()).toString();
                 case MultiResponse it ->
                     it.getResultList().stream().map(this::shown).toList().toString();
-                default -> Arrays.toString(WireClient.frame(response));
+                default -> Arrays.toString(JuteFrames.frame(response));
             };
         }
 

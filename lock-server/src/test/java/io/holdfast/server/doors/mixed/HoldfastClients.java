@@ -1,6 +1,6 @@
 package io.holdfast.server.doors.mixed;
 
-import static io.holdfast.door.testing.KeyspaceTable.SECOND;
+import static io.holdfast.support.door.KeyspaceTable.SECOND;
 
 import io.holdfast.core.command.Command;
 import io.holdfast.core.model.HoldMode;

@@ -11,7 +11,7 @@ import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.Position;
-import io.holdfast.door.testing.KeyspaceTable;
+import io.holdfast.support.door.KeyspaceTable;
 import io.holdfast.server.doors.NodeKeyspaces;
 import java.util.List;
 

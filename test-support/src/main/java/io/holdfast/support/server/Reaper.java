@@ -1,4 +1,4 @@
-package io.holdfast.jepsen.process;
+package io.holdfast.support.server;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -40,7 +40,8 @@ public final class Reaper {
         }
     }
 
-    public static void add(Process process) {
+    /** Has a process killed when this JVM ends. */
+public static void add(Process process) {
         send("add " + process.pid());
     }
 

@@ -1,4 +1,4 @@
-package io.holdfast.jepsen.network;
+package io.holdfast.support.server;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;

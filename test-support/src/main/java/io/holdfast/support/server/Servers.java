@@ -1,6 +1,11 @@
-package io.holdfast.bench.system;
+package io.holdfast.support.server;
 
-import io.holdfast.statemachine.disk.Folders;
+import java.net.ServerSocket;
+import org.awaitility.Awaitility;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import java.io.UncheckedIOException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,12 +18,12 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** The server processes of one lock service. Each has its own folder, with its output in {@code server.log}. */
+/** The server processes of one service. Each has its own folder, with its output in {@code server.log}. */
 public final class Servers {
     /** From this version on, Java warns when a library uses {@code sun.misc.Unsafe}, as Netty and Hazelcast do. */
     private static final int FIRST_WARNING_JAVA = 23;
 
-    private static final int STOP_SECONDS = 10;
+    
 
     private final Path folder;
 
@@ -26,7 +31,7 @@ public final class Servers {
     private final Map<String, Process> processes = new HashMap<>();
 
     /** Prepares servers whose folders are in this folder. Starts nothing. */
-    Servers(Path folder) {
+    public Servers(Path folder) {
         this.folder = folder;
     }
 
@@ -43,69 +48,80 @@ public final class Servers {
         return words;
     }
 
-    /** Deletes the data of an earlier run. */
-    void deleteData() throws IOException {
-        Folders.delete(folder);
-        Files.createDirectories(folder);
-    }
+    
 
     /** {@return the folder of one server, which is created if it does not exist} */
-    Path folder(String id) throws IOException {
+    public Path folder(String id) throws IOException {
         return Files.createDirectories(folder.resolve(id));
     }
 
-    synchronized void start(String id, List<String> command) throws IOException {
+    /** Starts a server in its folder. It ends with this process at the latest. */
+public synchronized void start(String id, List<String> command) throws IOException {
         Path home = folder(id);
-        processes.put(
-                id,
+        Process started =
                 new ProcessBuilder(command)
                         .directory(home.toFile())
                         .redirectErrorStream(true)
                         .redirectOutput(ProcessBuilder.Redirect.appendTo(
                                 home.resolve("server.log").toFile()))
-                        .start());
+                        .start();
+Reaper.add(started);
+processes.put(id, started);
     }
 
-    synchronized boolean isRunning(String id) {
+    /** {@return whether a server was started and has not ended} */
+public synchronized boolean isRunning(String id) {
         return processes.containsKey(id) && processes.get(id).isAlive();
     }
 
     /** Sends SIGKILL to a server, and waits until it has ended. */
-    void kill(String id) throws InterruptedException {
+    public void kill(String id) {
         Process victim;
         synchronized (this) {
             victim = Objects.requireNonNull(processes.get(id), id);
         }
-        victim.destroyForcibly().waitFor();
+        victim.destroyForcibly().onExit().join();
+Reaper.remove(victim);
     }
 
-    synchronized List<ProcessHandle> running() {
+    /** {@return the processes that have not ended} */
+public synchronized List<ProcessHandle> running() {
         return processes.values().stream()
                 .filter(Process::isAlive)
                 .map(Process::toHandle)
                 .toList();
     }
 
-    /**
-     * Stops all servers, and waits until they have ended. Otherwise an etcd that still stops would delete files of the
-     * next run.
-     */
-    synchronized void stop() throws InterruptedException {
-        List<Process> all = new ArrayList<>(processes.values());
-        all.forEach(Process::destroy);
-        for (Process process : all) {
-            if (!process.waitFor(STOP_SECONDS, TimeUnit.SECONDS)) {
-                process.destroyForcibly().waitFor();
-            }
-        }
-        processes.clear();
+    /** Kills all servers, and waits until they have ended. SIGTERM would not stop a Redis that runs a script. */
+public synchronized void stop() {
+processes.keySet().forEach(this::kill);
+processes.clear();
     }
 
     /** {@return the executable file with this name in {@code PATH}} */
-    static Optional<Path> find(String name) {
+    public static Optional<Path> find(String name) {
         return Stream.of(System.getenv("PATH").split(":", -1))
                 .map(folder -> Path.of(folder, name))
                 .filter(Files::isExecutable)
                 .findFirst();
     }
+
+/** Waits until the servers are ready. If they are not within a minute, it stops them and throws. */
+void await(String what, Callable<Boolean> isReady) {
+    try {
+        Awaitility.await(what + "; the logs are in " + folder).atMost(Duration.ofMinutes(1)).ignoreExceptions().until(isReady);
+    } catch (RuntimeException e) {
+        stop();
+        throw e;
+    }
+}
+
+/** {@return a free port for a server that starts at once, and only once} An outgoing connection can take it later. */
+public static int freePort() {
+    try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+        return free.getLocalPort();
+    } catch (IOException e) {
+        throw new UncheckedIOException(e);
+    }
+}
 }

@@ -1,5 +1,6 @@
-package io.holdfast.jepsen.wire;
+package io.holdfast.support.client;
 
+import java.util.Optional;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.BufferedInputStream;
@@ -40,16 +41,18 @@ import org.apache.zookeeper.proto.RequestHeader;
  * connection, it resumes the session at the next node. Used by one thread.
  */
 public final class KeeperSession {
-    /** The shortest timeout that a node grants. */
-    public static final Duration TIMEOUT = Duration.ofSeconds(4);
+    
 
     private static final int NOTIFICATION_XID = -1;
     private static final int PING_XID = -2;
     private static final int AUTH_XID = -4;
     private static final int PING_MILLIS = 700;
-    private static final int REPLY_MILLIS = 2_500;
+    
 
     private final List<String> nodes;
+private final Duration timeout;
+private final int replyMillis;
+private final Optional<String> login;
     private int node;
     private Socket socket = new Socket();
     private DataInputStream input = new DataInputStream(InputStream.nullInputStream());
@@ -58,8 +61,17 @@ public final class KeeperSession {
     private long lastZxid;
     private boolean isNotified;
 
-    /** Prepares a client that starts at one of these addresses. */
-    public KeeperSession(List<String> nodes, int firstNode) {
+    /**
+ * Prepares a client that starts at one of these addresses.
+ *
+ * @param timeout of the session
+ * @param replyTimeout after this time without a reply, the connection counts as lost
+ * @param login user:password for the scheme {@code digest}
+ */
+public KeeperSession(List<String> nodes, int firstNode, Duration timeout, Duration replyTimeout, Optional<String> login) {
+this.timeout = timeout;
+this.replyMillis = (int) replyTimeout.toMillis();
+this.login = login;
         this.nodes = nodes;
         this.node = firstNode;
     }
@@ -101,20 +113,36 @@ public final class KeeperSession {
         String[] address = nodes.get(++node % nodes.size()).split(":", 2);
         socket = new Socket();
         socket.setTcpNoDelay(true);
-        socket.setSoTimeout(REPLY_MILLIS);
-        socket.connect(new InetSocketAddress(address[0], Integer.parseInt(address[1])), REPLY_MILLIS);
+        socket.setSoTimeout(replyMillis);
+        socket.connect(new InetSocketAddress(address[0], Integer.parseInt(address[1])), replyMillis);
         input = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
         send(new ConnectRequest(
-                0, lastZxid, (int) TIMEOUT.toMillis(), session.getSessionId(), session.getPasswd(), false));
+                0, lastZxid, (int) timeout.toMillis(), session.getSessionId(), session.getPasswd(), false));
         ConnectResponse reply = read(new ConnectResponse(), receive());
         if (reply.getTimeOut() <= 0) {
             socket.close();
             throw new KeeperException.SessionExpiredException();
         }
         session = reply;
-        var unused = call(
-                AUTH_XID, OpCode.auth, new AuthPacket(0, "digest", ("default:" + HarnessToken.VALUE).getBytes(UTF_8)));
-    }
+        if (login.isPresent()) {
+var unused = call(AUTH_XID, OpCode.auth, new AuthPacket(0, "digest", login.get().getBytes(UTF_8)));
+}
+}
+
+/** {@return the timeout that the server has granted to the session} */
+public Duration grantedTimeout() {
+return Duration.ofMillis(session.getTimeOut());
+}
+
+/** Renews the session. */
+public void ping() throws IOException, KeeperException {
+var unused = connected(() -> call(PING_XID, OpCode.ping));
+}
+
+/** Closes the connection, and leaves the session to expire. */
+public void disconnect() throws IOException {
+socket.close();
+}
 
     /** Creates a node, and its parents as containers. Returns its path. */
     public String create(String path, CreateMode mode) throws IOException, KeeperException {
@@ -203,7 +231,7 @@ public final class KeeperSession {
         } catch (SocketTimeoutException e) {
             return false;
         } finally {
-            socket.setSoTimeout(REPLY_MILLIS);
+            socket.setSoTimeout(replyMillis);
         }
     }
 
@@ -228,15 +256,7 @@ public final class KeeperSession {
     }
 
     private void send(Record... records) throws IOException {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        for (Record record : records) {
-            record.serialize(BinaryOutputArchive.getArchive(bytes), "record");
-        }
-        socket.getOutputStream()
-                .write(ByteBuffer.allocate(Integer.BYTES + bytes.size())
-                        .putInt(bytes.size())
-                        .put(bytes.toByteArray())
-                        .array());
+        socket.getOutputStream().write(JuteFrames.frame(records));
     }
 
     private BinaryInputArchive receive() throws IOException {

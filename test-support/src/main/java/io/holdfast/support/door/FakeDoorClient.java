@@ -1,4 +1,4 @@
-package io.holdfast.door.testing;
+package io.holdfast.support.door;
 
 import io.holdfast.door.ConnectionLimits;
 import io.holdfast.door.DoorCaller;

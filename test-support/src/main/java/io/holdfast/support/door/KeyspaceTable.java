@@ -1,4 +1,4 @@
-package io.holdfast.door.testing;
+package io.holdfast.support.door;
 
 import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Applied;

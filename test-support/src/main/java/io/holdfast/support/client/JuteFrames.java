@@ -1,0 +1,25 @@
+package io.holdfast.support.client;
+
+import org.apache.jute.BinaryOutputArchive;
+import java.io.IOException;
+import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import java.io.UncheckedIOException;
+import org.apache.jute.Record;
+/** Encodes requests with ZooKeeper's own library, so that no test depends on the encoder of our door. */
+public final class JuteFrames {
+    private JuteFrames() {}
+
+    /** {@return the records, after their length in bytes} */
+    public static byte[] frame(Record... records) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try {
+            for (Record record : records) {
+                record.serialize(BinaryOutputArchive.getArchive(bytes), "record");
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return ByteBuffer.allocate(Integer.BYTES + bytes.size()).putInt(bytes.size()).put(bytes.toByteArray()).array();
+    }
+}
