@@ -1,11 +1,12 @@
 package io.holdfast.guard;
 
-import java.io.IOException;
+import io.holdfast.support.client.RespClient;
 import io.holdfast.support.server.RedisServer;
-import java.util.List;
+import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
-import io.holdfast.support.client.RespClient;
+import java.util.List;
+
 /** A connection to a real Redis that reports errors as exceptions, like the usual libraries. For one thread. */
 final class EvalConnection implements RedisFence.Eval, AutoCloseable {
     private final RespClient client;

@@ -1,31 +1,29 @@
 package io.holdfast.guard;
 
-import io.holdfast.support.server.RedisServer;
-import java.nio.file.Path;
-import org.junit.jupiter.api.io.TempDir;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
-import static org.assertj.core.api.Assumptions.assumeThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
 import io.holdfast.guard.PostgresFence.GuardedTable;
+import io.holdfast.support.server.RedisServer;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the examples of docs/developers/guards.md and other-guards.md. */
 class GuardExamplesIT {
@@ -130,9 +128,9 @@ class GuardExamplesIT {
     @Test
     @SuppressWarnings("UnnecessaryMethodReference") // the class of a real client does not implement Eval
     void redis(@TempDir Path folder) throws Exception {
-assumeTrue(RedisServer.isInstalled(), "needs " + RedisServer.NEEDS);
-try (RedisServer server = new RedisServer(folder);
-EvalConnection jedis = new EvalConnection(server)) {
+        assumeTrue(RedisServer.isInstalled(), "needs " + RedisServer.NEEDS);
+        try (RedisServer server = new RedisServer(folder);
+                EvalConnection jedis = new EvalConnection(server)) {
             // docs:begin redis
             RedisFence.SET
                     .execute(jedis::eval, "status/nightly", lock, "RUNNING")

@@ -1,19 +1,18 @@
 package io.holdfast.guard;
 
-import io.holdfast.support.server.RedisServer;
-import org.awaitility.Awaitility;
-import io.holdfast.support.server.Servers;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
-import static org.assertj.core.api.Assumptions.assumeThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.holdfast.support.server.RedisServer;
+import io.holdfast.support.server.Servers;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -25,8 +24,8 @@ class RedisFenceIT {
 
     @BeforeAll
     static void start(@TempDir Path folder) throws IOException {
-assumeTrue(RedisServer.isInstalled(), "needs " + RedisServer.NEEDS);
-redis = Optional.of(new RedisServer(folder));
+        assumeTrue(RedisServer.isInstalled(), "needs " + RedisServer.NEEDS);
+        redis = Optional.of(new RedisServer(folder));
     }
 
     @AfterAll
@@ -81,10 +80,12 @@ redis = Optional.of(new RedisServer(folder));
 
     @Test
     void the_token_is_in_the_slot_of_its_key(@TempDir Path folder) throws IOException {
-        try (RedisServer cluster = new RedisServer(folder, "--cluster-enabled", "yes", "--cluster-port", Integer.toString(Servers.freePort()));
-EvalConnection connection = new EvalConnection(cluster)) {
-connection.call(List.of("CLUSTER", "ADDSLOTSRANGE", "0", "16383"));
-Awaitility.await().until(() -> connection.call(List.of("CLUSTER", "INFO")).contains("cluster_state:ok"));
+        try (RedisServer cluster = new RedisServer(
+                        folder, "--cluster-enabled", "yes", "--cluster-port", Integer.toString(Servers.freePort()));
+                EvalConnection connection = new EvalConnection(cluster)) {
+            connection.call(List.of("CLUSTER", "ADDSLOTSRANGE", "0", "16383"));
+            Awaitility.await()
+                    .until(() -> connection.call(List.of("CLUSTER", "INFO")).contains("cluster_state:ok"));
             for (String key :
                     List.of("stock/7", "{user7}.stock", "stock.{user7}", "odd}key", "{}odd", "a{b", "{a}", "a")) {
                 assertThat(RedisFence.SET.execute(connection, key, 200, key).isAccepted())

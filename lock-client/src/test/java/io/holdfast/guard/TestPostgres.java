@@ -1,16 +1,13 @@
 package io.holdfast.guard;
 
-import java.util.Map;
 import io.holdfast.support.server.PostgresServer;
-import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
@@ -20,15 +17,16 @@ public final class TestPostgres implements BeforeAllCallback {
     private String url = "";
 
     /** Tests write a lot and do not need durability. */
-private static final Map<String, String> SETTINGS = Map.of("fsync", "off", "max_connections", "60");
+    private static final Map<String, String> SETTINGS = Map.of("fsync", "off", "max_connections", "60");
 
-@Override public void beforeAll(ExtensionContext context) throws SQLException {
+    @Override
+    public void beforeAll(ExtensionContext context) throws SQLException {
         PostgresServer server = (PostgresServer) context.getRoot()
                 .getStore(ExtensionContext.Namespace.GLOBAL)
                 .getOrComputeIfAbsent("PostgreSQL", key -> new PostgresServer(SETTINGS));
         String database = context.getRequiredTestClass().getSimpleName().toLowerCase(Locale.ROOT);
         Objects.requireNonNull(server).execute("CREATE DATABASE " + database);
-url = server.url(database);
+        url = server.url(database);
     }
 
     String url() {

@@ -1,12 +1,11 @@
 package io.holdfast.acceptance.libraries;
 
-import io.holdfast.support.client.RespClient;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.holdfast.jepsen.process.ClassArchive;
 import io.holdfast.jepsen.process.RealCluster;
-import io.holdfast.jepsen.wire.RedisLine;
+import io.holdfast.support.client.RespClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -2,10 +2,10 @@ package io.holdfast.acceptance.programs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.support.server.SystemCommand;
 import io.holdfast.jepsen.process.ClassArchive;
 import io.holdfast.jepsen.process.RealCluster;
 import io.holdfast.jepsen.wire.HarnessToken;
+import io.holdfast.support.server.SystemCommand;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.holdfast.acceptance.programs;
 
-import io.holdfast.support.server.SystemCommand;
 import io.holdfast.support.server.Reaper;
+import io.holdfast.support.server.SystemCommand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,8 +2,8 @@ package io.holdfast.acceptance.programs;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.holdfast.support.server.SystemCommand;
 import io.holdfast.jepsen.process.JavaCommand;
+import io.holdfast.support.server.SystemCommand;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;

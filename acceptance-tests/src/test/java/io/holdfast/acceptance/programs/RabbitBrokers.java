@@ -3,8 +3,8 @@ package io.holdfast.acceptance.programs;
 import static io.holdfast.acceptance.programs.FailoverScenario.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.holdfast.support.server.SystemCommand;
 import io.holdfast.statemachine.port.Ports;
+import io.holdfast.support.server.SystemCommand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

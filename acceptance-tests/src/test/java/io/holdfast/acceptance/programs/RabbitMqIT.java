@@ -4,8 +4,8 @@ import static io.holdfast.acceptance.programs.FailoverScenario.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.acceptance.ports.ProtectedCluster;
-import io.holdfast.support.server.SystemCommand;
 import io.holdfast.jepsen.wire.HarnessToken;
+import io.holdfast.support.server.SystemCommand;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

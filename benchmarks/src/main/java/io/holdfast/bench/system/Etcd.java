@@ -1,9 +1,5 @@
 package io.holdfast.bench.system;
 
-import io.holdfast.statemachine.disk.Folders;
-import io.holdfast.statemachine.port.Ports;
-import io.holdfast.support.server.EtcdServers;
-import io.holdfast.support.server.Servers;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.kv.TxnResponse;
@@ -13,30 +9,30 @@ import io.etcd.jetcd.op.CmpTarget;
 import io.etcd.jetcd.op.Op;
 import io.etcd.jetcd.options.DeleteOption;
 import io.etcd.jetcd.options.PutOption;
+import io.holdfast.statemachine.disk.Folders;
+import io.holdfast.statemachine.port.Ports;
+import io.holdfast.support.server.EtcdServers;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import org.awaitility.Awaitility;
 
 /** Three etcd nodes. */
 final class Etcd extends EtcdLocks implements LockSystem.Leader {
     private static final int NODES = 3;
-    
-private final Path folder;
-private final EtcdServers servers;
+
+    private final Path folder;
+    private final EtcdServers servers;
 
     private final boolean usesTransactions;
 
     /** Prepares a cluster whose callers use either a {@link TransactionCaller} or the lock API. */
     Etcd(Path folder, boolean usesTransactions) {
         this.folder = folder;
-this.servers = new EtcdServers(folder, NODES, Ports::free);
+        this.servers = new EtcdServers(folder, NODES, Ports::free);
         this.usesTransactions = usesTransactions;
     }
 
@@ -99,12 +95,14 @@ this.servers = new EtcdServers(folder, NODES, Ports::free);
 
     @Override
     public void revive() throws IOException {
-servers.start();
-}
+        servers.start();
+    }
 
-@Override public void killLeader() throws Exception {
-for (String endpoint : servers.endpoints()) {
-StatusResponse status = anyClient().getMaintenanceClient().statusMember(endpoint).get(2, TimeUnit.SECONDS);
+    @Override
+    public void killLeader() throws Exception {
+        for (String endpoint : servers.endpoints()) {
+            StatusResponse status =
+                    anyClient().getMaintenanceClient().statusMember(endpoint).get(2, TimeUnit.SECONDS);
             if (status.getLeader() == status.getHeader().getMemberId()) {
                 servers.kill(endpoint);
                 return;

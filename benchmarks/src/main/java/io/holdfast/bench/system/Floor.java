@@ -25,7 +25,7 @@ final class Floor implements LockSystem, BenchCaller {
     private static final byte[] RECORD = new byte[FloorNode.RECORD_BYTES];
 
     private final Path folder;
-private final Servers servers;
+    private final Servers servers;
     private final Lock sending = new ReentrantLock();
 
     /** The callers that wait for an answer, oldest first. Guarded by {@link #sending}. */
@@ -36,7 +36,7 @@ private final Servers servers;
 
     Floor(Path folder) {
         this.folder = folder;
-this.servers = new Servers(folder);
+        this.servers = new Servers(folder);
     }
 
     @Override

@@ -1,13 +1,13 @@
 package io.holdfast.bench.system;
 
-import io.holdfast.statemachine.disk.Folders;
-import io.holdfast.support.server.Servers;
 import com.hazelcast.client.HazelcastClient;
 import com.hazelcast.client.config.ClientConfig;
 import com.hazelcast.config.Config;
 import com.hazelcast.config.JoinConfig;
 import com.hazelcast.core.HazelcastInstance;
 import com.hazelcast.cp.lock.FencedLock;
+import io.holdfast.statemachine.disk.Folders;
+import io.holdfast.support.server.Servers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,9 +1,9 @@
 package io.holdfast.bench.system;
 
-import io.holdfast.statemachine.disk.Folders;
-import io.holdfast.support.server.Servers;
 import io.holdfast.client.ClientTls;
 import io.holdfast.client.HoldfastClient;
+import io.holdfast.statemachine.disk.Folders;
+import io.holdfast.support.server.Servers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,8 +1,7 @@
 package io.holdfast.bench.system;
 
-import io.holdfast.support.server.RedisServer;
 import io.holdfast.statemachine.disk.Folders;
-import io.holdfast.support.server.Servers;
+import io.holdfast.support.server.RedisServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -15,10 +14,10 @@ import java.util.concurrent.ExecutionException;
  */
 final class Redis extends RedisLocks {
     private final Path folder;
-private volatile Optional<RedisServer> server = Optional.empty();
+    private volatile Optional<RedisServer> server = Optional.empty();
 
-Redis(Path folder) {
-this.folder = folder;
+    Redis(Path folder) {
+        this.folder = folder;
     }
 
     @Override
@@ -30,8 +29,8 @@ this.folder = folder;
     public void start() throws IOException, InterruptedException, ExecutionException {
         Folders.delete(folder);
         RedisServer started = new RedisServer(folder, "--appendonly", "yes", "--appendfsync", "always");
-server = Optional.of(started);
-connect(started.address());
+        server = Optional.of(started);
+        connect(started.address());
     }
 
     @Override

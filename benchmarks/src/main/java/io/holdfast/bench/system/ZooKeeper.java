@@ -1,40 +1,39 @@
 package io.holdfast.bench.system;
 
 import io.holdfast.statemachine.disk.Folders;
-import io.holdfast.support.server.ZooKeeperServers;
-import org.apache.zookeeper.KeeperException;
 import io.holdfast.statemachine.port.Ports;
-import org.apache.zookeeper.CreateMode;
-import java.util.Queue;
 import io.holdfast.support.client.KeeperSession;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import io.holdfast.support.server.Servers;
+import io.holdfast.support.server.ZooKeeperServers;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.stream.IntStream;
 import org.apache.curator.framework.CuratorFramework;
-import org.apache.zookeeper.client.FourLetterWordMain;
-import org.apache.zookeeper.common.X509Exception.SSLContextException;
-import org.awaitility.Awaitility;
+import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.KeeperException;
 
 /** Three ZooKeeper servers, and the InterProcessMutex of Curator. */
 final class ZooKeeper implements LockSystem, LockSystem.Leases, LockSystem.Reads, LockSystem.Leader {
     private final Path folder;
-private final ZooKeeperServers servers;
+    private final ZooKeeperServers servers;
     private final CuratorLocks locks = new CuratorLocks();
     private final Queue<KeeperSession> sessions = new ConcurrentLinkedQueue<>();
-private final Queue<Thread> renewers = new ConcurrentLinkedQueue<>();
+    private final Queue<Thread> renewers = new ConcurrentLinkedQueue<>();
 
     ZooKeeper(Path folder) {
         this.folder = folder;
-// The default configuration, except for the shortest TTL and the number of connections from one machine.
-this.servers = new ZooKeeperServers(folder, (main, config) -> Servers.javaCommand("-Xmx1000m", main, config), Ports::free, "minSessionTimeout=1000", "maxClientCnxns=0");
+        // The default configuration, except for the shortest TTL and the number of connections from one machine.
+        this.servers = new ZooKeeperServers(
+                folder,
+                (main, config) -> Servers.javaCommand("-Xmx1000m", main, config),
+                Ports::free,
+                "minSessionTimeout=1000",
+                "maxClientCnxns=0");
     }
 
     @Override
@@ -45,17 +44,19 @@ this.servers = new ZooKeeperServers(folder, (main, config) -> Servers.javaComman
     @Override
     public void start() throws Exception {
         Folders.delete(folder);
-revive();
-locks.connect(servers.addresses().stream());
+        revive();
+        locks.connect(servers.addresses().stream());
         locks.connection().createContainers("/kept");
     }
 
-    @Override public void revive() throws IOException {
-servers.start();
-}
+    @Override
+    public void revive() throws IOException {
+        servers.start();
+    }
 
-@Override public void killLeader() {
-servers.kill(servers.leader());
+    @Override
+    public void killLeader() {
+        servers.kill(servers.leader());
     }
 
     @Override
@@ -72,9 +73,9 @@ servers.kill(servers.leader());
         AtomicLong lost = new AtomicLong();
         CallerThreads.each(count, i -> {
             KeeperSession session = holderOf("/kept/" + i, ttlSeconds);
-Thread renewer = CallerThreads.threads().newThread(() -> renew(session, lost));
-renewers.add(renewer);
-renewer.start();
+            Thread renewer = CallerThreads.threads().newThread(() -> renew(session, lost));
+            renewers.add(renewer);
+            renewer.start();
         });
         return lost::get;
     }
@@ -86,31 +87,38 @@ renewer.start();
     @Override
     public long abandon(String name, int ttlSeconds) throws Exception {
         locks.connection().createContainers("/locks/" + name);
-        return holderOf("/locks/" + name + "/_c_silent-lock--000000000", ttlSeconds).grantedTimeout().toMillis();
-}
+        return holderOf("/locks/" + name + "/_c_silent-lock--000000000", ttlSeconds)
+                .grantedTimeout()
+                .toMillis();
+    }
 
-/** {@return a new session with one ephemeral node} */
-private KeeperSession holderOf(String path, int ttlSeconds) throws IOException, KeeperException {
-KeeperSession session = new KeeperSession(servers.addresses().subList(0, 1), 0, Duration.ofSeconds(ttlSeconds), Duration.ofMinutes(1), Optional.empty());
-session.open();
-sessions.add(session);
-var unused = session.create(path, CreateMode.EPHEMERAL);
-return session;
-}
+    /** {@return a new session with one ephemeral node} */
+    private KeeperSession holderOf(String path, int ttlSeconds) throws IOException, KeeperException {
+        KeeperSession session = new KeeperSession(
+                servers.addresses().subList(0, 1),
+                0,
+                Duration.ofSeconds(ttlSeconds),
+                Duration.ofMinutes(1),
+                Optional.empty());
+        session.open();
+        sessions.add(session);
+        var unused = session.create(path, CreateMode.EPHEMERAL);
+        return session;
+    }
 
-/** Renews a session after each third of its TTL, until it is lost or the thread is interrupted. */
-private static void renew(KeeperSession session, AtomicLong lost) {
-try {
-while (true) {
-Thread.sleep(session.grantedTimeout().dividedBy(3));
-session.ping();
-}
-} catch (IOException | KeeperException e) {
-lost.incrementAndGet();
-} catch (InterruptedException e) {
-Thread.currentThread().interrupt();
-}
-}
+    /** Renews a session after each third of its TTL, until it is lost or the thread is interrupted. */
+    private static void renew(KeeperSession session, AtomicLong lost) {
+        try {
+            while (true) {
+                Thread.sleep(session.grantedTimeout().dividedBy(3));
+                session.ping();
+            }
+        } catch (IOException | KeeperException e) {
+            lost.incrementAndGet();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
 
     @Override
     public void read(String name) throws Exception {
@@ -133,11 +141,11 @@ Thread.currentThread().interrupt();
     public void stop() throws Exception {
         locks.disconnect();
         renewers.forEach(Thread::interrupt);
-renewers.clear();
-for (KeeperSession session : sessions) {
-session.disconnect();
-}
-sessions.clear();
+        renewers.clear();
+        for (KeeperSession session : sessions) {
+            session.disconnect();
+        }
+        sessions.clear();
         servers.close();
     }
 }

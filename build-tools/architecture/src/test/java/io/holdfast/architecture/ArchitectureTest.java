@@ -36,8 +36,8 @@ import org.junit.jupiter.api.Test;
 /**
  * Checks the dependencies between the packages of all modules.
  *
- * <p>The harness, the benchmarks, the stage of the examples and the support for tests use every layer on purpose, so only
- * the rules for names, sizes and cycles apply to them.
+ * <p>The harness, the benchmarks, the stage of the examples and the support for tests use every layer on purpose, so
+ * only the rules for names, sizes and cycles apply to them.
  */
 class ArchitectureTest {
     private static final String CORE = "io.holdfast.core..";
@@ -70,7 +70,11 @@ class ArchitectureTest {
     private static final JavaClasses ALL = new ClassFileImporter().importPaths(classFolders());
 
     private static final JavaClasses PRODUCT = ALL.that(resideOutsideOfPackages(
-            HARNESS, "io.holdfast.bench..", "io.holdfast.examples.stage..", "io.holdfast.testing..", "io.holdfast.support.."));
+            HARNESS,
+            "io.holdfast.bench..",
+            "io.holdfast.examples.stage..",
+            "io.holdfast.testing..",
+            "io.holdfast.support.."));
 
     private static final DescribedPredicate<JavaClass> IN_DOORS = inModule("doors/[a-z]+");
     private static final DescribedPredicate<JavaClass> IN_A_DOOR = IN_DOORS.and(not(inModule("doors/api")));

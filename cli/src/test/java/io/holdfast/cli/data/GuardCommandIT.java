@@ -1,19 +1,16 @@
 package io.holdfast.cli.data;
 
-import java.util.Map;
-import io.holdfast.support.server.PostgresServer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.cli.CommandLineRun;
-import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
+import io.holdfast.support.server.PostgresServer;
 import java.io.BufferedReader;
 import java.nio.file.Path;
-import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;

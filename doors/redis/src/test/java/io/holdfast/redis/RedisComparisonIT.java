@@ -1,8 +1,7 @@
 package io.holdfast.redis;
 
-import io.holdfast.support.server.RedisServer;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.model.FeatureLevel;
@@ -17,6 +16,7 @@ import io.holdfast.redis.server.Subscriptions;
 import io.holdfast.redis.server.TestServer;
 import io.holdfast.redis.value.RedisNumbers;
 import io.holdfast.redis.value.RedisReply;
+import io.holdfast.support.server.RedisServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -402,8 +402,8 @@ class RedisComparisonIT {
         };
     }
 
-private static RedisServer startRedis(Path folder) throws IOException {
-assumeTrue(RedisServer.isInstalled(), "needs " + RedisServer.NEEDS);
-return new RedisServer(folder);
-}
+    private static RedisServer startRedis(Path folder) throws IOException {
+        assumeTrue(RedisServer.isInstalled(), "needs " + RedisServer.NEEDS);
+        return new RedisServer(folder);
+    }
 }

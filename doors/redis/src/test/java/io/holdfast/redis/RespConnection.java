@@ -1,10 +1,11 @@
 package io.holdfast.redis;
 
-import java.io.IOException;
-import java.util.stream.Collectors;
 import io.holdfast.redis.value.RedisReply;
-import java.util.List;
 import io.holdfast.support.client.RespClient;
+import java.io.IOException;
+import java.util.List;
+import java.util.stream.Collectors;
+
 /** A {@link RespClient} whose replies have the types of the door, so that tests can compare them. */
 public final class RespConnection implements AutoCloseable {
     private final RespClient client;
@@ -32,7 +33,8 @@ public final class RespConnection implements AutoCloseable {
 
     private static RedisReply typed(RespClient.Value value) {
         String text = value.text();
-        List<RedisReply> items = value.items().stream().map(RespConnection::typed).toList();
+        List<RedisReply> items =
+                value.items().stream().map(RespConnection::typed).toList();
         return switch (value.line().charAt(0)) {
             case '+' -> new RedisReply.Status(text);
             case '-' -> new RedisReply.ErrorReply(text);

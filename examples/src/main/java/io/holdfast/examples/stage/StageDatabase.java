@@ -1,16 +1,14 @@
 package io.holdfast.examples.stage;
 
-import java.util.Map;
 import io.holdfast.support.server.PostgresServer;
-import java.util.Objects;
-import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
-import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 
 /** A PostgreSQL database with a schema for the example programs, which is dropped at the end. Thread safe. */
@@ -45,9 +43,11 @@ final class StageDatabase implements AutoCloseable {
     private static StageDatabase started() {
         try {
             PostgresServer postgres = new PostgresServer(Map.of());
-return new StageDatabase(postgres.url(), Optional.of(postgres));
-} catch (UncheckedIOException e) {
-            throw new UncheckedIOException("PostgreSQL does not start; name one that runs with --postgres", Objects.requireNonNull(e.getCause()));
+            return new StageDatabase(postgres.url(), Optional.of(postgres));
+        } catch (UncheckedIOException e) {
+            throw new UncheckedIOException(
+                    "PostgreSQL does not start; name one that runs with --postgres",
+                    Objects.requireNonNull(e.getCause()));
         }
     }
 

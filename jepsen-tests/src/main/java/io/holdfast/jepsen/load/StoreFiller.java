@@ -1,15 +1,14 @@
 package io.holdfast.jepsen.load;
 
-import io.holdfast.support.client.RespClient;
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RealCluster;
 import io.holdfast.jepsen.wire.HarnessToken;
-import io.holdfast.jepsen.wire.RedisLine;
 import io.holdfast.jepsen.wire.WireConnection;
 import io.holdfast.server.error.StatusMapper;
+import io.holdfast.support.client.RespClient;
 import io.holdfast.v1.AcquireAllRequest;
 import io.holdfast.v1.AcquireRequest;
 import io.holdfast.v1.CloseSessionRequest;

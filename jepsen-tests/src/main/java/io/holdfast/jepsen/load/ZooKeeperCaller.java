@@ -1,14 +1,14 @@
 package io.holdfast.jepsen.load;
 
-import io.holdfast.jepsen.wire.HarnessToken;
-import java.util.Optional;
 import io.holdfast.jepsen.history.Answer;
 import io.holdfast.jepsen.history.RecordedLease;
+import io.holdfast.jepsen.wire.HarnessToken;
 import io.holdfast.support.client.KeeperSession;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
@@ -20,10 +20,10 @@ import org.apache.zookeeper.KeeperException;
  * until its own is the first. Only gates make this safe, and only notifications let it continue.
  */
 final class ZooKeeperCaller implements LockCaller {
-/** The shortest timeout that a node grants. */
-private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(4);
+    /** The shortest timeout that a node grants. */
+    private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(4);
 
-private static final Duration REPLY_TIMEOUT = Duration.ofMillis(2_500);
+    private static final Duration REPLY_TIMEOUT = Duration.ofMillis(2_500);
 
     private static final long TTL_NANOS = SESSION_TIMEOUT.toNanos();
     private static final Duration PAUSE = Duration.ofMillis(50);
@@ -36,7 +36,8 @@ private static final Duration REPLY_TIMEOUT = Duration.ofMillis(2_500);
     private String node = "";
 
     ZooKeeperCaller(List<String> nodes, int firstNode, LockCaller reader) {
-        this.session = new KeeperSession(nodes, firstNode, SESSION_TIMEOUT, REPLY_TIMEOUT, Optional.of("default:" + HarnessToken.VALUE));
+        this.session = new KeeperSession(
+                nodes, firstNode, SESSION_TIMEOUT, REPLY_TIMEOUT, Optional.of("default:" + HarnessToken.VALUE));
         this.reader = reader;
     }
 

@@ -1,14 +1,13 @@
 package io.holdfast.jepsen.nemesis;
 
-import io.holdfast.support.client.RespClient;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RealCluster;
 import io.holdfast.jepsen.process.RepeatedAction;
 import io.holdfast.jepsen.process.TestPrincipals;
-import io.holdfast.jepsen.wire.RedisLine;
 import io.holdfast.jepsen.wire.WireConnection;
+import io.holdfast.support.client.RespClient;
 import io.holdfast.v1.AcquireRequest;
 import io.holdfast.v1.ListLocksRequest;
 import io.holdfast.v1.Owner;
@@ -111,7 +110,8 @@ final class PermissionFaults {
             List<List<String>> commands = Stream.concat(
                             token.stream().map(it -> List.of("AUTH", it)), Stream.of(List.of("EXISTS", "intruder")))
                     .toList();
-            if (RespClient.lastReply(node.listens().doorAddress("redis"), commands).startsWith(":")) {
+            if (RespClient.lastReply(node.listens().doorAddress("redis"), commands)
+                    .startsWith(":")) {
                 wasServed("a Redis command");
             }
             LockSupport.parkNanos(PAUSE.toNanos());

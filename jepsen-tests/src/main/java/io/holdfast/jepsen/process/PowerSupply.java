@@ -1,7 +1,7 @@
 package io.holdfast.jepsen.process;
 
-import io.holdfast.support.server.SystemCommand;
 import io.holdfast.statemachine.disk.Folders;
+import io.holdfast.support.server.SystemCommand;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

@@ -1,9 +1,9 @@
 package io.holdfast.jepsen.process;
 
-import io.holdfast.support.server.Reaper;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
+import io.holdfast.support.server.Reaper;
 import io.holdfast.support.server.SystemCommand;
 import java.io.IOException;
 import java.io.UncheckedIOException;

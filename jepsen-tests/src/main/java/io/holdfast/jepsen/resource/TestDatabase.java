@@ -1,13 +1,8 @@
 package io.holdfast.jepsen.resource;
 
-import java.util.Map;
 import io.holdfast.support.server.PostgresServer;
-import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
+import java.util.Map;
 
 /** A PostgreSQL server with a table of numbers. */
 public final class TestDatabase implements AutoCloseable {
@@ -21,10 +16,10 @@ public final class TestDatabase implements AutoCloseable {
     /** Starts a server that accepts this many connections. */
     public TestDatabase(int maxConnections) {
         server = new PostgresServer(Map.of("max_connections", Integer.toString(maxConnections)));
-try {
-server.execute(PostgresResource.TABLE);
-} catch (SQLException e) {
-server.close();
+        try {
+            server.execute(PostgresResource.TABLE);
+        } catch (SQLException e) {
+            server.close();
             throw new IllegalStateException("cannot create the table", e);
         }
     }

@@ -26,10 +26,10 @@ import io.holdfast.jepsen.process.JavaCommand;
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.PowerSupply;
 import io.holdfast.jepsen.process.RealCluster;
-import io.holdfast.support.server.SmallDisk;
 import io.holdfast.jepsen.process.TestPrincipals;
 import io.holdfast.jepsen.spec.TraceCheck;
 import io.holdfast.jepsen.wire.HarnessToken;
+import io.holdfast.support.server.SmallDisk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,8 +45,8 @@ import java.util.stream.IntStream;
  * Runs clients against a cluster while faults happen, repairs everything, and collects the evidence for the checkers.
  */
 public final class FaultRun {
-/** Enough for some nodes with short logs, and filled quickly. */
-private static final int SMALL_DISK_MEBIBYTES = 400;
+    /** Enough for some nodes with short logs, and filled quickly. */
+    private static final int SMALL_DISK_MEBIBYTES = 400;
 
     /** Nodes take snapshots and purge their logs all the time, so that faults happen meanwhile. */
     private static final String SETTINGS = """

@@ -1,8 +1,8 @@
 package io.holdfast.jepsen.spec;
 
 import io.holdfast.jepsen.process.JavaCommand;
-import io.holdfast.support.server.Reaper;
 import io.holdfast.statemachine.disk.Folders;
+import io.holdfast.support.server.Reaper;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

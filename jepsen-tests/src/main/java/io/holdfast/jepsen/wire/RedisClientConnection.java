@@ -1,7 +1,7 @@
 package io.holdfast.jepsen.wire;
 
-import io.holdfast.support.client.RespClient;
 import com.google.protobuf.ByteString;
+import io.holdfast.support.client.RespClient;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.time.Duration;

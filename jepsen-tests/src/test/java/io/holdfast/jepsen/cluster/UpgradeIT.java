@@ -1,6 +1,5 @@
 package io.holdfast.jepsen.cluster;
 
-import io.holdfast.support.client.RespClient;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -20,9 +19,9 @@ import io.holdfast.jepsen.support.MixedLoad;
 import io.holdfast.jepsen.support.Names;
 import io.holdfast.jepsen.support.Scenarios;
 import io.holdfast.jepsen.wire.HarnessToken;
-import io.holdfast.jepsen.wire.RedisLine;
 import io.holdfast.jepsen.wire.WireClient;
 import io.holdfast.jepsen.wire.WireGrant;
+import io.holdfast.support.client.RespClient;
 import io.holdfast.v1.ClusterServiceGrpc;
 import io.holdfast.v1.GetNodeStatusResponse;
 import io.holdfast.v1.Limit;

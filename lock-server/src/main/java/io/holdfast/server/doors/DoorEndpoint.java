@@ -18,6 +18,7 @@ import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.door.FrontDoor;
 import io.holdfast.door.NodeMemory;
+import io.holdfast.door.UnlessStopped;
 import io.holdfast.internal.v1.DoorCommands;
 import io.holdfast.internal.v1.DoorOutcomes;
 import io.holdfast.server.error.ApiException;
@@ -37,10 +38,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Future;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -168,12 +166,7 @@ public final class DoorEndpoint implements BindableService, CommandPath {
 
     @Override
     public Runnable after(Duration delay, Runnable action) {
-        try {
-            Future<?> scheduled = timer.schedule(action, delay.toNanos(), TimeUnit.NANOSECONDS);
-            return () -> scheduled.cancel(false);
-        } catch (RejectedExecutionException e) {
-            return () -> {}; // the node has closed the ports of its doors
-        }
+        return UnlessStopped.schedule(timer, delay, action);
     }
 
     @Override

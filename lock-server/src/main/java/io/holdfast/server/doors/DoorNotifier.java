@@ -7,6 +7,7 @@ import io.holdfast.core.model.Bytes;
 import io.holdfast.door.FrontDoor;
 import io.holdfast.door.NodeMemory.Counted;
 import io.holdfast.door.OpenDoor;
+import io.holdfast.door.UnlessStopped;
 import io.holdfast.server.health.Trouble;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -16,7 +17,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -170,11 +170,7 @@ public final class DoorNotifier {
     }
 
     private void onPublisher(Runnable task) {
-        try {
-            publisher.execute(task);
-        } catch (RejectedExecutionException e) {
-            // The port is closed, so nobody waits for messages.
-        }
+        UnlessStopped.execute(publisher, task);
     }
 
     private void tell(Runnable call) {

@@ -12,6 +12,7 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.door.NodeMemory;
 import io.holdfast.door.NodeMemory.Counted;
+import io.holdfast.door.UnlessStopped;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.error.StatusMapper;
 import io.holdfast.server.http.ApiExchange.CallOrigin;
@@ -72,7 +73,6 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
@@ -675,11 +675,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
 
     /** Runs a task on the thread of this connection. Ignores it if the node has stopped meanwhile. */
     void run(Runnable task) {
-        try {
-            client().executor().execute(task);
-        } catch (RejectedExecutionException e) {
-            LOG.debug("The node stopped before it could answer an HTTP request");
-        }
+        UnlessStopped.execute(client().executor(), task);
     }
 
     private void closeAfterWriting() {

@@ -1,5 +1,6 @@
 package io.holdfast.server.net;
 
+import io.holdfast.door.UnlessStopped;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -100,11 +101,7 @@ final class HandshakeQueue {
 
     private void freePlace() {
         usedPlaces.decrementAndGet();
-        try {
-            acceptThread.execute(this::startNext);
-        } catch (RejectedExecutionException e) {
-            // The port is closed, and so are the connections that waited.
-        }
+        UnlessStopped.execute(acceptThread, this::startNext);
     }
 
     private final class FirstRead extends ChannelInboundHandlerAdapter {

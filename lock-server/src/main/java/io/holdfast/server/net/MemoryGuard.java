@@ -1,5 +1,6 @@
 package io.holdfast.server.net;
 
+import io.holdfast.door.UnlessStopped;
 import io.netty.channel.Channel;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -8,7 +9,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
@@ -189,12 +189,8 @@ final class MemoryGuard {
     }
 
     private static void runOnThreadOf(Channel connection, Runnable action) {
-        try {
-            if (connection.isRegistered()) {
-                connection.eventLoop().execute(action);
-            }
-        } catch (RejectedExecutionException e) {
-            // The port is closed, and so is the connection.
+        if (connection.isRegistered()) {
+            UnlessStopped.execute(connection.eventLoop(), action);
         }
     }
 }

@@ -3,6 +3,7 @@ package io.holdfast.server.node;
 import io.holdfast.core.LockTable;
 import io.holdfast.core.model.Limit;
 import io.holdfast.door.FrontDoor;
+import io.holdfast.door.UnlessStopped;
 import io.holdfast.server.access.AuditLog;
 import io.holdfast.server.access.DoorSecurity;
 import io.holdfast.server.api.GrpcConfig;
@@ -42,8 +43,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -539,12 +538,7 @@ public final class Node implements AutoCloseable {
     }
 
     private Runnable runLater(Duration delay, Runnable action) {
-        try {
-            ScheduledFuture<?> scheduled = timer.schedule(action, delay.toNanos(), TimeUnit.NANOSECONDS);
-            return () -> scheduled.cancel(false);
-        } catch (RejectedExecutionException e) {
-            return () -> {}; // the node is stopping, and the proposer answers the request
-        }
+        return UnlessStopped.schedule(timer, delay, action);
     }
 
     static String version() {

@@ -1,11 +1,11 @@
 package io.holdfast.server.overload;
 
+import io.holdfast.door.UnlessStopped;
 import io.holdfast.server.overload.FairWorkQueue.Taken;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.time.Duration;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -96,11 +96,7 @@ public final class FairExecutor {
     }
 
     private void plan() {
-        try {
-            thread.execute(this::runSlice);
-        } catch (RejectedExecutionException e) {
-            // The node stops, and has closed the connections of the clients.
-        }
+        UnlessStopped.execute(thread, this::runSlice);
     }
 
     private void runSlice() {

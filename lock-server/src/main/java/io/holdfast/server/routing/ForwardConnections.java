@@ -4,15 +4,16 @@ import io.grpc.Channel;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
+import io.holdfast.door.UnlessStopped;
 import io.holdfast.server.access.DoorSecurity;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.v1.ErrorReason;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.channel.socket.nio.NioSocketChannel;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -144,11 +145,8 @@ public final class ForwardConnections {
                 places.decrementAndGet();
                 return;
             }
-            try {
-                var unused = thread.schedule(() -> leave(false), CANCEL_WINDOW_SECONDS + 1, TimeUnit.SECONDS);
-            } catch (RejectedExecutionException e) {
-                // The node stops.
-            }
+            var unused =
+                    UnlessStopped.schedule(thread, Duration.ofSeconds(CANCEL_WINDOW_SECONDS + 1), () -> leave(false));
         }
     }
 }

@@ -1,8 +1,8 @@
 package io.holdfast.server.routing;
 
+import io.holdfast.door.UnlessStopped;
 import io.holdfast.server.overload.FairWorkQueue;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 
 /**
@@ -78,11 +78,7 @@ final class ForwardWindow {
     }
 
     private void plan() {
-        try {
-            thread.execute(this::startNext);
-        } catch (RejectedExecutionException e) {
-            // The node stops, and has closed the connections of the clients.
-        }
+        UnlessStopped.execute(thread, this::startNext);
     }
 
     /** Starts one call, because the thread also serves connections. */

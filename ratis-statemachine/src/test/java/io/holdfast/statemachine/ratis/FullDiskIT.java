@@ -1,16 +1,16 @@
 package io.holdfast.statemachine.ratis;
 
-import io.holdfast.support.server.SmallDisk;
-import static org.assertj.core.api.Assumptions.assumeThatCode;
 import static io.holdfast.statemachine.ratis.Replicas.PATIENCE;
 import static io.holdfast.statemachine.ratis.Replicas.acquire;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assumptions.assumeThatCode;
 import static org.awaitility.Awaitility.await;
 
 import io.holdfast.core.command.Command;
 import io.holdfast.statemachine.ratis.Replicas.Replica;
 import io.holdfast.statemachine.ratis.folder.GroupFolder;
 import io.holdfast.statemachine.ratis.folder.MetaSeal;
+import io.holdfast.support.server.SmallDisk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -42,7 +42,9 @@ class FullDiskIT {
         // If the log of a leader fails, threads of Ratis end with exceptions.
         Awaitility.doNotCatchUncaughtExceptionsByDefault();
         disk = new SmallDisk(folder.resolve(SMALL));
-assumeThatCode(() -> disk.mount(9)).as("needs the right to mount a file system").doesNotThrowAnyException();
+        assumeThatCode(() -> disk.mount(9))
+                .as("needs the right to mount a file system")
+                .doesNotThrowAnyException();
         replicas = Replicas.start(folder, 3);
         lead("n1"); // a leader with such a small disk transfers leadership at the first check
         awaitSavedTerm();

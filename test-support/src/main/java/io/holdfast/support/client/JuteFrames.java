@@ -1,11 +1,12 @@
 package io.holdfast.support.client;
 
-import org.apache.jute.BinaryOutputArchive;
-import java.io.IOException;
 import java.io.ByteArrayOutputStream;
-import java.nio.ByteBuffer;
+import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import org.apache.jute.BinaryOutputArchive;
 import org.apache.jute.Record;
+
 /** Encodes requests with ZooKeeper's own library, so that no test depends on the encoder of our door. */
 public final class JuteFrames {
     private JuteFrames() {}
@@ -20,6 +21,9 @@ public final class JuteFrames {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        return ByteBuffer.allocate(Integer.BYTES + bytes.size()).putInt(bytes.size()).put(bytes.toByteArray()).array();
+        return ByteBuffer.allocate(Integer.BYTES + bytes.size())
+                .putInt(bytes.size())
+                .put(bytes.toByteArray())
+                .array();
     }
 }

@@ -1,23 +1,20 @@
 package io.holdfast.support.client;
 
-import java.util.Optional;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import org.apache.jute.BinaryInputArchive;
-import org.apache.jute.BinaryOutputArchive;
 import org.apache.jute.Record;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
@@ -41,18 +38,16 @@ import org.apache.zookeeper.proto.RequestHeader;
  * connection, it resumes the session at the next node. Used by one thread.
  */
 public final class KeeperSession {
-    
 
     private static final int NOTIFICATION_XID = -1;
     private static final int PING_XID = -2;
     private static final int AUTH_XID = -4;
     private static final int PING_MILLIS = 700;
-    
 
     private final List<String> nodes;
-private final Duration timeout;
-private final int replyMillis;
-private final Optional<String> login;
+    private final Duration timeout;
+    private final int replyMillis;
+    private final Optional<String> login;
     private int node;
     private Socket socket = new Socket();
     private DataInputStream input = new DataInputStream(InputStream.nullInputStream());
@@ -62,16 +57,17 @@ private final Optional<String> login;
     private boolean isNotified;
 
     /**
- * Prepares a client that starts at one of these addresses.
- *
- * @param timeout of the session
- * @param replyTimeout after this time without a reply, the connection counts as lost
- * @param login user:password for the scheme {@code digest}
- */
-public KeeperSession(List<String> nodes, int firstNode, Duration timeout, Duration replyTimeout, Optional<String> login) {
-this.timeout = timeout;
-this.replyMillis = (int) replyTimeout.toMillis();
-this.login = login;
+     * Prepares a client that starts at one of these addresses.
+     *
+     * @param timeout of the session
+     * @param replyTimeout after this time without a reply, the connection counts as lost
+     * @param login user:password for the scheme {@code digest}
+     */
+    public KeeperSession(
+            List<String> nodes, int firstNode, Duration timeout, Duration replyTimeout, Optional<String> login) {
+        this.timeout = timeout;
+        this.replyMillis = (int) replyTimeout.toMillis();
+        this.login = login;
         this.nodes = nodes;
         this.node = firstNode;
     }
@@ -125,24 +121,27 @@ this.login = login;
         }
         session = reply;
         if (login.isPresent()) {
-var unused = call(AUTH_XID, OpCode.auth, new AuthPacket(0, "digest", login.get().getBytes(UTF_8)));
-}
-}
+            var unused = call(
+                    AUTH_XID,
+                    OpCode.auth,
+                    new AuthPacket(0, "digest", login.get().getBytes(UTF_8)));
+        }
+    }
 
-/** {@return the timeout that the server has granted to the session} */
-public Duration grantedTimeout() {
-return Duration.ofMillis(session.getTimeOut());
-}
+    /** {@return the timeout that the server has granted to the session} */
+    public Duration grantedTimeout() {
+        return Duration.ofMillis(session.getTimeOut());
+    }
 
-/** Renews the session. */
-public void ping() throws IOException, KeeperException {
-var unused = connected(() -> call(PING_XID, OpCode.ping));
-}
+    /** Renews the session. */
+    public void ping() throws IOException, KeeperException {
+        var unused = connected(() -> call(PING_XID, OpCode.ping));
+    }
 
-/** Closes the connection, and leaves the session to expire. */
-public void disconnect() throws IOException {
-socket.close();
-}
+    /** Closes the connection, and leaves the session to expire. */
+    public void disconnect() throws IOException {
+        socket.close();
+    }
 
     /** Creates a node, and its parents as containers. Returns its path. */
     public String create(String path, CreateMode mode) throws IOException, KeeperException {

@@ -1,12 +1,14 @@
 package io.holdfast.support.client;
 
-import java.io.IOException;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import java.util.List;
-import java.util.ArrayList;
-import java.io.DataInputStream;
+
 import java.io.BufferedInputStream;
+import java.io.DataInputStream;
+import java.io.IOException;
 import java.net.Socket;
+import java.util.ArrayList;
+import java.util.List;
+
 /**
  * A blocking client for the Redis protocol, version 2 and 3. Pushed messages are read like replies. Each character of a
  * string is one byte, as in ISO 8859-1. Used by one thread.

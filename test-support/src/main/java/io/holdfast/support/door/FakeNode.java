@@ -1,18 +1,19 @@
 package io.holdfast.support.door;
 
 import io.holdfast.core.keyspace.HostedKeyspace;
-import java.util.concurrent.CopyOnWriteArrayList;
+import io.holdfast.core.keyspace.KeyspaceType;
+import io.holdfast.door.DoorCaller;
+import io.holdfast.door.DoorContext;
+import io.holdfast.door.DoorSetting;
+import io.holdfast.door.NodeMemory;
+import io.netty.channel.Channel;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
-import io.holdfast.core.keyspace.KeyspaceType;
-import io.holdfast.door.DoorContext;
-import java.util.List;
-import io.holdfast.door.DoorSetting;
-import io.holdfast.door.NodeMemory;
-import io.holdfast.door.DoorCaller;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
-import io.netty.channel.Channel;
+
 /**
  * What a door sees of a node, on a real lock table without Raft. A subclass decides when commands are applied, and
  * whether connections are sockets or run in virtual time. The monitor of the node guards its store.

@@ -1,13 +1,14 @@
 package io.holdfast.support.server;
 
 import java.io.IOException;
-import java.util.stream.Collectors;
 import java.net.HttpURLConnection;
+import java.net.URI;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntSupplier;
-import java.util.ArrayList;
-import java.net.URI;
+import java.util.stream.Collectors;
+
 /** A real etcd cluster on 127.0.0.1. */
 public final class EtcdServers implements AutoCloseable {
     /** What must be installed. */
@@ -24,7 +25,8 @@ public final class EtcdServers implements AutoCloseable {
     public EtcdServers(Path folder, int size, IntSupplier freePorts) {
         servers = new Servers(folder);
         for (int i = 1; i <= size; i++) {
-            members.add(new Member("n" + i, "http://127.0.0.1:" + freePorts.getAsInt(), "http://127.0.0.1:" + freePorts.getAsInt()));
+            members.add(new Member(
+                    "n" + i, "http://127.0.0.1:" + freePorts.getAsInt(), "http://127.0.0.1:" + freePorts.getAsInt()));
         }
     }
 
@@ -51,15 +53,22 @@ public final class EtcdServers implements AutoCloseable {
     }
 
     private List<String> command(Member member) {
-        return List.of("etcd", "--name=" + member.id, "--data-dir=data",
-                "--listen-client-urls=" + member.clientUrl, "--advertise-client-urls=" + member.clientUrl,
-                "--listen-peer-urls=" + member.peerUrl, "--initial-advertise-peer-urls=" + member.peerUrl,
-                "--initial-cluster=" + members.stream().map(it -> it.id + "=" + it.peerUrl).collect(Collectors.joining(",")),
+        return List.of(
+                "etcd",
+                "--name=" + member.id,
+                "--data-dir=data",
+                "--listen-client-urls=" + member.clientUrl,
+                "--advertise-client-urls=" + member.clientUrl,
+                "--listen-peer-urls=" + member.peerUrl,
+                "--initial-advertise-peer-urls=" + member.peerUrl,
+                "--initial-cluster="
+                        + members.stream().map(it -> it.id + "=" + it.peerUrl).collect(Collectors.joining(",")),
                 "--log-level=warn");
     }
 
     private static boolean isHealthy(Member member) throws IOException {
-        HttpURLConnection health = (HttpURLConnection) URI.create(member.clientUrl + "/health").toURL().openConnection();
+        HttpURLConnection health = (HttpURLConnection)
+                URI.create(member.clientUrl + "/health").toURL().openConnection();
         try {
             health.setReadTimeout(HEALTH_TIMEOUT_MILLIS);
             return health.getResponseCode() == HttpURLConnection.HTTP_OK;

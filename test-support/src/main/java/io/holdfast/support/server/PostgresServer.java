@@ -1,12 +1,13 @@
 package io.holdfast.support.server;
 
-import java.io.IOException;
-import java.sql.SQLException;
 import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
-import java.util.Map;
+import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.sql.Statement;
 import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.Map;
+
 /** A real PostgreSQL in a temporary folder. It refuses to run as root, so for root it runs in a user namespace. */
 public final class PostgresServer implements AutoCloseable {
     private static final String USER = "postgres";

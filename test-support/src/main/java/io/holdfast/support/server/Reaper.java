@@ -41,7 +41,7 @@ public final class Reaper {
     }
 
     /** Has a process killed when this JVM ends. */
-public static void add(Process process) {
+    public static void add(Process process) {
         send("add " + process.pid());
     }
 

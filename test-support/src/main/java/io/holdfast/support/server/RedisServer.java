@@ -1,10 +1,11 @@
 package io.holdfast.support.server;
 
+import io.holdfast.support.client.RespClient;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.ArrayList;
-import io.holdfast.support.client.RespClient;
+import java.util.List;
+
 /** A real Redis on 127.0.0.1. It keeps nothing on disk, unless an option says so. */
 public final class RedisServer implements AutoCloseable {
     /** What must be installed. */
@@ -18,11 +19,14 @@ public final class RedisServer implements AutoCloseable {
         if (!isInstalled()) {
             throw new IllegalStateException(NEEDS + " is not installed");
         }
-        List<String> command = new ArrayList<>(List.of("redis-server", "--port", Integer.toString(port), "--bind", "127.0.0.1", "--save", ""));
+        List<String> command = new ArrayList<>(
+                List.of("redis-server", "--port", Integer.toString(port), "--bind", "127.0.0.1", "--save", ""));
         command.addAll(List.of(options));
         servers = new Servers(folder);
         servers.start("redis", command);
-        servers.await("Redis answers", () -> RespClient.lastReply(address(), List.of(List.of("PING"))).equals("+PONG"));
+        servers.await(
+                "Redis answers",
+                () -> RespClient.lastReply(address(), List.of(List.of("PING"))).equals("+PONG"));
     }
 
     /** {@return whether the program is in {@code PATH}} */

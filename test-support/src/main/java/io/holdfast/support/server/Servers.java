@@ -1,29 +1,26 @@
 package io.holdfast.support.server;
 
-import java.net.ServerSocket;
-import org.awaitility.Awaitility;
-import java.net.InetAddress;
-import java.time.Duration;
-import java.util.concurrent.Callable;
-import java.io.UncheckedIOException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Callable;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 
 /** The server processes of one service. Each has its own folder, with its output in {@code server.log}. */
 public final class Servers {
     /** From this version on, Java warns when a library uses {@code sun.misc.Unsafe}, as Netty and Hazelcast do. */
     private static final int FIRST_WARNING_JAVA = 23;
-
-    
 
     private final Path folder;
 
@@ -48,29 +45,26 @@ public final class Servers {
         return words;
     }
 
-    
-
     /** {@return the folder of one server, which is created if it does not exist} */
     public Path folder(String id) throws IOException {
         return Files.createDirectories(folder.resolve(id));
     }
 
     /** Starts a server in its folder. It ends with this process at the latest. */
-public synchronized void start(String id, List<String> command) throws IOException {
+    public synchronized void start(String id, List<String> command) throws IOException {
         Path home = folder(id);
-        Process started =
-                new ProcessBuilder(command)
-                        .directory(home.toFile())
-                        .redirectErrorStream(true)
-                        .redirectOutput(ProcessBuilder.Redirect.appendTo(
-                                home.resolve("server.log").toFile()))
-                        .start();
-Reaper.add(started);
-processes.put(id, started);
+        Process started = new ProcessBuilder(command)
+                .directory(home.toFile())
+                .redirectErrorStream(true)
+                .redirectOutput(ProcessBuilder.Redirect.appendTo(
+                        home.resolve("server.log").toFile()))
+                .start();
+        Reaper.add(started);
+        processes.put(id, started);
     }
 
     /** {@return whether a server was started and has not ended} */
-public synchronized boolean isRunning(String id) {
+    public synchronized boolean isRunning(String id) {
         return processes.containsKey(id) && processes.get(id).isAlive();
     }
 
@@ -81,11 +75,11 @@ public synchronized boolean isRunning(String id) {
             victim = Objects.requireNonNull(processes.get(id), id);
         }
         victim.destroyForcibly().onExit().join();
-Reaper.remove(victim);
+        Reaper.remove(victim);
     }
 
     /** {@return the processes that have not ended} */
-public synchronized List<ProcessHandle> running() {
+    public synchronized List<ProcessHandle> running() {
         return processes.values().stream()
                 .filter(Process::isAlive)
                 .map(Process::toHandle)
@@ -93,9 +87,9 @@ public synchronized List<ProcessHandle> running() {
     }
 
     /** Kills all servers, and waits until they have ended. SIGTERM would not stop a Redis that runs a script. */
-public synchronized void stop() {
-processes.keySet().forEach(this::kill);
-processes.clear();
+    public synchronized void stop() {
+        processes.keySet().forEach(this::kill);
+        processes.clear();
     }
 
     /** {@return the executable file with this name in {@code PATH}} */
@@ -106,22 +100,27 @@ processes.clear();
                 .findFirst();
     }
 
-/** Waits until the servers are ready. If they are not within a minute, it stops them and throws. */
-void await(String what, Callable<Boolean> isReady) {
-    try {
-        Awaitility.await(what + "; the logs are in " + folder).atMost(Duration.ofMinutes(1)).ignoreExceptions().until(isReady);
-    } catch (RuntimeException e) {
-        stop();
-        throw e;
+    /** Waits until the servers are ready. If they are not within a minute, it stops them and throws. */
+    void await(String what, Callable<Boolean> isReady) {
+        try {
+            Awaitility.await(what + "; the logs are in " + folder)
+                    .atMost(Duration.ofMinutes(1))
+                    .ignoreExceptions()
+                    .until(isReady);
+        } catch (RuntimeException e) {
+            stop();
+            throw e;
+        }
     }
-}
 
-/** {@return a free port for a server that starts at once, and only once} An outgoing connection can take it later. */
-public static int freePort() {
-    try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-        return free.getLocalPort();
-    } catch (IOException e) {
-        throw new UncheckedIOException(e);
+    /**
+     * {@return a free port for a server that starts at once, and only once} An outgoing connection can take it later.
+     */
+    public static int freePort() {
+        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            return free.getLocalPort();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
-}
 }

@@ -1,15 +1,16 @@
 package io.holdfast.support.server;
 
 import java.io.IOException;
-import java.nio.file.Path;
-import java.nio.file.Files;
-import java.util.List;
-import java.util.function.IntSupplier;
-import java.util.function.BiFunction;
-import java.util.ArrayList;
-import org.apache.zookeeper.common.X509Exception.SSLContextException;
-import org.apache.zookeeper.client.FourLetterWordMain;
 import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiFunction;
+import java.util.function.IntSupplier;
+import org.apache.zookeeper.client.FourLetterWordMain;
+import org.apache.zookeeper.common.X509Exception.SSLContextException;
+
 /** Three real ZooKeeper servers on 127.0.0.1. */
 public final class ZooKeeperServers implements AutoCloseable {
     private static final int SIZE = 3;
@@ -17,7 +18,8 @@ public final class ZooKeeperServers implements AutoCloseable {
     private final Servers servers;
     private final List<String> command;
     private final List<String> addresses = new ArrayList<>();
-    private final List<String> config = new ArrayList<>(List.of("tickTime=2000", "initLimit=10", "syncLimit=5", "dataDir=./data", "admin.enableServer=false"));
+    private final List<String> config = new ArrayList<>(
+            List.of("tickTime=2000", "initLimit=10", "syncLimit=5", "dataDir=./data", "admin.enableServer=false"));
 
     /**
      * Prepares an ensemble, which {@link #start} starts.
@@ -25,13 +27,15 @@ public final class ZooKeeperServers implements AutoCloseable {
      * @param java makes the command of a JVM with ZooKeeper's jars from a main class and its argument
      * @param settings further lines of the configuration
      */
-    public ZooKeeperServers(Path folder, BiFunction<String, String, List<String>> java, IntSupplier freePorts, String... settings) {
+    public ZooKeeperServers(
+            Path folder, BiFunction<String, String, List<String>> java, IntSupplier freePorts, String... settings) {
         servers = new Servers(folder);
         command = java.apply("org.apache.zookeeper.server.quorum.QuorumPeerMain", "./zoo.cfg");
         config.addAll(List.of(settings));
         for (int id = 1; id <= SIZE; id++) {
             addresses.add("127.0.0.1:" + freePorts.getAsInt());
-            config.add("server." + id + "=127.0.0.1:" + freePorts.getAsInt() + ":" + freePorts.getAsInt() + ";" + addresses.getLast());
+            config.add("server." + id + "=127.0.0.1:" + freePorts.getAsInt() + ":" + freePorts.getAsInt() + ";"
+                    + addresses.getLast());
         }
     }
 
@@ -64,7 +68,9 @@ public final class ZooKeeperServers implements AutoCloseable {
 
     /** {@return the address of the leader} */
     public String leader() {
-        return addresses.stream().filter(address -> status(address).contains("Mode: leader")).findFirst()
+        return addresses.stream()
+                .filter(address -> status(address).contains("Mode: leader"))
+                .findFirst()
                 .orElseThrow(() -> new IllegalStateException("ZooKeeper has no leader"));
     }
 

@@ -1,11 +1,13 @@
 package io.holdfast.etcd.server;
 
 import io.holdfast.door.DoorContext;
+import io.holdfast.door.UnlessStopped;
 import io.holdfast.etcd.keyspace.EtcdKeyspace;
 import io.holdfast.etcd.keyspace.KeyRange;
 import io.holdfast.etcd.v1.HistoryRecord;
 import io.holdfast.etcd.v1.KeyEvent;
 import io.holdfast.etcd.v1.KeyValue;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -13,9 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.SequencedSet;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -169,11 +169,7 @@ final class KeyWatches {
     /** Netty runs a scheduled task only after it has looked at the sockets, unlike one that a task executes. */
     private void schedule() {
         if (!isScheduled.getAndSet(true)) {
-            try {
-                var unused = thread.schedule(this::runSlice, 0, TimeUnit.NANOSECONDS);
-            } catch (RejectedExecutionException e) {
-                // The node stops.
-            }
+            var unused = UnlessStopped.schedule(thread, Duration.ZERO, this::runSlice);
         }
     }
 

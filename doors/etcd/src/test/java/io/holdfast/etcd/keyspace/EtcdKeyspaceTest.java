@@ -1,6 +1,5 @@
 package io.holdfast.etcd.keyspace;
 
-import static io.holdfast.support.door.KeyspaceTable.SECOND;
 import static io.holdfast.etcd.keyspace.EtcdCommands.check;
 import static io.holdfast.etcd.keyspace.EtcdCommands.command;
 import static io.holdfast.etcd.keyspace.EtcdCommands.createIfMissing;
@@ -14,6 +13,7 @@ import static io.holdfast.etcd.keyspace.EtcdCommands.put;
 import static io.holdfast.etcd.keyspace.EtcdCommands.revoke;
 import static io.holdfast.etcd.keyspace.EtcdCommands.sender;
 import static io.holdfast.etcd.keyspace.KeyRange.bytes;
+import static io.holdfast.support.door.KeyspaceTable.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

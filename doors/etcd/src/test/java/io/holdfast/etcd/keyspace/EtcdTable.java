@@ -8,13 +8,13 @@ import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
-import io.holdfast.support.door.KeyspaceTable;
 import io.holdfast.etcd.v1.EtcdCommand;
 import io.holdfast.etcd.v1.EtcdReply;
 import io.holdfast.etcd.v1.KeyValue;
 import io.holdfast.etcd.v1.LeaseResponse;
 import io.holdfast.etcd.v1.RangeResponse;
 import io.holdfast.etcd.v1.Turn;
+import io.holdfast.support.door.KeyspaceTable;
 import java.util.List;
 
 /** A lock table with the etcd keyspace. Each command is a log entry. */

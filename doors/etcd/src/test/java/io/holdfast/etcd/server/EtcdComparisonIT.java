@@ -1,11 +1,7 @@
 package io.holdfast.etcd.server;
 
-import io.holdfast.support.server.Servers;
-import io.holdfast.support.server.EtcdServers;
-import java.net.URI;
 import static io.holdfast.etcd.keyspace.KeyRange.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.gson.JsonArray;
@@ -23,12 +19,11 @@ import io.holdfast.etcd.v1.LeaseId;
 import io.holdfast.etcd.v1.PutRequest;
 import io.holdfast.etcd.v1.WatchCreateRequest;
 import io.holdfast.etcd.v1.WatchRequest;
-import java.io.File;
+import io.holdfast.support.server.EtcdServers;
+import io.holdfast.support.server.Servers;
 import java.io.IOException;
-import java.net.ServerSocket;
-import java.nio.file.Files;
+import java.net.URI;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -67,19 +62,20 @@ class EtcdComparisonIT {
     @Execution(ExecutionMode.CONCURRENT)
     void the_door_answers_like_etcd(Protocol protocol, @TempDir Path folder) throws IOException, InterruptedException {
         assumeTrue(EtcdServers.isInstalled(), "needs " + EtcdServers.NEEDS);
-EtcdServers etcd = new EtcdServers(folder, 1, Servers::freePort);
-etcd.start();
-int port = URI.create(etcd.endpoints().getFirst()).getPort();
-try (etcd; InMemoryNode node = new InMemoryNode();
+        EtcdServers etcd = new EtcdServers(folder, 1, Servers::freePort);
+        etcd.start();
+        int port = URI.create(etcd.endpoints().getFirst()).getPort();
+        try (etcd;
+                InMemoryNode node = new InMemoryNode();
                 EtcdTestClient real = new EtcdTestClient(protocol, port);
                 EtcdTestClient ours = new EtcdTestClient(protocol, node.port)) {
-            
+
             for (long seed = SEED + (protocol == Protocol.GRPC ? 0 : 1); seed < SEED + SEQUENCES; seed += 2) {
                 // A restart takes longer as the history grows.
                 Runnable restart = seed < SEED + 100 || seed % 100 < 2 ? node::restart : () -> {};
                 compare(new Sequence(real, seed), new Sequence(ours, seed), seed, restart);
             }
-        } 
+        }
     }
 
     private static void compare(Sequence real, Sequence ours, long seed, Runnable restart) {
@@ -211,6 +207,4 @@ try (etcd; InMemoryNode node = new InMemoryNode();
             return revisions.indexOf(revision);
         }
     }
-
-    
 }

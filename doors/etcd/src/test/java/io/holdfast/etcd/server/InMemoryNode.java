@@ -1,7 +1,5 @@
 package io.holdfast.etcd.server;
 
-import io.holdfast.support.door.FakeNode;
-import io.holdfast.etcd.keyspace.EtcdKeyspace;
 import com.sun.management.ThreadMXBean;
 import io.holdfast.core.command.Applied;
 import io.holdfast.core.command.Command;
@@ -13,16 +11,16 @@ import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.door.DoorCaller;
 import io.holdfast.door.DoorClient;
 import io.holdfast.door.DoorCluster;
-import io.holdfast.door.DoorContext;
-import io.holdfast.door.DoorSetting;
 import io.holdfast.door.FrontDoor.Refusal;
 import io.holdfast.door.NodeMemory;
 import io.holdfast.door.OpenDoor;
 import io.holdfast.door.RequestClass;
-import io.holdfast.support.door.FakeDoorClient;
+import io.holdfast.etcd.keyspace.EtcdKeyspace;
 import io.holdfast.etcd.keyspace.EtcdTable;
 import io.holdfast.etcd.keyspace.KeyRange;
 import io.holdfast.etcd.v1.EtcdCommand;
+import io.holdfast.support.door.FakeDoorClient;
+import io.holdfast.support.door.FakeNode;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
@@ -34,11 +32,8 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -47,7 +42,7 @@ import java.util.function.Function;
 
 /** The real door and the real lock table on a port, without Raft. Lease time stands still unless a test moves it. */
 final class InMemoryNode extends FakeNode<EtcdTable> implements DoorCluster, AutoCloseable {
- final int port;
+    final int port;
 
     final AtomicLong reads = new AtomicLong();
 

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import io.holdfast.door.ConnectionLimits;
 import io.holdfast.door.NodeMemory.Counted;
 import io.holdfast.door.NodeMemory.SharedBytes;
+import io.holdfast.door.UnlessStopped;
 import io.holdfast.zookeeper.protocol.JuteWriter;
 import io.holdfast.zookeeper.protocol.KeeperError;
 import io.holdfast.zookeeper.protocol.ZnodeEvent;
@@ -14,7 +15,6 @@ import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelOption;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
@@ -199,11 +199,7 @@ final class FrameOutput {
 
     /** Runs a task on the thread of the connection, unless the node stops. */
     void later(Runnable task) {
-        try {
-            channel.eventLoop().execute(task);
-        } catch (RejectedExecutionException e) {
-            // The port is closed, and so are its connections.
-        }
+        UnlessStopped.execute(channel.eventLoop(), task);
     }
 
     /** Sends the frames that can be sent. */

@@ -1,12 +1,12 @@
 package io.holdfast.zookeeper.server;
 
-import io.holdfast.support.client.JuteFrames;
 import static io.holdfast.zookeeper.protocol.KeeperError.SYSTEM_ERROR;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.command.Command;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.HoldTerms;
+import io.holdfast.support.client.JuteFrames;
 import io.holdfast.zookeeper.tree.TreeKeyspace;
 import java.time.Duration;
 import java.util.Arrays;

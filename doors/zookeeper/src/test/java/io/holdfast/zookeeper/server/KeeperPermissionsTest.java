@@ -193,7 +193,8 @@ class KeeperPermissionsTest {
                         mail.delete("/orders/own/open"),
                         mail.delete("/orders/leaf")))
                 .containsOnly(NO_AUTH);
-        assertThat(node.store.holders("orders/leader").getFirst().terms().value()).isEmpty();
+        assertThat(node.store.holders("orders/leader").getFirst().terms().value())
+                .isEmpty();
         assertThat(List.of(shop.data("/orders/own"), as("ops").data("/orders/own")))
                 .containsOnly("x");
         assertThat(shop.call(OpCode.getACL, new GetACLRequest("/orders/own"))

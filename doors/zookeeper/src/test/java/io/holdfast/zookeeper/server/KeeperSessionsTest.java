@@ -1,6 +1,5 @@
 package io.holdfast.zookeeper.server;
 
-import io.holdfast.support.client.JuteFrames;
 import static io.holdfast.zookeeper.server.WireClient.creation;
 import static org.apache.zookeeper.CreateMode.CONTAINER;
 import static org.apache.zookeeper.CreateMode.EPHEMERAL;
@@ -10,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.core.LockTable;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.support.client.JuteFrames;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;

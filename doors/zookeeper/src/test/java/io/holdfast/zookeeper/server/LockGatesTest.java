@@ -166,7 +166,8 @@ class LockGatesTest {
         next.create("/job/latch-", EPHEMERAL_SEQUENTIAL);
         next.watch(held);
 
-        node.apply(new Command.Revoke(new LockName("job"), holder("job").token(), node.store.request(), 1, "test", "ops"));
+        node.apply(
+                new Command.Revoke(new LockName("job"), holder("job").token(), node.store.request(), 1, "test", "ops"));
         node.pass(Duration.ofNanos(1));
 
         assertThat(next.takeEvents()).containsExactly("NodeDeleted " + held);
@@ -178,8 +179,8 @@ class LockGatesTest {
         WireClient next = WireClient.of(node);
         next.watch("/job/1");
 
-        node.apply(
-                new Command.Revoke(new LockName("job/1"), holder("job/1").token(), node.store.request(), 1, "test", "ops"));
+        node.apply(new Command.Revoke(
+                new LockName("job/1"), holder("job/1").token(), node.store.request(), 1, "test", "ops"));
         node.pass(Duration.ofNanos(1));
 
         assertThat(next.takeEvents()).containsExactly("NodeDeleted /job/1");
@@ -226,7 +227,8 @@ class LockGatesTest {
     void a_writer_that_has_lost_its_lock_gets_no_read_lock_and_no_new_token() {
         client.create("/job/a-__WRIT__", EPHEMERAL_SEQUENTIAL);
         node.acquire("job", "java");
-        node.apply(new Command.Revoke(new LockName("job"), holder("job").token(), node.store.request(), 0, "test", "ops"));
+        node.apply(
+                new Command.Revoke(new LockName("job"), holder("job").token(), node.store.request(), 0, "test", "ops"));
 
         assertThat(client.tryCreate("/job/b-__READ__0000000000", EPHEMERAL)).isEqualTo(NO_AUTH);
 

@@ -1,6 +1,5 @@
 package io.holdfast.zookeeper.server;
 
-import io.holdfast.support.door.FakeNode;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.LockTable;
@@ -11,7 +10,6 @@ import io.holdfast.core.image.Changes;
 import io.holdfast.core.image.Image;
 import io.holdfast.core.image.ImageKey;
 import io.holdfast.core.keyspace.Budget;
-import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
@@ -23,11 +21,10 @@ import io.holdfast.core.model.Position;
 import io.holdfast.door.DoorCaller;
 import io.holdfast.door.DoorClient;
 import io.holdfast.door.DoorCluster;
-import io.holdfast.door.DoorContext;
-import io.holdfast.door.DoorSetting;
 import io.holdfast.door.NodeMemory;
 import io.holdfast.door.RequestClass;
 import io.holdfast.support.door.FakeDoorClient;
+import io.holdfast.support.door.FakeNode;
 import io.holdfast.support.door.KeyspaceTable;
 import io.holdfast.zookeeper.tree.TreeKeyspace;
 import io.holdfast.zookeeper.tree.TreeReply;
@@ -37,7 +34,6 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -58,8 +54,6 @@ final class MemoryNode extends FakeNode<KeyspaceTable> {
     /** Tests leave replies unread, which is no leak. */
     private static final UnpooledByteBufAllocator NOT_TRACKED = new UnpooledByteBufAllocator(false, true);
 
-    
-
     /** The commands that are submitted, but not applied yet. */
     final Deque<Submitted> log = new ArrayDeque<>();
 
@@ -72,11 +66,7 @@ final class MemoryNode extends FakeNode<KeyspaceTable> {
     /** The caller of connections that do not log in, as if they had its certificate. */
     Optional<DoorCaller> certificate = Optional.empty();
 
-    
-
     int commands;
-
-    
 
     /** The linearizable reads that wait for the leader. */
     final Deque<Runnable> reads = new ArrayDeque<>();
@@ -189,8 +179,6 @@ final class MemoryNode extends FakeNode<KeyspaceTable> {
                 new LeaseOwner.OneShot(owner), new LockName(name), store.request(), Optional.empty(), value));
     }
 
-    
-
     /** Continues from a backup, with greater tokens than those of the lost history. */
     void restore(LockTable backup) {
         long index = store.table.appliedIndex() + 1;
@@ -211,7 +199,8 @@ final class MemoryNode extends FakeNode<KeyspaceTable> {
         List<Object> expected = List.of(store.table.digest(), store.table.bytes());
         for (Iterable<Image> images : List.of(store.table.images(), saved.values())) {
             store.table = LockTable.restore(Limits.DEFAULT, changes.store(), images, List.of(TreeKeyspace.TYPE));
-            assertThat(List.<Object>of(store.table.digest(), store.table.bytes())).isEqualTo(expected);
+            assertThat(List.<Object>of(store.table.digest(), store.table.bytes()))
+                    .isEqualTo(expected);
         }
     }
 
@@ -230,8 +219,6 @@ final class MemoryNode extends FakeNode<KeyspaceTable> {
         log.add(new Submitted(command, new CompletableFuture<>()));
         return log.getLast().reply;
     }
-
-    
 
     private final class Client extends FakeDoorClient {
 

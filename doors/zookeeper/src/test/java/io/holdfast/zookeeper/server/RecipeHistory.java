@@ -138,8 +138,8 @@ final class RecipeHistory {
     }
 
     private void stepOfNative(String name, String owner) {
-        boolean holds =
-                node.store.holders(name).stream().anyMatch(it -> it.owner().toString().equals(owner));
+        boolean holds = node.store.holders(name).stream()
+                .anyMatch(it -> it.owner().toString().equals(owner));
         // A program that changes its protocol publishes the same value with both.
         String value = oneOf(random, List.of("", "host:80", oneOf(random, clients).id));
         int kind = random.nextInt(4);
@@ -151,7 +151,8 @@ final class RecipeHistory {
         } else if (kind == 0) {
             LeaseOwner other = new LeaseOwner.OneShot(NATIVES.get(1 - NATIVES.indexOf(owner)));
             long ttl = Duration.ofHours(1).toNanos();
-            node.apply(new Command.HandOff(self, new LockName(name), node.store.request(), Optional.empty(), other, ttl, ""));
+            node.apply(new Command.HandOff(
+                    self, new LockName(name), node.store.request(), Optional.empty(), other, ttl, ""));
         } else if (kind == 1) {
             node.proclaim(name, owner, value);
         } else {
@@ -203,7 +204,8 @@ final class RecipeHistory {
         for (String lock : LOCKS) {
             List<Believer> believers = believers(lock);
             require(believers.size() < 2 || believers.stream().allMatch(Believer::isReader), CONFLICT);
-            boolean isDelayed = node.store.table
+            boolean isDelayed = node.store
+                    .table
                     .lock(new LockName(nameInTable(lock)), 0)
                     .filter(it -> it.delayRemainingNanos() > 0)
                     .isPresent();

@@ -8,7 +8,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -17,7 +16,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import org.apache.jute.BinaryInputArchive;
-import org.apache.jute.BinaryOutputArchive;
 import org.apache.jute.Record;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.MultiOperationRecord;
@@ -161,8 +159,6 @@ final class WireClient {
         session.setTimeOut(-1);
         return read().map(frame -> decode(session, frame).getTimeOut() > 0).orElse(false);
     }
-
-    
 
     private static <R extends Record> R decode(R record, ByteBuffer body) {
         byte[] bytes = new byte[body.remaining()];

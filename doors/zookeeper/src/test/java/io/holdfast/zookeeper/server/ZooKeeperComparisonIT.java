@@ -1,9 +1,9 @@
 package io.holdfast.zookeeper.server;
 
-import io.holdfast.support.client.JuteFrames;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.support.client.JuteFrames;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;

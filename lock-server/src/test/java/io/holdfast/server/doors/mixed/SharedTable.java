@@ -11,8 +11,8 @@ import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.Position;
-import io.holdfast.support.door.KeyspaceTable;
 import io.holdfast.server.doors.NodeKeyspaces;
+import io.holdfast.support.door.KeyspaceTable;
 import java.util.List;
 
 /** A lock table with the keyspaces of all doors, and a second one that restarts and must compute the same. */
