@@ -192,7 +192,8 @@ export class Acquire {
     const limitMs = timing.answerTime(request.ttlMs, nodes.settings.timeoutMs);
     const answerMs = timing.allowForDistance(limitMs, nodes.roundTripMs);
     const body = { ...this.#body, tag: request.tag, blockMs };
-    return nodes.call(`${request.path}/acquire`, body, { timeoutMs, attemptMs: blockMs + answerMs, signal });
+    const openMs = timing.uncountedTime(blockMs, this.#leftMs, timeoutMs);
+    return nodes.call(`${request.path}/acquire`, body, { timeoutMs, attemptMs: blockMs + answerMs, openMs, signal });
   }
 
   #onError(error: unknown): Promise<void> {

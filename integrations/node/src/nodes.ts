@@ -78,6 +78,8 @@ export interface Limits {
   timeoutMs?: number;
   /** How long it waits for one node. */
   attemptMs?: number;
+  /** Up to this much of the first attempt does not count, because a healthy node keeps the request open. */
+  openMs?: number;
   signal?: AbortSignal;
 }
 
@@ -235,7 +237,8 @@ export class Nodes implements Transport {
   /** Repeats a request at one node after the other, until one answers. */
   async call(path: string, body: object | null, limits: Limits = {}, route = this.route): Promise<Answer> {
     const { timeoutMs = this.settings.timeoutMs, attemptMs = timing.attemptTime(timeoutMs), signal } = limits;
-    const end = performance.now() + timeoutMs;
+    const start = performance.now();
+    let end = start + timeoutMs;
     const problems = new Map<string, string>();
     let mayHaveHappened = false;
     for (let pauseMs = timing.FIRST_RETRY_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, timing.MAX_RETRY_PAUSE_MS)) {
@@ -248,6 +251,7 @@ export class Nodes implements Transport {
         if (!(error instanceof Retry || error instanceof HoldfastError)) throw error;
         mayHaveHappened ||= body !== null && error.mayHaveHappened;
         if (error instanceof HoldfastError) throw Object.assign(error, { mayHaveHappened });
+        if (problems.size === 0) end += Math.min(limits.openMs ?? 0, performance.now() - start);
         problems.set(this.urls[node]!.origin, error.message);
       }
       route.node = (node + 1) % this.urls.length;

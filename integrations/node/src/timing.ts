@@ -42,6 +42,11 @@ export function openTime(ttlMs: number, firstAnswerWithinMs: number): number {
   return Math.max(Math.floor(Math.min(ttlMs / 3, MAX_OPEN_MS, firstAnswerWithinMs)), NOT_OPEN_MS);
 }
 
+/** How much of the open time is added to the timeout. It does not lengthen a call beyond its wait. */
+export function uncountedTime(openMs: number, waitLeftMs: number, timeoutMs: number): number {
+  return Math.max(0, Math.min(openMs, waitLeftMs - timeoutMs));
+}
+
 /** How long an acquire waits for a node after the open time. Another node must be reached within the TTL. */
 export function answerTime(ttlMs: number, timeoutMs: number): number {
   return Math.min(Math.max(ttlMs / 5, MIN_ATTEMPT_MS), attemptTime(timeoutMs));

@@ -273,7 +273,9 @@ class Acquire:
         open_for = timing.open_time(request.ttl, first_within) if is_open else timing.NOT_OPEN
         answer_within = timing.allow_for_distance(timing.answer_time(request.ttl, process.timeout), nodes.round_trip)
         body = {**self._body, "tag": request.tag, "blockMs": round(open_for * 1000)}
-        return nodes.call(route, f"{request.path}/acquire", body, timeout, open_for + answer_within, self._is_over)
+        uncounted = timing.uncounted_time(open_for, self._left(), timeout)
+        path = f"{request.path}/acquire"
+        return nodes.call(route, path, body, timeout, open_for + answer_within, self._is_over, uncounted)
 
     def _on_error(self, error: HoldfastError) -> None:
         if isinstance(error, Unavailable) and self._is_over():

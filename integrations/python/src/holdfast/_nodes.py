@@ -160,9 +160,14 @@ class Nodes:
         timeout: float,
         attempt_timeout: float | None = None,
         is_over: Callable[[], bool] = lambda: False,
+        open_for: float = 0,
     ) -> Answer:
-        """Repeats a request for `timeout` seconds, and waits up to `attempt_timeout` seconds for one node."""
-        end = now() + timeout
+        """Repeats a request for `timeout` seconds, and waits up to `attempt_timeout` seconds for one node.
+
+        Up to `open_for` seconds of the first attempt do not count, because a healthy node keeps the request open.
+        """
+        start = now()
+        end = start + timeout
         problems: dict[str, str] = {}
         may_have_happened = False
         pause = timing.FIRST_RETRY_PAUSE
@@ -175,6 +180,8 @@ class Nodes:
                 raise
             except _Retry as e:
                 may_have_happened |= body is not None and e.may_have_happened
+                if not problems:
+                    end += min(open_for, now() - start)
                 problems[self._urls[node].geturl()] = str(e)
             details = "; ".join(f"{url}: {problem}" for url, problem in problems.items())
             route.calls.failure = route.discovery.failure = details

@@ -58,6 +58,11 @@ def open_time(ttl: float, first_answer_within: float) -> float:
     return max(min(ttl / 3, _MAX_OPEN, first_answer_within), NOT_OPEN)
 
 
+def uncounted_time(open_for: float, wait_left: float, timeout: float) -> float:
+    """Returns how much of the open time is added to the timeout. It does not lengthen a call beyond its wait."""
+    return max(0, min(open_for, wait_left - timeout))
+
+
 def answer_time(ttl: float, timeout: float) -> float:
     """Returns how long an acquire waits for a node after the open time. Another node must be reached within the TTL."""
     return min(max(ttl / 5, MIN_ATTEMPT), attempt_time(timeout))

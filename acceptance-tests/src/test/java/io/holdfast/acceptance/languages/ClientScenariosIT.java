@@ -424,6 +424,29 @@ class ClientScenariosIT {
         }
     }
 
+    /** A node keeps a waiting request open for 3 s or more. That time must not count as a time without a leader. */
+    @Test
+    void all_clients_keep_waiting_through_an_outage_that_is_shorter_than_their_timeout() throws IOException {
+        try (CountingProxy grpc = proxy(cluster.leader(), Kind.JAVA);
+                CountingProxy http = proxy(cluster.leader(), Kind.NODE)) {
+            Map<String, String> viaProxy = new HashMap<>(settings(grpc.address(), http.address()));
+            viaProxy.put("TIMEOUT", "10");
+            List<Driver> holders = allClients(settings());
+            List<Driver> waiters = allClients(viaProxy);
+            all(holders, "lock outage* ttl=60", TOKEN);
+            all(waiters, "queue outage* ttl=60", "ok");
+            await(() -> waiters.stream().allMatch(it -> waiters(it.own("outage")) == 1));
+
+            all(holders, "work outage* 3", "true");
+            grpc.goDown(Duration.ofSeconds(7));
+            http.goDown(Duration.ofSeconds(7));
+
+            all(holders, "work outage* 11", "true");
+            all(holders, "release outage*", "ok");
+            all(waiters, "granted outage*", TOKEN);
+        }
+    }
+
     /** Near a node, an attempt to renew gets at most a quarter of the TTL, which is less than this round trip. */
     @Test
     void all_clients_keep_a_short_lease_at_a_distant_node() {

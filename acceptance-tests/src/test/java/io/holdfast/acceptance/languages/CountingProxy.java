@@ -28,12 +28,17 @@ final class CountingProxy implements AutoCloseable {
 
     private final ScheduledExecutorService delayed = Executors.newSingleThreadScheduledExecutor();
     private volatile Duration delay = Duration.ZERO;
+    private volatile long downUntilNanos = System.nanoTime();
 
     CountingProxy(int port) throws IOException {
         Thread.startVirtualThread(() -> {
             try {
                 while (true) {
                     Socket client = server.accept();
+                    if (downUntilNanos - System.nanoTime() > 0) {
+                        client.close();
+                        continue;
+                    }
                     connections.incrementAndGet();
                     clients.add(client);
                     if (isNextSilent.getAndSet(false)) {
@@ -92,6 +97,12 @@ final class CountingProxy implements AutoCloseable {
     /** Closes all connections, and never answers the next one, as a load balancer does if its backend has died. */
     void loseBackend() throws IOException {
         isNextSilent.set(true);
+        closeClients();
+    }
+
+    /** Closes all connections, and for this time each new one. */
+    void goDown(Duration time) throws IOException {
+        downUntilNanos = System.nanoTime() + time.toNanos();
         closeClients();
     }
 

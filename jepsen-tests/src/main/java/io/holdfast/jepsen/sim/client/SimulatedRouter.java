@@ -81,7 +81,7 @@ public final class SimulatedRouter {
      * @param blockNanos how long a node may delay its answer on purpose
      */
     <T> void send(ClientRequest<T> request, long blockNanos, Consumer<End<T>> then) {
-        repeat(request, new RetrySchedule(host, blockNanos, TIMEOUT_NANOS), then);
+        repeat(request, new RetrySchedule(host, blockNanos, TIMEOUT_NANOS, Long.MAX_VALUE), then);
     }
 
     private <T> void repeat(ClientRequest<T> request, RetrySchedule schedule, Consumer<End<T>> then) {

@@ -34,23 +34,29 @@ public final class RetrySchedule {
     private final long blockNanos;
     private final long timeoutNanos;
     private final Backoff backoff;
+    private final long startNanos;
+    private final long maxWaitNanos;
     private long endNanos;
     private long limitNanos;
     private long sentNanos;
     private boolean mayHaveArrived;
+    private boolean hasFailed;
 
     /**
      * Starts now.
      *
      * @param blockNanos how long the node may wait before it answers, for example for a lock
      * @param timeoutNanos how long to try, not counting {@code blockNanos}
+     * @param maxWaitNanos how long the caller waits for its lock; beyond it, {@code blockNanos} does count
      */
-    public RetrySchedule(ClientClock clock, long blockNanos, long timeoutNanos) {
+    public RetrySchedule(ClientClock clock, long blockNanos, long timeoutNanos, long maxWaitNanos) {
+        this.startNanos = clock.nanoTime();
+        this.maxWaitNanos = maxWaitNanos;
         this.clock = clock;
         this.blockNanos = blockNanos;
         this.timeoutNanos = timeoutNanos;
         this.backoff = new Backoff(clock, MAX_PAUSE_NANOS);
-        this.endNanos = clock.nanoTime() + Math.max(timeoutNanos, blockNanos + ATTEMPT_NANOS);
+        this.endNanos = startNanos + Math.max(timeoutNanos, blockNanos + ATTEMPT_NANOS);
     }
 
     /**
@@ -63,8 +69,9 @@ public final class RetrySchedule {
         sentNanos = clock.nanoTime();
         // A short block comes from a short TTL: then a waiting client must send its next request soon.
         long fast = blockNanos == 0 ? ATTEMPT_NANOS : Math.max(ATTEMPT_NANOS / 2, Math.min(ATTEMPT_NANOS, blockNanos));
-        limitNanos =
-                Math.min(Math.max(fast, ATTEMPT_FACTOR * averageNanos) + blockNanos, Math.max(1, endNanos - sentNanos));
+        // Also the last attempt needs its time to block, or it would fail at a healthy leader.
+        long leftNanos = endNanos + withinWait(blockNanos) - sentNanos;
+        limitNanos = Math.min(Math.max(fast, ATTEMPT_FACTOR * averageNanos) + blockNanos, Math.max(1, leftNanos));
         return limitNanos;
     }
 
@@ -79,9 +86,19 @@ public final class RetrySchedule {
         long now = clock.nanoTime();
         // If this process was frozen, that time does not count.
         endNanos += Math.max(0, now - sentNanos - limitNanos);
+        if (!hasFailed) {
+            // The node can have been healthy for as long as it was asked to block.
+            endNanos += withinWait(Math.min(blockNanos, now - sentNanos));
+            hasFailed = true;
+        }
         long pause = backoff.next();
         long minimum = Math.min(MIN_ATTEMPT_NANOS, timeoutNanos / MIN_ATTEMPT_PART);
         return endNanos - now <= pause + minimum ? OptionalLong.empty() : OptionalLong.of(pause);
+    }
+
+    /** {@return as much of a time after the end as the caller still waits for its lock} */
+    private long withinWait(long nanos) {
+        return Math.max(0, Math.min(nanos, maxWaitNanos - (endNanos - startNanos)));
     }
 
     /** {@return whether the request may have had an effect although no attempt was answered} */

@@ -107,7 +107,7 @@ public final class Router implements AutoCloseable {
      * Like {@link #call}, for a caller that has a time limit of its own.
      *
      * @param maxWaitNanos how long the call may stay in the queue of this client while other calls are answered, if
-     *     that is longer than {@code callTimeout}
+     *     that is longer than {@code callTimeout}. The time of {@code blockNanos} is added only within it
      */
     public <Q, R> Answered<R> call(
             MethodDescriptor<Q, R> method, Q request, long blockNanos, Duration callTimeout, long maxWaitNanos)
@@ -117,21 +117,25 @@ public final class Router implements AutoCloseable {
         CallKind kind = CallKind.of(method);
         // A call that waits for a lock at the node costs nothing there, and must not keep other calls waiting.
         if (kind == CallKind.RENEWAL || blockNanos > 0) {
-            return repeat(method, request, blockNanos, callTimeout, timeoutNanos);
+            return repeat(
+                    method,
+                    request,
+                    blockNanos,
+                    callTimeout,
+                    new RetrySchedule(clock, blockNanos, timeoutNanos, maxWaitNanos));
         }
         try (CallLimit.Permit permit =
                 kind == CallKind.RELEASE ? calls.acquireNow(timeoutNanos) : calls.acquire(timeoutNanos, maxWaitNanos)) {
             if (permit.hasWaited()) {
                 requireOpen();
             }
-            return repeat(method, request, 0, callTimeout, permit.leftNanos());
+            return repeat(method, request, 0, callTimeout, new RetrySchedule(clock, 0, permit.leftNanos(), 0));
         }
     }
 
     private <Q, R> Answered<R> repeat(
-            MethodDescriptor<Q, R> method, Q request, long blockNanos, Duration callTimeout, long leftNanos)
+            MethodDescriptor<Q, R> method, Q request, long blockNanos, Duration callTimeout, RetrySchedule schedule)
             throws InterruptedException {
-        RetrySchedule schedule = new RetrySchedule(clock, blockNanos, leftNanos);
         String cause = "";
         int lateAttempts = 0;
         Context context = blockNanos > 0 ? waitingCalls : Context.ROOT;
