@@ -55,6 +55,7 @@ test("a fenced update accepts the first and an equal token, and refuses an older
   await assert.rejects(update(TOKEN, { where: { stock: 7 } }), { name: "UsageError" });
   assert.equal((await database.query(`SELECT 1 FROM "o""dd" WHERE last_fencing_token IS NULL`)).rowCount, 2);
   await assert.rejects(update(TOKEN, { where: { id: undefined } }), { name: "InvalidArgument" });
+  await assert.rejects(fencedUpdate(database, TOKEN, Object as never, { where: { id: 1 } }), /name of a table/);
   const { rows } = await database.query(`SELECT * FROM "o""dd" WHERE id = 1`);
   assert.deepEqual(rows, [{ id: 1, select: "'; --", stock: 4, last_fencing_token: String(TOKEN) }]);
 });

@@ -3,6 +3,7 @@
 import asyncio
 import json
 import os
+import sqlite3
 import ssl
 import subprocess
 import sys
@@ -11,6 +12,7 @@ import threading
 import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from unittest.mock import patch
 
@@ -18,6 +20,7 @@ import holdfast
 import holdfast.aio
 from holdfast._acquire import Acquire
 from holdfast._call_limit import CallLimit
+from holdfast.guard import fenced_update
 
 GRANT = 200, {"header": {}, "granted": {"token": "7"}}
 
@@ -213,6 +216,13 @@ class Faults(unittest.TestCase):
     def test_a_client_endpoint_without_a_port_has_the_default_port(self):
         with patch.dict(os.environ, {"HOLDFAST_ENDPOINTS": "lock-1"}, clear=True):
             self.assertEqual(holdfast.connect()._nodes._urls[0].netloc, "lock-1:7431")
+
+
+class Guards(unittest.TestCase):
+    def test_the_class_of_a_model_is_refused_as_a_table(self):
+        with closing(sqlite3.connect(":memory:")) as database:
+            with self.assertRaisesRegex(holdfast.InvalidArgument, "name of a table"):
+                fenced_update(database, 1, Guards, where={"id": 1})
 
 
 if __name__ == "__main__":

@@ -35,6 +35,9 @@ export async function fencedUpdate(
   update: FencedUpdate,
 ): Promise<void> {
   checkKeys("option", update, ["where", "set", "add", "once", "column"]);
+  if (typeof table !== "string") {
+    throw new InvalidArgument(`table has the type ${typeof table}; it must be the name of a table`);
+  }
   const { set = {}, add = {}, where = {}, once = false, column = "last_fencing_token" } = update;
   if (Object.keys(where).length === 0 || column in set || column in add) {
     throw new InvalidArgument(`\`where\` must select one row of ${table}, and only the guard may set ${column}`);

@@ -166,6 +166,8 @@ class Update:
     column: str
 
     def steps(self) -> Steps:
+        if not isinstance(self.table, str):
+            raise InvalidArgument(f"table is {self.table!r}; it must be the name of a table")
         if not self.where or self.column.lower() in map(str.lower, [*self.values, *self.add]):
             raise InvalidArgument(
                 f"`where` must select one row of {self.table}, and only the guard may set {self.column}"

@@ -42,7 +42,7 @@ record Combination(Language language, String library, String title, Server serve
         Server maria = Server.MARIADB;
         List<Combination> all = new ArrayList<>();
         add(all, Language.JAVA, "jdbc", "JDBC", false, postgres, maria);
-        add(all, Language.JAVA, "jpa", "JPA (Hibernate)", false, postgres, maria);
+        add(all, Language.JAVA, "jpa", "JPA (Hibernate) without Spring", false, postgres, maria);
         add(all, Language.JAVA, "spring", "Spring's transactions", true, postgres, maria);
         add(all, Language.PYTHON, "django", "Django", true, postgres);
         add(all, Language.PYTHON, "sqlalchemy", "SQLAlchemy", true, postgres, maria);

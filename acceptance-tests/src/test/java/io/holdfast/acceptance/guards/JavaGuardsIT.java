@@ -3,9 +3,11 @@ package io.holdfast.acceptance.guards;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
@@ -42,6 +44,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
@@ -149,6 +152,7 @@ class JavaGuardsIT {
     private static EntityManagerFactory hibernate(Server server) {
         return new PersistenceConfiguration("bank")
                 .managedClass(Account.class)
+                .managedClass(Purchase.class)
                 .property("jakarta.persistence.nonJtaDataSource", pool(server))
                 .createEntityManagerFactory();
     }
@@ -257,6 +261,36 @@ class JavaGuardsIT {
 
             assertThat(isLocked(NAME)).isFalse();
             assertThat(value(server, "balance")).isEqualTo(40);
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_frozen_payment_neither_blocks_nor_overwrites_the_next_one(Server server) throws Exception {
+        JdbcTemplate jdbc = jdbc(server);
+        jdbc.execute("CREATE TABLE purchases (id int PRIMARY KEY, receipt text, last_fencing_token bigint)");
+        try (EntityManagerFactory factory = hibernate(server)) {
+            EntityManager entities = SharedEntityManagerCreator.createSharedEntityManager(factory);
+            TransactionTemplate transactions = new TransactionTemplate(new JpaTransactionManager(factory));
+            // docs:begin payment
+            jdbc.execute("INSERT INTO purchases (id, receipt) VALUES (1, '')");
+            HoldfastClient frozen = holdfast.newClient();
+            Payments late = new Payments(frozen, entities, transactions);
+            Payments next = new Payments(holdfast.newClient(), entities, transactions);
+            UnaryOperator<String> chargeAndFreeze = key -> {
+                holdfast.freeze(frozen);
+                holdfast.clock().advance(ofSeconds(15)); // longer than the lease
+                assertThatCode(() -> next.pay(1, sameKey -> "next")).doesNotThrowAnyException();
+                holdfast.thaw(frozen);
+                return "late";
+            };
+
+            assertThatThrownBy(() -> late.pay(1, chargeAndFreeze)).isInstanceOf(HoldfastException.LeaseLost.class);
+            next.pay(1, key -> "charged again");
+
+            assertThat(jdbc.queryForObject("SELECT receipt FROM purchases", String.class))
+                    .isEqualTo("next");
+            // docs:end
         }
     }
 
