@@ -220,9 +220,9 @@ class Faults(unittest.TestCase):
 
 class Guards(unittest.TestCase):
     def test_the_class_of_a_model_is_refused_as_a_table(self):
-        with closing(sqlite3.connect(":memory:")) as database:
-            with self.assertRaisesRegex(holdfast.InvalidArgument, "name of a table"):
-                fenced_update(database, 1, Guards, where={"id": 1})
+        refused = self.assertRaisesRegex(holdfast.InvalidArgument, "name of a table")
+        with closing(sqlite3.connect(":memory:")) as database, refused:
+            fenced_update(database, 1, Guards, where={"id": 1})
 
 
 if __name__ == "__main__":
