@@ -47,7 +47,7 @@ public final class RetrySchedule {
      *
      * @param blockNanos how long the node may wait before it answers, for example for a lock
      * @param timeoutNanos how long to try, not counting {@code blockNanos}
-     * @param maxWaitNanos how long the caller waits for its lock; beyond it, {@code blockNanos} does count
+     * @param maxWaitNanos how long the caller waits for its lock; the timeout is not extended beyond that
      */
     public RetrySchedule(ClientClock clock, long blockNanos, long timeoutNanos, long maxWaitNanos) {
         this.startNanos = clock.nanoTime();
@@ -96,7 +96,7 @@ public final class RetrySchedule {
         return endNanos - now <= pause + minimum ? OptionalLong.empty() : OptionalLong.of(pause);
     }
 
-    /** {@return as much of a time after the end as the caller still waits for its lock} */
+    /** {@return an extension of the timeout, shortened so that it ends with the caller's wait at the latest} */
     private long withinWait(long nanos) {
         return Math.max(0, Math.min(nanos, maxWaitNanos - (endNanos - startNanos)));
     }

@@ -107,7 +107,7 @@ public final class Router implements AutoCloseable {
      * Like {@link #call}, for a caller that has a time limit of its own.
      *
      * @param maxWaitNanos how long the call may stay in the queue of this client while other calls are answered, if
-     *     that is longer than {@code callTimeout}. The time of {@code blockNanos} is added only within it
+     *     that is longer than {@code callTimeout}. It also limits how far {@code blockNanos} extends the timeout
      */
     public <Q, R> Answered<R> call(
             MethodDescriptor<Q, R> method, Q request, long blockNanos, Duration callTimeout, long maxWaitNanos)
