@@ -22,6 +22,9 @@ final class SingleFlight {
     // The result of the running task: true if it has succeeded, false if its thread has given up. Null if none runs.
     private final AtomicReference<@Nullable CompletableFuture<Boolean>> running = new AtomicReference<>();
 
+    // The thread that runs the task, or null.
+    private volatile @Nullable Thread runner;
+
     /** A task that throws {@link HoldfastException.Unavailable} when its timeout ends. */
     interface Task {
         void run(Duration timeout) throws InterruptedException;
@@ -39,6 +42,11 @@ final class SingleFlight {
 
     /** Runs the task, or waits for the thread that is running it. All waiting threads get its exception. */
     void run(Duration timeout, Task task) throws InterruptedException {
+        if (runner == Thread.currentThread()) {
+            // With a virtual clock, a waiting thread runs the steps that are due, and these can call the client again.
+            task.run(timeout);
+            return;
+        }
         long start = clock.nanoTime();
         // However short the timeout is, the thread that runs the task would wait this long for a node.
         long minimum = NodeCalls.STATUS_NANOS;
@@ -68,6 +76,7 @@ final class SingleFlight {
     private void runForAll(Task task, Duration timeout, CompletableFuture<Boolean> result) throws InterruptedException {
         boolean hasSucceeded = false;
         RuntimeException failure = null;
+        runner = Thread.currentThread();
         try {
             task.run(timeout);
             hasSucceeded = true;
@@ -75,6 +84,7 @@ final class SingleFlight {
             failure = e instanceof HoldfastException.Unavailable ? null : e;
             throw e;
         } finally {
+            runner = null;
             running.set(null);
             if (failure == null) {
                 result.complete(hasSucceeded);
