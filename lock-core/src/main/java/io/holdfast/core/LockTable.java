@@ -623,11 +623,6 @@ public final class LockTable {
         return found;
     }
 
-    /** {@return the ordinal of the next event} */
-    public long nextEventOrdinal() {
-        return state.events.nextOrdinal();
-    }
-
     /**
      * Returns the latest events of one lock. Reads all stored events.
      *

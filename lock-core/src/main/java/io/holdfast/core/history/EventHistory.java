@@ -128,10 +128,6 @@ public final class EventHistory {
 
     // ---- queries
 
-    public long nextOrdinal() {
-        return lastOrdinal + 1;
-    }
-
     /** All events of entries from this log index on are stored. */
     public long firstIndex() {
         return forgottenUpToIndex + 1;
