@@ -22,6 +22,7 @@ jobs:
           - tests programs
           - seeds
           - matrix
+          - regions
           - long-run
     steps:
       - uses: actions/checkout@v4

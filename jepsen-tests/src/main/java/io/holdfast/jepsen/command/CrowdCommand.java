@@ -161,8 +161,9 @@ final class CrowdCommand implements Callable<ExitCode> {
                 restarts.stream().flatMap(it -> it.ports().values().stream()).toList();
         Printer.result(String.format(
                 Locale.ROOT,
-                "%n%,d connections, %d holders; lost locks: %d with a connection, %d without one in time;"
-                        + " longest renewal %s; at most %,d handshakes passed one",
+                "%nAmong %,d connections were %d holders. Of these, %d lost a lock although they had a connection, and %d"
+                        + " because they reconnected too late. The longest renewal, which can include an election, took %s,"
+                        + " and at most %,d handshakes passed a renewal",
                 connections,
                 holders,
                 lost(all, Connection.STAYED) + lost(all, Connection.REPLACED_IN_TIME),

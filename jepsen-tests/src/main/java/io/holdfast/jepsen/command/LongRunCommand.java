@@ -86,13 +86,15 @@ final class LongRunCommand implements Callable<ExitCode> {
         long growing = result.trends().stream().filter(it -> !it.levelsOff()).count();
         Printer.result(String.format(
                 Locale.ROOT,
-                "%s with %d restarts: %,d lock names, %,d clients, and %,d more that got an error. %s%s",
+                "In %s with %d restarts, the cluster locked %,d names and served %,d clients. Clients here never"
+                        + " retry, so %,d more stopped at an error during a restart, and %,d at other times. %s%s",
                 Durations.text(time),
                 result.restarts(),
                 result.lockNames(),
                 result.clients(),
-                result.failedClients(),
-                growing == 0 ? "All figures level off" : growing + " FIGURES GROW",
+                result.failedInRestarts(),
+                result.failedOtherwise(),
+                growing == 0 ? "The use of each resource levels off" : growing + " FIGURES GROW",
                 result.problems().isEmpty() ? "" : ", and A NODE OR PORT HAS FAILED"));
         return growing == 0 && result.problems().isEmpty() ? ExitCode.YES : ExitCode.NO;
     }

@@ -70,14 +70,15 @@ final class NeighbourTables {
         results.stream()
                 .collect(Collectors.groupingBy(it -> it.noise().port(), TreeMap::new, Collectors.toList()))
                 .forEach(NeighbourTables::printNeighbour);
+        boolean hasLiveHeap = results.stream().anyMatch(it -> it.liveHeapPercent() > 0);
         Printer.result(String.format(
                 Locale.ROOT,
-                "%n%d rounds, %d broken; longest renewal %s, longest acquire %s, live heap %s",
+                "%nOf %d rounds, %d broke a rule. A quiet client waited at most %s for a renewal and %s for an acquire%s",
                 results.size(),
                 broken(results),
                 longest(results, QuietRole::isHolder),
                 longest(results, role -> !role.isHolder()),
-                highest(results, Result::liveHeapPercent)));
+                hasLiveHeap ? ". The live heap reached " + highest(results, Result::liveHeapPercent) : ""));
     }
 
     private static void printQuietClient(List<Result> results, ClientPort port, Task renewal) {

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.awaitility.Awaitility;
 
@@ -41,14 +42,20 @@ public final class LongRun implements AutoCloseable {
     private final List<PassingClients> clients = new ArrayList<>();
     private final Map<NodeProcess, Map<NodeResource, List<Long>>> samples = new LinkedHashMap<>();
     private final List<String> problems = new ArrayList<>();
+    private final AtomicLong failedInRestarts = new AtomicLong();
+    private final AtomicLong failedOtherwise = new AtomicLong();
     private int restarts;
+
+    /** Whether n3 is being restarted, or n1 has not taken over from it yet. The threads of the clients read this. */
+    private volatile boolean isRestarting;
 
     /**
      * What a run has measured.
      *
      * @param trends of each node and resource
      * @param clients how many clients have done all their steps
-     * @param failedClients how many have stopped at an error, for example during a restart
+     * @param failedInRestarts how many clients have stopped at an error during a restart and its changes of leader
+     * @param failedOtherwise how many clients have stopped at an error at other times
      * @param lockNames how many different names the clients have locked
      * @param restarts how often n3 was restarted
      * @param problems nodes that have failed, and ports that have served no client in a third of the run
@@ -56,7 +63,8 @@ public final class LongRun implements AutoCloseable {
     public record Result(
             List<Trend> trends,
             long clients,
-            long failedClients,
+            long failedInRestarts,
+            long failedOtherwise,
             long lockNames,
             int restarts,
             List<String> problems) {}
@@ -65,7 +73,7 @@ public final class LongRun implements AutoCloseable {
      * Starts the nodes.
      *
      * @param folder for the folders of the nodes, which are kept, and for histograms of their heaps
-     * @param progress gets a line for each sample and each restart
+     * @param progress gets a line for each sample, each restart and each error outside a restart
      */
     public LongRun(Path folder, JavaCommand java, Consumer<String> progress) {
         this.folder = folder;
@@ -87,7 +95,7 @@ public final class LongRun implements AutoCloseable {
         lead(leader);
         for (NodeProcess node : cluster.nodes()) {
             for (ClientPort port : ClientPort.values()) {
-                clients.add(new PassingClients(port, node));
+                clients.add(new PassingClients(port, node, this::countError));
             }
         }
         long start = System.nanoTime();
@@ -99,12 +107,23 @@ public final class LongRun implements AutoCloseable {
                 endThird(3 * sample / count);
             }
             if (sample < count && due.compareTo(restartInterval.multipliedBy(restarts + 1L)) >= 0) {
+                isRestarting = true;
                 restart(cluster.nodes().getLast());
             }
             lead(leader);
+            isRestarting = false;
         }
         problems.addAll(cluster.complaints());
         return result();
+    }
+
+    private void countError(String error) {
+        if (isRestarting) {
+            failedInRestarts.incrementAndGet();
+        } else {
+            failedOtherwise.incrementAndGet();
+            progress.accept("error of " + error);
+        }
     }
 
     private void measure(Duration due) {
@@ -169,7 +188,8 @@ public final class LongRun implements AutoCloseable {
         return new Result(
                 trends,
                 clients.stream().mapToLong(PassingClients::served).sum(),
-                clients.stream().mapToLong(PassingClients::failed).sum(),
+                failedInRestarts.get(),
+                failedOtherwise.get(),
                 clients.stream().mapToLong(PassingClients::lockNames).sum(),
                 restarts,
                 List.copyOf(problems));

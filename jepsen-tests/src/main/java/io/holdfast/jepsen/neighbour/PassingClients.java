@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 
 /**
  * Clients at one port of one node, one after the other. Each has new connections and new names. It waits for a lock,
@@ -27,13 +28,18 @@ public final class PassingClients {
     private final NodeProcess node;
     private final Thread thread;
     private final AtomicLong served = new AtomicLong();
-    private final AtomicLong failed = new AtomicLong();
+    private final Consumer<String> onError;
     private final AtomicLong lockNames = new AtomicLong();
     private final AtomicLong servedAtLastCheck = new AtomicLong();
     private volatile String lastError = "no answer";
 
-    /** Starts the first client. */
-    public PassingClients(ClientPort port, NodeProcess node) {
+    /**
+     * Starts the first client.
+     *
+     * @param onError gets the error of each client that stops early
+     */
+    public PassingClients(ClientPort port, NodeProcess node, Consumer<String> onError) {
+        this.onError = onError;
         this.port = port;
         this.node = node;
         thread = Thread.ofPlatform()
@@ -52,7 +58,7 @@ public final class PassingClients {
                     served.incrementAndGet();
                 } catch (IOException e) {
                     lastError = String.valueOf(e.getMessage());
-                    failed.incrementAndGet();
+                    onError.accept(prefix + ": " + lastError);
                     Thread.sleep(PAUSE_AFTER_ERROR);
                 }
             }
@@ -91,11 +97,6 @@ public final class PassingClients {
     /** {@return how many clients have done all their steps} */
     public long served() {
         return served.get();
-    }
-
-    /** {@return how many clients have stopped at an error} */
-    public long failed() {
-        return failed.get();
     }
 
     /** {@return how many different names the clients have locked} */

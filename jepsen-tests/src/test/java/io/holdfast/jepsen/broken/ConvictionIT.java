@@ -26,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Plants known errors in the product. The harness must find each of them in one of a few runs with 30 seconds of
+ * Plants known errors in the product. The harness must find each of them in one of three runs with 30 seconds of
  * faults, and the traces must show those that change what nodes do.
  */
 @Tag("convictions")
@@ -34,7 +34,7 @@ class ConvictionIT {
     private static final int SECONDS = 30;
 
     /** Some errors show only under one form of a fault, and a run has time for one or two random forms. */
-    private static final int TRIES = 8;
+    private static final int TRIES = 3;
 
     @TempDir
     Path folder;
