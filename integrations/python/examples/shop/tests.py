@@ -19,8 +19,12 @@ class PaymentTest(TransactionTestCase):
 
     def test_a_frozen_worker_does_not_overwrite_the_next_one(self) -> None:
         def charge_and_freeze(key: str) -> str:
+            def charge_again(next_key: str) -> str:
+                self.assertEqual(next_key, key)  # otherwise the provider would charge twice
+                return "next"
+
             self.cluster.expire(f"orders/{self.order.id}")
-            pay(self.cluster.connect(), self.order.id, lambda key: "next")
+            pay(self.cluster.connect(), self.order.id, charge_again)
             return "late"
 
         with self.assertRaises(holdfast.LockLost):

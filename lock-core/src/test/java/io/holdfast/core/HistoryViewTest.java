@@ -279,7 +279,6 @@ class HistoryViewTest {
     void a_store_of_feature_level_1_stores_no_events_and_reports_it_after_the_level_is_raised() {
         TestStore old = new TestStore();
         old.tries("k", "A", TTL);
-
         old.save();
         assertThat(old.saved.store.events()).isEqualTo(StoreImage.Events.NONE);
         old.run(new Command.RaiseFeatureLevel(2));

@@ -280,7 +280,8 @@ class JavaGuardsIT {
             UnaryOperator<String> chargeAndFreeze = key -> {
                 holdfast.freeze(frozen);
                 holdfast.clock().advance(ofSeconds(15)); // longer than the lease
-                assertThatCode(() -> next.pay(1, sameKey -> "next")).doesNotThrowAnyException();
+                assertThatCode(() -> next.pay(1, nextKey -> nextKey.equals(key) ? "next" : "charged twice"))
+                        .doesNotThrowAnyException();
                 holdfast.thaw(frozen);
                 return "late";
             };
