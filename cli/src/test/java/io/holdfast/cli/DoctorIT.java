@@ -99,6 +99,11 @@ final class DoctorIT {
     }
 
     @Test
+    void a_cluster_without_permissions_gets_a_note() throws Exception {
+        assertThat(holdfast("doctor").out()).containsPattern("note     access +permissions are off");
+    }
+
+    @Test
     void a_deadlock_is_a_problem() throws Exception {
         List<Process> waiters = new java.util.ArrayList<>();
         try (HoldfastClient client = HoldfastClient.connect(member.client().toString())) {

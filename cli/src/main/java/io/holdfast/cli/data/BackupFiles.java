@@ -38,7 +38,8 @@ import java.util.stream.Collectors;
  */
 final class BackupFiles {
     private static final String ACCESS_WARNING =
-            "principals and access tokens that were removed after the backup work again; check them with 'holdfast auth list'";
+            "principals and access tokens that were removed after the backup work again, and those that were made"
+                    + " after it are gone; check them with 'holdfast auth list'";
 
     private BackupFiles() {}
 
@@ -211,8 +212,8 @@ final class BackupFiles {
                 + "\nnext       "
                 + (others.isEmpty()
                         ? "start the node"
-                        : "restore " + others + " from the same file with --epoch " + restored.epoch()
-                                + ", then start all nodes");
+                        : "start all nodes, once you have also restored " + others + " from the same file with --epoch "
+                                + restored.epoch());
     }
 
     private static String text(BackupHolds holds) {

@@ -6,10 +6,11 @@ import io.holdfast.client.ClusterStatus;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.core.model.FeatureLevel;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Recommends {@code holdfast auth bind} to a cluster whose principals can use each other's ids. */
+/** Notes that a cluster serves clients without credentials, or that its principals can use each other's ids. */
 final class AccessCheck {
     private AccessCheck() {}
 
@@ -17,30 +18,39 @@ final class AccessCheck {
      * {@return the recommendation; empty if there is none}
      *
      * @param options the connection options for the command that is shown
+     * @param isLocal whether 'holdfast up' has started the cluster for a trial, which needs no permissions
      */
-    static Optional<Finding> check(HoldfastClient client, ClusterStatus status, String options)
+    static Optional<Finding> check(HoldfastClient client, ClusterStatus status, String options, boolean isLocal)
             throws InterruptedException {
         if (status.leader().isEmpty()
                 || status.nodes().stream().noneMatch(node -> node.featureLevel() >= FeatureLevel.LEASE_OWNERSHIP)) {
             return Optional.empty();
         }
         AccessAdmin access = client.admin().access();
+        List<String> messages = new ArrayList<>();
+        List<String> next = new ArrayList<>();
         try {
+            AccessAdmin.Caller caller = access.caller();
+            // Only a caller without a name proves it, because isRequired does not include the file access.tokens.
+            if (caller.name().isEmpty() && !caller.isRequired() && !isLocal) {
+                messages.add(
+                        "permissions are off, so a client without credentials can revoke locks and change the members");
+                next.add("create principals and run 'holdfast auth enable'; see docs/operators/security.md");
+            }
             // Asking as another principal would leave a refusal in the audit log.
-            boolean isAdministrator = access.caller().permissions().stream()
+            boolean isAdministrator = caller.permissions().stream()
                     .anyMatch(
                             it -> it.permission().equals("admin") && it.prefix().isEmpty());
-            if (!isAdministrator || access.areIdsBound() || access.principals().isEmpty()) {
-                return Optional.empty();
+            if (isAdministrator && !access.areIdsBound() && !access.principals().isEmpty()) {
+                messages.add("a principal that learns the id of another's owner or session can release its locks; bind"
+                        + " the ids, unless two principals share one");
+                next.add(ShellWords.program() + " auth bind" + options);
             }
         } catch (HoldfastException e) {
             return Optional.of(Finding.unknown("access", String.valueOf(e.getMessage())));
         }
-        return Optional.of(new Finding(
-                "access",
-                Finding.State.NOTE,
-                List.of("a principal that learns the id of another's owner or session can release its locks; bind the"
-                        + " ids, unless two principals share one"),
-                List.of(ShellWords.program() + " auth bind" + options)));
+        return messages.isEmpty()
+                ? Optional.empty()
+                : Optional.of(new Finding("access", Finding.State.NOTE, messages, next));
     }
 }

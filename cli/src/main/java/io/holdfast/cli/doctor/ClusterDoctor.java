@@ -71,7 +71,7 @@ final class ClusterDoctor {
         findings.addAll(programs);
         slowNodes(status).ifPresent(findings::add);
         tokens(status).ifPresent(findings::add);
-        AccessCheck.check(client, status, options).ifPresent(findings::add);
+        AccessCheck.check(client, status, options, isLocal).ifPresent(findings::add);
         SharesCheck.check(client, status, options).ifPresent(findings::add);
         return findings;
     }

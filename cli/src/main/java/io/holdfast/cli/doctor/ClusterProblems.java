@@ -21,6 +21,9 @@ public final class ClusterProblems {
             "OTHER_ADDRESS",
             "UNREACHABLE");
 
+    private static final String IF_DATA_IS_LOST = " If no node has its data any more, restore a backup first."
+            + " Otherwise a new cluster begins, with low fencing tokens and without its principals.";
+
     private ClusterProblems() {}
 
     /** {@return a line for each problem of a node, then one about the majority; empty if there are no problems} */
@@ -71,7 +74,8 @@ public final class ClusterProblems {
         }
         if (areDown(silent)) {
             return down(silent.size(), all) + " " + toStart(silent, needed - answering)
-                    + " No lock is granted or released until then; no lease expires.";
+                    + " No lock is granted or released until then; no lease expires."
+                    + (answering == 0 ? IF_DATA_IS_LOST : "");
         }
         return (silent.size() == all ? "No node answers." : silent.size() + " of " + all + " nodes do not answer.")
                 + " " + advice(silent)

@@ -41,7 +41,25 @@ final class UpgradeCheck {
         } catch (HoldfastException e) {
             store = Optional.empty();
         }
-        return Optional.of(changes(level, store));
+        Finding changes = changes(level, store);
+        List<String> messages = new ArrayList<>(changes.messages());
+        messages.addAll(limitingNodes(status.nodes()));
+        return Optional.of(new Finding(changes.check(), changes.state(), messages, changes.next()));
+    }
+
+    /** {@return a sentence for each node that keeps the cluster below the newest level} */
+    static List<String> limitingNodes(List<Node> nodes) {
+        return nodes.stream()
+                .filter(node -> node.isReachable() && node.featureLevelKnown() < NEWEST_LEVEL)
+                .map(node -> {
+                    boolean isConfigured = nodes.stream()
+                            .anyMatch(other -> other.version().equals(node.version())
+                                    && other.featureLevelKnown() > node.featureLevelKnown());
+                    return node.id() + " runs version " + node.version() + " and allows only level "
+                            + node.featureLevelKnown()
+                            + (isConfigured ? "; look for upgrade.max-feature-level in its file" : "");
+                })
+                .toList();
     }
 
     /** {@return the changes after a level, for a store with this limit {@code store-mib}} */

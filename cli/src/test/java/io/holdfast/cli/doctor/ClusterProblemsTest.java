@@ -42,6 +42,12 @@ class ClusterProblemsTest {
     }
 
     @Test
+    void the_advice_to_start_all_nodes_warns_of_lost_data() {
+        assertThat(last(problems("", down("n1", REFUSED), down("n2", REFUSED), down("n3", REFUSED))))
+                .contains("restore a backup first");
+    }
+
+    @Test
     void nodes_that_do_not_answer_in_time_may_only_be_busy() {
         assertThat(last(problems("", up("n1"), down("n2", LATE), down("n3", REFUSED))))
                 .isEqualTo(

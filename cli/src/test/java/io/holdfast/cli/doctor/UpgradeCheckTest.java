@@ -2,9 +2,12 @@ package io.holdfast.cli.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.client.ClusterStatus.Node;
 import io.holdfast.client.LimitInfo;
+import io.holdfast.client.NodeHealth;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.Limit;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import org.junit.jupiter.api.Test;
@@ -54,5 +57,21 @@ class UpgradeCheckTest {
     void it_says_how_to_learn_the_use_if_the_leader_does_not_report_it() {
         assertThat(UpgradeCheck.changes(2, Optional.empty()).messages())
                 .anyMatch(it -> it.contains("while a node of this version leads"));
+    }
+
+    @Test
+    void it_names_the_nodes_that_keep_the_level_low() {
+        List<Node> nodes =
+                List.of(node("n1", "0.4.0", 9), node("n2", "0.5.0", 9), node("n3", "0.5.0", FeatureLevel.NEWEST));
+
+        assertThat(UpgradeCheck.limitingNodes(nodes))
+                .containsExactly(
+                        "n1 runs version 0.4.0 and allows only level 9",
+                        "n2 runs version 0.5.0 and allows only level 9; look for upgrade.max-feature-level in its file");
+    }
+
+    private static Node node(String id, String version, int allowedLevel) {
+        NodeHealth health = new NodeHealth(true, List.of());
+        return new Node(id, id + ":7401", "FOLLOWER", true, 1, "", 0, version, 9, allowedLevel, "", health);
     }
 }
