@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -139,8 +140,16 @@ final class LinuxPackages {
     private void buildDebianPackage(String architecture) throws IOException, InterruptedException {
         String debianVersion = version.replace("-SNAPSHOT", "~SNAPSHOT"); // ~ sorts before the release
         Path control = root.resolve("DEBIAN/control");
-        String fields =
-                Files.readString(control).replace("VERSION", debianVersion).replace("ARCHITECTURE", architecture);
+        long kibibytes;
+        try (Stream<Path> files = Files.walk(root)) {
+            kibibytes = files.filter(it -> Files.isRegularFile(it, LinkOption.NOFOLLOW_LINKS))
+                    .mapToLong(it -> Math.ceilDiv(it.toFile().length(), 1024))
+                    .sum();
+        }
+        String fields = Files.readString(control)
+                .replace("KIBIBYTES", Long.toString(kibibytes))
+                .replace("VERSION", debianVersion)
+                .replace("ARCHITECTURE", architecture);
         Files.delete(control); // it is a link to the source
         Files.writeString(control, fields);
         String name = "holdfast_" + debianVersion + "_" + architecture + ".deb";

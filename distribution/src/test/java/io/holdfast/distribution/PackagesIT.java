@@ -64,6 +64,14 @@ class PackagesIT {
     }
 
     @Test
+    void the_debian_package_tells_apt_its_size() throws Exception {
+        String kibibytes = run("dpkg-deb", "--field", built("holdfast_*.deb"), "Installed-Size");
+
+        assertThat(Long.parseLong(kibibytes.strip()) * 1024)
+                .isGreaterThan(Files.size(Path.of(built("holdfast_*.deb"))));
+    }
+
+    @Test
     void systemd_accepts_the_unit() throws Exception {
         assumeTrue(Files.exists(Path.of("/usr/bin/systemd-analyze")), "needs systemd-analyze");
         run("dpkg-deb", "-x", built("holdfast_*.deb"), folder.toString());

@@ -177,6 +177,9 @@ class HostsIT {
         assertThat(output).containsPattern("orders/kept +" + keptToken + " .* http client at 10.0.0.100:");
         assertHealthy(3);
         assertThat(bed.attempt("holdfast get orders/lost").output()).doesNotContain("locked by");
+        assertThat(bed.attempt("HOLDFAST_ACCESS_TOKEN_FILE=shop-token holdfast renew orders/kept --owner w")
+                        .output())
+                .contains("after a restore");
     }
 
     /** The clock belongs to the real machine, but cron can get a time zone in which the next minute is the fifth. */
@@ -383,15 +386,40 @@ class HostsIT {
         install(bed, releasedPackage(), true);
         takeLock();
         String released = bed.type("holdfast --version");
-        bed.type("rm holdfast_*.deb");
+        bed.type("mkdir old; mv holdfast_*.deb old/");
         bed.admin().receive(builtPackage(), "holdfast_next_amd64.deb");
 
+        bed.type("echo 'upgrade: { max-feature-level: 9 }' >>n1.yaml; sh configure.sh n1.yaml");
         follow(bed, Procedure.UPGRADE);
+        assertHealthy(3);
+        assertThat(bed.type("holdfast doctor")).contains("n1 runs version").doesNotContain("n2 runs version");
+        follow(bed, Procedure.GO_BACK);
+        bed.hosts().forEach(host -> assertThat(host.run("holdfast --version")).isEqualTo(released));
+        assertHealthy(3);
+
+        bed.type("sed -i /^upgrade:/d n1.yaml; sh configure.sh n1.yaml");
+        follow(bed, Procedure.UPGRADE);
+        eventually(
+                () -> assertThat(bed.type("holdfast doctor")).doesNotContain("feature level", "permissions are off"));
 
         String next = bed.type("holdfast --version");
         assertThat(released).contains(LAST_RELEASE.substring(0, 7)).isNotEqualTo(next);
         bed.hosts().forEach(host -> assertThat(host.run("holdfast --version")).isEqualTo(next));
         assertHealthy(3);
+    }
+
+    @Test
+    void uninstall() throws IOException {
+        bootCluster();
+
+        follow(bed, Procedure.UNINSTALL);
+
+        for (Machine host : bed.hosts()) {
+            assertThat(host.attempt("systemctl is-active holdfast || command -v holdfast")
+                            .exitCode())
+                    .isNotZero();
+            assertThat(host.run("sudo ls " + DATA + " /etc/holdfast")).contains("raft", "node.yaml");
+        }
     }
 
     /** Boots the installed machines, whose services start by themselves. */

@@ -21,6 +21,8 @@ enum Procedure {
     ADD_MEMBER("members.md", "Add a member"),
     REMOVE_MEMBER("members.md", "Remove a member"),
     UPGRADE("maintenance.md", "Upgrade"),
+    GO_BACK("maintenance.md", "Go back to the old version"),
+    UNINSTALL("installation.md", "Uninstall"),
     BACKUP("maintenance.md", "Backup"),
     BACKUP_BY_CRON("maintenance.md", "Backup by cron"),
     BACKUP_FROM_STOPPED_NODE("restore.md", "Backup from a stopped node"),
