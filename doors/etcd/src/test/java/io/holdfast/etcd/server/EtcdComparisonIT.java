@@ -8,6 +8,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.holdfast.etcd.server.EtcdTestClient.Protocol;
 import io.holdfast.etcd.server.EtcdTestClient.Responses;
@@ -16,7 +17,9 @@ import io.holdfast.etcd.v1.DeleteRangeRequest;
 import io.holdfast.etcd.v1.LeaderKey;
 import io.holdfast.etcd.v1.LeaseGrantRequest;
 import io.holdfast.etcd.v1.LeaseId;
+import io.holdfast.etcd.v1.LockRequest;
 import io.holdfast.etcd.v1.PutRequest;
+import io.holdfast.etcd.v1.RangeRequest;
 import io.holdfast.etcd.v1.WatchCreateRequest;
 import io.holdfast.etcd.v1.WatchRequest;
 import io.holdfast.support.server.EtcdServers;
@@ -145,6 +148,11 @@ class EtcdComparisonIT {
         private JsonElement call(String path, Message request) {
             sent.add(path + " " + EtcdTestClient.print(request));
             JsonObject answer = client.call(path, request);
+            if (request instanceof LockRequest lock
+                    && answer.has("key")
+                    && read(lock.getName()).has("kvs")) {
+                skipToken(lock, answer);
+            }
             if (answer.has("leader")) {
                 requests.leader =
                         (LeaderKey) GatewayJson.parse(answer.get("leader").toString(), requests.leader);
@@ -158,6 +166,30 @@ class EtcdComparisonIT {
                         header); // the newest revision first, so that its rank does not depend on the order of fields
             }
             return normalize("", answer);
+        }
+
+        /**
+         * If the key {@code NAME} exists, the door uses two more revisions as tokens of a Lock call: one now, and one
+         * when that key ends. This checks the first and deletes the key. After a further write, the ranks agree again.
+         */
+        private void skipToken(LockRequest lock, JsonObject answer) {
+            long created = read(lock.getName().concat(bytes("/" + Long.toString(lock.getLease(), 16))))
+                    .getAsJsonArray("kvs")
+                    .get(0)
+                    .getAsJsonObject()
+                    .get("create_revision")
+                    .getAsLong();
+            assertThat(answer.getAsJsonObject("header").remove("revision").getAsLong())
+                    .isBetween(created, created + 1);
+            answer.addProperty("rank", rank(created));
+            call(
+                    "kv/deleterange",
+                    DeleteRangeRequest.newBuilder().setKey(lock.getName()).build());
+            call("kv/put", PutRequest.newBuilder().setKey(bytes("m")).build());
+        }
+
+        private JsonObject read(ByteString key) {
+            return client.call("kv/range", RangeRequest.newBuilder().setKey(key).build());
         }
 
         /** {@return the last answers, and the events of the sequence} */
@@ -201,7 +233,9 @@ class EtcdComparisonIT {
 
         private int rank(long revision) {
             if (!revisions.contains(revision)) {
-                assertThat(revisions).as("earlier revisions").allMatch(it -> it < revision);
+                assertThat(revisions)
+                        .as(() -> "the revisions before " + revision + ", after " + String.join("\n", sent))
+                        .allMatch(it -> it < revision);
                 revisions.add(revision);
             }
             return revisions.indexOf(revision);
