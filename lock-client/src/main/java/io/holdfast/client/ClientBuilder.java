@@ -14,6 +14,8 @@ import io.holdfast.client.spi.Endpoints;
 import io.holdfast.protocol.InvisibleCharacters;
 import io.holdfast.protocol.Loopback;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -164,8 +166,12 @@ public final class ClientBuilder {
             accessToken = Optional.of(token);
             return this;
         } catch (IOException e) {
+            // The message of these two exceptions is only the path.
+            String cause = e instanceof NoSuchFileException
+                    ? "the file does not exist"
+                    : e instanceof AccessDeniedException ? "permission denied" : e.getMessage();
             throw new HoldfastException.InvalidArgument(
-                    "access_token_file", "cannot read the access token in " + file + ": " + e.getMessage());
+                    "access_token_file", "cannot read the access token in " + file.toAbsolutePath() + ": " + cause);
         }
     }
 

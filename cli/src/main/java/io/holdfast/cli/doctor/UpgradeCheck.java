@@ -66,7 +66,7 @@ final class UpgradeCheck {
     static Finding changes(int level, Optional<LimitInfo> store) {
         List<String> messages = new ArrayList<>();
         messages.add("feature level " + level + " rises to " + NEWEST_LEVEL + " when all nodes run this version"
-                + " and upgrade.max-feature-level allows it; there is no way back");
+                + " and upgrade.max-feature-level allows it; after that, you cannot go back");
         List<String> next = List.of("read the upgrade steps from level " + level + " on in docs/compatibility.md");
         if (level >= SHARES_LEVEL) {
             return new Finding("upgrade", Finding.State.NOTE, messages, next);

@@ -94,6 +94,12 @@ public final class AcquireCommand extends TokenCommand {
             return Optional.empty();
         }
         Renewal renewal = client.renew(name, owner.id(), OptionalLong.empty(), Optional.of(request.ttl()));
+        if (renewal instanceof Renewal.NotHeld refusal) {
+            LockText.heldSinceBackup(name, owner.id(), OptionalLong.empty(), refusal)
+                    .ifPresent(why -> {
+                        throw CommandFailure.no(no.reason().name(), why);
+                    });
+        }
         return renewal instanceof Renewal.Renewed it
                         && it.grant().terms().mode().equals(request.terms().mode())
                 ? Optional.of(it.grant())

@@ -8,11 +8,9 @@ import io.holdfast.cli.output.Durations;
 import io.holdfast.cli.output.ExitCode;
 import io.holdfast.cli.output.JsonObject;
 import io.holdfast.cli.output.LockText;
-import io.holdfast.client.Holder;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.Owner;
 import io.holdfast.client.Renewal;
-import io.holdfast.protocol.InvisibleCharacters;
 import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -67,19 +65,11 @@ public final class RenewCommand extends TokenCommand {
         name = NameConverter.existing(client, name);
         return switch (client.renew(name, ownerId, hold.token(), Optional.ofNullable(ttl))) {
             case Renewal.Renewed it -> print(it.grant());
-            case Renewal.NotHeld no -> throw notRenewed(name, ownerId, no.holder());
+            case Renewal.NotHeld no ->
+                throw LockText.heldSinceBackup(name, ownerId, hold.token(), no)
+                        .map(why -> CommandFailure.no("NOT_HELD", why))
+                        .orElse(LockText.notHeld(name, no.holder()));
         };
-    }
-
-    private CommandFailure notRenewed(String lock, String ownerId, Optional<Holder> holder) {
-        return holder.filter(it -> it.owner().equals(ownerId) && hold.token().orElse(it.token()) == it.token())
-                .map(
-                        it -> CommandFailure.no(
-                                "NOT_HELD",
-                                InvisibleCharacters.showName(lock)
-                                        + " cannot be renewed, although it is still locked by " + LockText.holding(it)
-                                        + ". This happens after a restore of the cluster. Release the lock, and acquire it again"))
-                .orElseGet(() -> LockText.notHeld(lock, holder));
     }
 
     private ExitCode renewSession(HoldfastClient client, String id) throws InterruptedException {

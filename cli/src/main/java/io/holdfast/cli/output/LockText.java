@@ -9,12 +9,14 @@ import io.holdfast.client.Mode;
 import io.holdfast.client.Notice;
 import io.holdfast.client.Origin;
 import io.holdfast.client.Owner;
+import io.holdfast.client.Renewal;
 import io.holdfast.client.WaitEdge;
 import io.holdfast.client.Waiter;
 import io.holdfast.protocol.InvisibleCharacters;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -224,6 +226,16 @@ public final class LockText {
                         + holder.map(it -> " is not held by this owner, or not with this token; it is locked by "
                                         + holding(it))
                                 .orElse(" is not held: its lease has expired, or it was released"));
+    }
+
+    /** {@return why a renewal was refused although its owner has the lock; empty if the owner does not have it} */
+    public static Optional<String> heldSinceBackup(
+            String name, String ownerId, OptionalLong token, Renewal.NotHeld refusal) {
+        return refusal.holder()
+                .filter(it -> it.owner().equals(ownerId) && token.orElse(it.token()) == it.token())
+                .map(it -> InvisibleCharacters.showName(name) + " cannot be renewed, although it is still locked by "
+                        + holding(it)
+                        + ". This happens after a restore of the cluster. Release the lock, and acquire it again");
     }
 
     /** {@return the failure of a command that did not obtain a lock} */

@@ -177,9 +177,10 @@ class HostsIT {
         assertThat(output).containsPattern("orders/kept +" + keptToken + " .* http client at 10.0.0.100:");
         assertHealthy(3);
         assertThat(bed.attempt("holdfast get orders/lost").output()).doesNotContain("locked by");
-        assertThat(bed.attempt("HOLDFAST_ACCESS_TOKEN_FILE=shop-token holdfast renew orders/kept --owner w")
-                        .output())
-                .contains("after a restore");
+        for (String renew : List.of("renew", "acquire --or-renew")) {
+            String command = "HOLDFAST_ACCESS_TOKEN_FILE=shop-token holdfast " + renew + " orders/kept --owner w";
+            assertThat(bed.attempt(command).output()).contains("after a restore");
+        }
     }
 
     /** The clock belongs to the real machine, but cron can get a time zone in which the next minute is the fifth. */

@@ -140,7 +140,9 @@ class HoldfastAutoConfigurationIT {
         assertRefused("go together", "holdfast.tls.key=/shop.key");
         assertRefused("cannot read a TLS file", "holdfast.tls.ca=/no/such/ca.pem");
         assertRefused("both set", "holdfast.access-token=0123456789abcdef", "holdfast.access-token-file=/token");
-        assertRefused("cannot read the access token", "holdfast.access-token-file=/no/such/token");
+        assertRefused(
+                "cannot read the access token in /no/such/token: the file does not exist",
+                "holdfast.access-token-file=/no/such/token");
         assertRefused("4097 bytes", "holdfast.leader.role=reports", "holdfast.leader.value=" + "x".repeat(4097));
     }
 
