@@ -33,7 +33,7 @@ public sealed interface WriteResult {
     /**
      * Converts the response of a service that uses a {@link FencingFilter}.
      *
-     * @param response the answer of the service
+     * @param response the response of the service
      * @return stale if the filter refused the token; otherwise accepted, whatever the status is
      * @throws IllegalStateException if the filter has received no token (status 428), for example because a proxy
      *     removed the header; nothing was written

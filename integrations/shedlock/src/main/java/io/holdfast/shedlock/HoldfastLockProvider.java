@@ -54,7 +54,7 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoC
 
     private final HoldfastClient client;
 
-    // By job: the owner of a request without an answer. It may hold the lock, although the job was skipped.
+    // By job: the owner of a request without a response. It may hold the lock, although the job was skipped.
     private final Map<String, Owner> unanswered = new ConcurrentHashMap<>();
 
     private final AtomicInteger held = new AtomicInteger();
@@ -148,7 +148,7 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoC
     }
 
     /**
-     * Releases a lock that may have been granted without an answer. Otherwise the job would be skipped until its lease
+     * Releases a lock that may have been granted without a response. Otherwise the job would be skipped until its lease
      * expires.
      */
     private void releaseUnanswered(String name) throws InterruptedException {

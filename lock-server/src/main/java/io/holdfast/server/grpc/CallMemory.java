@@ -338,7 +338,7 @@ final class CallMemory implements ServerInterceptor {
             }
         }
 
-        /** A follower estimates the answers for each of its clients itself. */
+        /** A follower estimates the responses for each of its clients itself. */
         private void learnAnswerSize(long bytes) {
             if (follower == null) {
                 connection.expectedAnswerBytes().compute(methodName(), (method, before) -> {

@@ -20,7 +20,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
-/** A request of the API and its answer. Passes the responses of the gRPC method to the thread of the connection. */
+/** A request of the API and its response. Passes the responses of the gRPC method to the thread of the connection. */
 abstract class ApiExchange implements LocalCall.Receiver<Object> {
     /** More responses than this wait only if the client reads slowly. */
     private static final int MAX_UNSENT = 4;

@@ -107,7 +107,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     private final HttpSite site;
     private final Duration timeout;
 
-    /** Requests that arrived before the answer to the previous one. */
+    /** Requests that arrived before the response to the previous one. */
     private final Queue<FullHttpRequest> next = new ArrayDeque<>();
 
     private @Nullable ChannelHandlerContext context;
@@ -120,7 +120,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
 
     private boolean isInputClosed;
 
-    /** Whether the next request waits until the client has read the previous answer. */
+    /** Whether the next request waits until the client has read the previous response. */
     private boolean waitsForReader;
 
     // About the request that is being answered.

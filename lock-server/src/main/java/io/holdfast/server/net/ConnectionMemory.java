@@ -11,8 +11,8 @@ import java.util.concurrent.Executor;
  * The memory that the calls of one gRPC or HTTP connection use.
  *
  * @param buffers counts the responses that its client has not received yet, and its incomplete requests
- * @param inSlices sends its events and large answers in time slices
- * @param expectedAnswerBytes the size of its recent large answers, by the name of the method
+ * @param inSlices sends its events and large responses in time slices
+ * @param expectedAnswerBytes the size of its recent large responses, by the name of the method
  */
 public record ConnectionMemory(NodeMemory.Account buffers, Executor inSlices, Map<String, Long> expectedAnswerBytes) {
     /** Each call finds it among the attributes of its connection. */

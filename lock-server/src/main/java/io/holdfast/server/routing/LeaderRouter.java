@@ -187,13 +187,13 @@ public final class LeaderRouter {
         }));
     }
 
-    /** Reads the state of this node, for an answer that needs more than that. */
+    /** Reads the state of this node, for a response that needs more than that. */
     public <T> CompletionStage<T> readHere(Supplier<T> read) {
         return readOn(readThreads, read);
     }
 
     /**
-     * Runs a short read that completes the answer to a write. It does not queue behind other reads, which could
+     * Runs a short read that completes the response to a write. It does not queue behind other reads, which could
      * otherwise make a renewal fail.
      */
     public <T> CompletionStage<T> readAfterWrite(Supplier<T> read) {
@@ -456,7 +456,7 @@ public final class LeaderRouter {
                 : stream.withValue(STREAMED_DEADLINE, Deadline.after(timeoutMillis, TimeUnit.MILLISECONDS));
     }
 
-    /** A request until it is answered. Only the first answer counts. */
+    /** A request until it is answered. Only the first response counts. */
     private static final class Call<Q, A> {
         final MethodDescriptor<Q, A> method;
         final Q request;

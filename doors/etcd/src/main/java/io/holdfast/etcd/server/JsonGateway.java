@@ -48,7 +48,7 @@ final class JsonGateway extends SimpleChannelInboundHandler<HttpObject> {
     private @Nullable Exchange exchange;
     private @Nullable Future<?> idleTimeout;
 
-    /** Whether the client has sent a request before the answer to the previous one. It must repeat that request. */
+    /** Whether the client has sent a request before the response to the previous one. It must repeat that request. */
     private boolean isPipelined;
 
     JsonGateway(EtcdConnection connection, boolean isHttp2) {

@@ -135,7 +135,7 @@ final class LockCall {
         call.fail(error);
     }
 
-    /** An answer of the leader can have been under way for longer than the lease, for example if this node froze. */
+    /** A reply of the leader can have been under way for longer than the lease, for example if this node froze. */
     private void onAnswer(EtcdReply reply) {
         Turn turn = EtcdCall.parse(Turn.parser(), reply.getResponse());
         if (turn.getToken() != 0

@@ -112,7 +112,7 @@ final class KeeperConnections implements OpenDoor {
         open.forEach(FrameOutput::abort);
     }
 
-    /** {@return the answer to a command of four letters} */
+    /** {@return the reply to a command of four letters} */
     String answer(String word) {
         return FourLetterWords.answer(word, node, open.size(), watches.size());
     }

@@ -150,8 +150,8 @@ public final class LockAcquirer {
     }
 
     /**
-     * Returns how long a node may wait before it answers a client in the queue. After the answer the client repeats its
-     * request, which renews the lease of its place.
+     * Returns how long a node may wait before it answers a client in the queue. After the response the client repeats
+     * its request, which renews the lease of its place.
      *
      * @param ttlMillis 0 if a session has the lease
      * @param leftNanos how long the client stays in the queue
@@ -292,7 +292,8 @@ public final class LockAcquirer {
 
         /**
          * Usually the node keeps the first request open until the grant. Such requests do not wait for the limit of
-         * open calls. So if there are more of them than that limit, further callers first ask for an immediate answer.
+         * open calls. So if there are more of them than that limit, further callers first ask for an immediate
+         * response.
          */
         private AcquireCalls.Reply send() throws InterruptedException {
             if (isQueued || maxWait.isZero()) {

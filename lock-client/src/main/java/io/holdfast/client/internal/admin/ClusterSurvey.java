@@ -31,7 +31,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/** Asks all members for their status at the same time, and combines the answers. */
+/** Asks all members for their status at the same time, and combines the responses. */
 public final class ClusterSurvey {
     /** How often the members are asked until their digests can be compared. */
     private static final int MAX_ROUNDS = 5;
@@ -74,12 +74,12 @@ public final class ClusterSurvey {
     public ClusterStatus withDigests() throws InterruptedException {
         long end = clock.nanoTime() + router.timeout().toNanos();
         Map<String, Answer> answers = askAll(true);
-        // On a busy machine, a node that works well can need much longer for its first answer.
+        // On a busy machine, a node that works well can need much longer for its first response.
         List<String> late = endpoints(answers, Answer::isLate);
         if (!late.isEmpty() && end - clock.nanoTime() > 0) {
             List<String> early = endpoints(answers, it -> it.status().isPresent());
             answers.putAll(askUntil(end, late));
-            // These answers may have named more members. Without them the cluster would seem complete.
+            // These responses may have named more members. Without them the cluster would seem complete.
             answers.putAll(askUntil(
                     end,
                     router.cluster().endpoints().stream()
@@ -94,7 +94,7 @@ public final class ClusterSurvey {
         return status(answers);
     }
 
-    /** {@return the answers of those nodes that answer quickly} */
+    /** {@return the responses of those nodes that answer quickly} */
     private Map<String, Answer> askAgain(List<String> endpoints) {
         Map<String, Answer> answers =
                 ask(endpoints, endpoint -> router.cluster().statusOf(endpoint, true));
@@ -199,7 +199,7 @@ public final class ClusterSurvey {
 
     private Map<String, Answer> askAll(boolean withDigest) {
         Map<String, Answer> answers = ask(withDigest);
-        // The first answers may have named more members.
+        // The first responses may have named more members.
         return answers.keySet().containsAll(router.cluster().endpoints()) ? answers : ask(withDigest);
     }
 
@@ -248,7 +248,7 @@ public final class ClusterSurvey {
                 <= 1;
     }
 
-    /** {@return one answer for each node, although a node can have several endpoints} */
+    /** {@return one response for each node, although a node can have several endpoints} */
     private Map<String, Answer> onePerNode(Map<String, Answer> answers) {
         Map<String, Answer> distinct = new TreeMap<>();
         Set<String> ids = new HashSet<>();

@@ -198,7 +198,8 @@ public final class ClusterView {
     }
 
     /**
-     * Makes the next call of {@link Router#leaseTime} ask a node, and take its answer even if that is an earlier time.
+     * Makes the next call of {@link Router#leaseTime} ask a node, and take its response even if that is an earlier
+     * time.
      */
     public void forgetLeaseTime() {
         hasLeaseTime = false;

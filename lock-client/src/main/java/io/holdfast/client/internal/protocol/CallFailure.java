@@ -133,7 +133,7 @@ public record CallFailure(
                 && OTHER_PROTOCOL.matcher(message).find();
     }
 
-    /** {@return whether a connection was opened, but ended without an answer} */
+    /** {@return whether a connection was opened, but ended without a response} */
     public boolean isBrokenConnection() {
         return reason == ErrorReason.ERROR_REASON_UNSPECIFIED ? isIndefinite && !isLate : isOtherProtocol();
     }

@@ -63,7 +63,7 @@ public final class ViewMapper {
         return shown.build();
     }
 
-    /** {@return the origin in a stored label} Only for an answer that needs the permission to read its lock. */
+    /** {@return the origin in a stored label} Only for a response that needs the permission to read its lock. */
     public static Optional<Origin> origin(String label) {
         return ClientOrigin.of(label).map(ViewMapper::origin);
     }

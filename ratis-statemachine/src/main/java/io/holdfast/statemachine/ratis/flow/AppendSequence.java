@@ -213,7 +213,7 @@ public final class AppendSequence<Q> {
     /**
      * The follower has answered a piece of a snapshot.
      *
-     * @param reply its answer
+     * @param reply the reply of the follower
      * @param isLast whether this was the last piece
      * @param snapshotIndex log index of the last entry in the snapshot
      * @return whether the transfer is complete
