@@ -41,7 +41,7 @@ final class MessageFaults {
             // Two other nodes must be able to elect a leader.
             if (targets.cluster().nodes().size() > 2) {
                 victim.kill();
-                PeerFaults.removeLog(targets, victim);
+                PeerFaults.removeLog(targets);
                 victim.wipe();
                 targets.requireCaughtUp();
             }
@@ -107,6 +107,8 @@ final class MessageFaults {
                 for (long terms = term(twin) + 1 - term(targets.cluster()); terms > 0; terms--) {
                     boolean unused = ClusterFaults.transferLeadership(targets);
                 }
+                // The twin refuses entries if its log has other terms, but it accepts a snapshot.
+                PeerFaults.removeLog(targets);
                 Fault fault = cross(
                         targets,
                         targets.leaderFirst(random),

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 
@@ -26,7 +27,7 @@ final class PeerFaults {
     /** New connections work for at most this time while a fault silences connections. */
     private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** For a change of the leader and the snapshots. */
+    /** For a change of the leader and the snapshots, or for the transfer of a snapshot. */
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private static final List<Kind> KINDS = List.of(Kind.LOST, Kind.CUT_OFF, Kind.LATE, Kind.REPEATED);
@@ -35,12 +36,14 @@ final class PeerFaults {
 
     /** Some replies between nodes are disturbed, all in the same way. */
     static Nemesis disturbReplies() {
-        return (targets, random) -> disturb(targets, NetworkFaults.allNodes(targets, random), "", random, ONE_REPLY_IN);
+        return (targets, random) ->
+                disturb(targets, NetworkFaults.allNodes(targets, random), "", random, ONE_REPLY_IN, ReplyFaults.NONE);
     }
 
     /**
      * A node is down until the others have removed the log that it needs. Then it is sent a snapshot, and every other
-     * reply to a piece of it is disturbed.
+     * reply to a piece of it is disturbed. The first reply to the last piece never arrives, so the leader repeats a
+     * piece of a snapshot that the node has installed.
      */
     static Nemesis disturbSnapshot() {
         return (targets, random) -> {
@@ -51,17 +54,28 @@ final class PeerFaults {
                     .findFirst()
                     .orElseThrow();
             victim.kill();
-            removeLog(targets, victim);
+            removeLog(targets);
             List<NetworkPath> paths = NetworkFaults.allNodes(targets, random).stream()
                     .filter(path -> path.from().equals(victim.id()))
                     .toList();
-            Fault fault = disturb(targets, paths, " to pieces of a snapshot", random, Integer.MAX_VALUE);
+            AtomicBoolean isEndSent = new AtomicBoolean();
+            ReplyFaults atEnd = request -> request == PeerRequest.SNAPSHOT_END && !isEndSent.getAndSet(true)
+                    ? new ReplyFault(Kind.CUT_OFF, 0)
+                    : ReplyFault.NONE;
+            Fault fault = disturb(targets, paths, " to pieces of a snapshot", random, Integer.MAX_VALUE, atEnd);
             victim.start();
             // Otherwise the fault could be over before the first piece is sent.
             var unused =
                     NodeStarts.endOf(List.of(victim), FaultTargets.CATCH_UP).join();
             return new Fault(fault.what(), () -> {
                 String effect = fault.end().get();
+                // Lost and late replies can have delayed the last piece until now.
+                paths.forEach(path -> targets.network().set(path, atEnd));
+                long deadline = System.nanoTime() + TIMEOUT.toNanos();
+                while (!isEndSent.get() && System.nanoTime() - deadline < 0) {
+                    LockSupport.parkNanos(INTERVAL_NANOS);
+                }
+                paths.forEach(path -> targets.network().set(path, ReplyFaults.NONE));
                 targets.requireCaughtUp();
                 return effect;
             });
@@ -69,7 +83,7 @@ final class PeerFaults {
     }
 
     /** A leader removes only complete log files, and a new leader starts a new file. */
-    static void removeLog(FaultTargets targets, NodeProcess victim) {
+    static void removeLog(FaultTargets targets) {
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (!ClusterFaults.transferLeadership(targets) && System.nanoTime() - deadline < 0) {
             LockSupport.parkNanos(INTERVAL_NANOS);
@@ -78,22 +92,29 @@ final class PeerFaults {
         targets.holds().request();
         targets.holds().awaitMore(0, TIMEOUT);
         for (NodeProcess node : targets.cluster().nodes()) {
-            while (node != victim && !ClusterFaults.takeSnapshot(node) && System.nanoTime() - deadline < 0) {
+            while (node.isRunning() && !ClusterFaults.takeSnapshot(node) && System.nanoTime() - deadline < 0) {
                 LockSupport.parkNanos(INTERVAL_NANOS);
             }
         }
         int unused = targets.holds().readAndRelease();
     }
 
-    private static Fault disturb(FaultTargets targets, List<NetworkPath> paths, String to, Random random, int oneIn) {
+    /** Disturbs the replies that {@code fixed} chooses, and some of the others. */
+    private static Fault disturb(
+            FaultTargets targets, List<NetworkPath> paths, String to, Random random, int oneIn, ReplyFaults fixed) {
         Kind kind = KINDS.get(random.nextInt(KINDS.size()));
         Random choices = new Random(random.nextLong());
         AtomicInteger pieces = new AtomicInteger();
-        // A small snapshot has a single piece, so the first one is always disturbed.
-        ReplyFaults faults = request ->
-                (request == PeerRequest.SNAPSHOT ? pieces.getAndIncrement() % 2 == 0 : choices.nextInt(oneIn) == 0)
-                        ? new ReplyFault(kind, choices.nextInt(MAX_DELAY_MILLIS))
-                        : ReplyFault.NONE;
+        ReplyFaults faults = request -> {
+            ReplyFault chosen = fixed.next(request);
+            if (chosen.kind() != Kind.NONE) {
+                return chosen;
+            }
+            boolean isPiece = request == PeerRequest.SNAPSHOT || request == PeerRequest.SNAPSHOT_END;
+            return (isPiece ? pieces.getAndIncrement() % 2 == 0 : choices.nextInt(oneIn) == 0)
+                    ? new ReplyFault(kind, choices.nextInt(MAX_DELAY_MILLIS))
+                    : ReplyFault.NONE;
+        };
         String what = switch (kind) {
             case NONE -> "changed no replies";
             case LOST -> "lost replies";

@@ -12,8 +12,10 @@ public enum PeerRequest {
     APPEND,
     /** Appends nothing, and only shows that the leader is alive. */
     HEARTBEAT,
-    /** Sends a piece of a snapshot. */
+    /** Sends a piece of a snapshot, except the last one. */
     SNAPSHOT,
+    /** Sends the last piece of a snapshot. */
+    SNAPSHOT_END,
     /** Anything else. */
     OTHER;
 
@@ -24,7 +26,8 @@ public enum PeerRequest {
         return switch (request.getRaftNettyServerRequestCase()) {
             case REQUESTVOTEREQUEST -> VOTE;
             case APPENDENTRIESREQUEST -> request.getAppendEntriesRequest().getEntriesCount() == 0 ? HEARTBEAT : APPEND;
-            case INSTALLSNAPSHOTREQUEST -> SNAPSHOT;
+            case INSTALLSNAPSHOTREQUEST ->
+                request.getInstallSnapshotRequest().getSnapshotChunk().getDone() ? SNAPSHOT_END : SNAPSHOT;
             default -> OTHER;
         };
     }

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -36,7 +37,7 @@ class ConvictionIT {
     /** Some errors show only under one form of a fault, and a run has time for one or two random forms. */
     private static final int TRIES = 3;
 
-    @TempDir
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     Path folder;
 
     /** {@return all variants, or those whose names match the property {@code holdfast.planted}} */
@@ -88,7 +89,9 @@ class ConvictionIT {
                     told(broken),
                     refused.isEmpty() ? "allowed" : refused.getFirst());
         }
-        assertThat(isConvicted).as(variant.description()).isTrue();
+        assertThat(isConvicted)
+                .as("%s; the runs are in %s", variant.description(), folder)
+                .isTrue();
         // The traces show that error only if a node applies an entry after it has loaded a snapshot.
         if (variant != Variant.SNAPSHOT_WITHOUT_TOKENS) {
             assertThat(isRefused).as("the specification refuses a trace").isEqualTo(variant.isVisibleInTraces());

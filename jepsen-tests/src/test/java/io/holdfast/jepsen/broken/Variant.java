@@ -16,8 +16,8 @@ enum Variant {
     TOKENS_NOT_REPLICATED(
             "tokens come from a counter that is not replicated",
             Workload.LOCK,
-            // A node that starts from a snapshot has not counted the grants before it.
-            List.of("leader-kill", "snapshots"),
+            // A node that receives a snapshot has not counted the grants before it.
+            List.of("snapshot-replies"),
             // Clients notice it only if that node becomes the leader.
             "one-state",
             "fencing-order",
@@ -65,9 +65,10 @@ enum Variant {
     SNAPSHOT_WITHOUT_TOKENS(
             "a snapshot forgets the last token",
             Workload.LOCK,
-            List.of("leader-kill", "snapshots"),
-            // A node refuses to start with such a snapshot only if it contains a hold. Otherwise it repeats tokens.
+            List.of("snapshot-replies"),
+            // A node refuses such a snapshot only if it contains a hold. Otherwise it repeats tokens.
             "sound-nodes",
+            "one-state",
             "specification"),
     /**
      * The leader adds entries to a request that has no answer yet, and the follower confirms what it never received.
