@@ -34,7 +34,7 @@ final class AccessCheck {
             // Only a caller without a name proves it, because isRequired does not include the file access.tokens.
             if (caller.name().isEmpty() && !caller.isRequired() && !isLocal) {
                 messages.add(
-                        "permissions are off, so a client without credentials can revoke locks and change the members");
+                        "permissions are off, so a client without credentials can do all that an administrator can");
                 next.add("create principals and run 'holdfast auth enable'; see docs/operators/security.md");
             }
             // Asking as another principal would leave a refusal in the audit log.
