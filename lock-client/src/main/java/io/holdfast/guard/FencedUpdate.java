@@ -271,7 +271,8 @@ public final class FencedUpdate {
                     }
                     long newest = rows.getLong(1);
                     int count = 1;
-                    while (rows.next()) {
+                    // A stub can repeat its one row without end.
+                    while (dialect != SqlDialect.STUB && rows.next()) {
                         count++;
                     }
                     if (count > 1) {

@@ -1,6 +1,7 @@
 package io.holdfast.guard;
 
 import java.sql.Connection;
+import java.sql.DatabaseMetaData;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -12,10 +13,16 @@ enum SqlDialect {
     /** MySQL and MariaDB. */
     MYSQL,
     SQLITE,
+    /** A connection without metadata: the stub in a test of an application. */
+    STUB,
     OTHER;
 
     static SqlDialect of(Connection connection) throws SQLException {
-        return switch (connection.getMetaData().getDatabaseProductName()) {
+        DatabaseMetaData database = connection.getMetaData();
+        if (database == null) {
+            return STUB;
+        }
+        return switch (database.getDatabaseProductName()) {
             case "PostgreSQL" -> POSTGRESQL;
             case "MySQL", "MariaDB" -> MYSQL;
             case "SQLite" -> SQLITE;
@@ -45,7 +52,7 @@ enum SqlDialect {
                         connection,
                         "SHOW SESSION STATUS WHERE Variable_name IN ('Com_begin', 'Com_commit', 'Com_rollback')",
                         2);
-            case SQLITE, OTHER -> Optional.empty();
+            case SQLITE, STUB, OTHER -> Optional.empty();
         };
     }
 
