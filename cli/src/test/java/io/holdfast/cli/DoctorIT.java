@@ -9,6 +9,8 @@ import io.holdfast.server.config.ConfigText;
 import io.holdfast.server.config.MemberConfig;
 import io.holdfast.server.node.Node;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -146,6 +148,18 @@ final class DoctorIT {
         assertThat(run.out())
                 .contains("The only node is down. Start " + nobody + ".")
                 .contains(nobody + ": connection refused: no node listens on " + nobody);
+    }
+
+    @Test
+    void snapshot_waits_for_a_silent_node_until_its_timeout() throws Exception {
+        try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+            long start = System.nanoTime();
+            CommandLineRun run = CommandLineRun.withoutServer(
+                    "snapshot", "--timeout", "6s", "--endpoints", "127.0.0.1:" + silent.getLocalPort());
+
+            assertThat(run.code()).isEqualTo(3);
+            assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThan(Duration.ofSeconds(6));
+        }
     }
 
     @Test

@@ -36,7 +36,8 @@ public final class SnapshotCommand extends ClientCommand {
         if (node != null) {
             return show(client.admin().takeSnapshot(node));
         }
-        List<ClusterStatus.Node> nodes = client.admin().nodes().nodes();
+        // Unlike admin().nodes(), this waits for a slow node until the timeout.
+        List<ClusterStatus.Node> nodes = client.clusterStatus().nodes();
         if (nodes.stream().noneMatch(ClusterStatus.Node::isReachable)) {
             throw new CommandFailure(ExitCode.UNAVAILABLE, "UNAVAILABLE", "endpoints", "no node answers");
         }
