@@ -31,7 +31,7 @@ final class AccessCheck {
         List<String> next = new ArrayList<>();
         try {
             AccessAdmin.Caller caller = access.caller();
-            // Only a caller without a name proves it, because isRequired does not include the file access.tokens.
+            // isRequired ignores the file access.tokens, so only a nameless caller proves that the cluster is open.
             if (caller.name().isEmpty() && !caller.isRequired() && !isLocal) {
                 messages.add(
                         "permissions are off, so a client without credentials can do all that an administrator can");

@@ -22,7 +22,7 @@ public final class ClusterProblems {
             "UNREACHABLE");
 
     private static final String IF_DATA_IS_LOST = " If no node has its data any more, restore a backup first."
-            + " Otherwise a new cluster begins, with low fencing tokens and without its principals.";
+            + " Empty nodes would form a new cluster, with low fencing tokens and no principals.";
 
     private ClusterProblems() {}
 
