@@ -122,6 +122,7 @@ final class State {
     private long lastToken;
     private long lastSequence;
     private int featureLevel;
+    private boolean sharesAreOffByDefault;
 
     /** Creates a state with the values of the store record, but without locks and sessions. */
     State(Limits limits, StoreImage store) {
@@ -140,7 +141,19 @@ final class State {
         this.lastToken = store.lastToken();
         this.lastSequence = store.lastSequence();
         this.featureLevel = store.featureLevel();
+        if (store.sharesAreOffByDefault()) {
+            switchSharesOffByDefault();
+        }
         store.limits().forEach(this::setLimit);
+    }
+
+    private void switchSharesOffByDefault() {
+        sharesAreOffByDefault = true;
+        Limit.SHARES.forEach(share -> limits = limits.with(share, defaultOf(share)));
+    }
+
+    private int defaultOf(Limit limit) {
+        return sharesAreOffByDefault && Limit.SHARES.contains(limit) ? limit.highest() : limit.usual();
     }
 
     void setLimit(Limit limit, int most) {
@@ -258,7 +271,7 @@ final class State {
     }
 
     private LimitView view(Limit limit, OptionalInt used, Optional<String> fullest) {
-        return new LimitView(limit, limits.most(limit), used, fullest);
+        return new LimitView(limit, limits.most(limit), defaultOf(limit), used, fullest);
     }
 
     void addSession(LeaseState.OfSession session) {
@@ -342,8 +355,7 @@ final class State {
 
     /** Switches the shares off, and raises the limits that operators have set by the data that now counts for them. */
     private void keepRoom() {
-        setLimit(Limit.STORE_PERCENT_FOR_DATA, 100);
-        setLimit(Limit.STORE_PERCENT_PER_PRINCIPAL, 100);
+        switchSharesOffByDefault();
         IntSummaryStatistics requests = keyspaces.values().stream()
                 .flatMap(keyspace -> keyspace.futureRequests().stream())
                 .mapToInt(Integer::intValue)
@@ -367,7 +379,7 @@ final class State {
     private void startShares() {
         int used = percentOfStore(bytes());
         int least = Math.min(100, used + Math.ceilDiv(Math.min(used, Math.max(0, 100 - used)), 2));
-        for (Limit limit : List.of(Limit.STORE_PERCENT_FOR_DATA, Limit.STORE_PERCENT_PER_PRINCIPAL)) {
+        for (Limit limit : Limit.SHARES) {
             if (least > limits.most(limit)) {
                 setLimit(limit, least);
             }
@@ -568,7 +580,8 @@ final class State {
                 setLimits,
                 restores,
                 memories.get(1),
-                memories.get(2));
+                memories.get(2),
+                sharesAreOffByDefault);
     }
 
     /** The number of records that {@link #takeChanges} returns. */
@@ -675,6 +688,9 @@ final class State {
         if (featureLevel >= FeatureLevel.EVENTS) {
             events.addTo(digest);
             setLimits.forEach((limit, most) -> digest.add(limit.name()).add(most));
+        }
+        if (sharesAreOffByDefault) {
+            digest.add("shares are off by default");
         }
         keyspaces.forEach((id, keyspace) -> {
             long ofKeyspace = keyspace.digest();

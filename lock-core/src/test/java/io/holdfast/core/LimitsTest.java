@@ -261,14 +261,21 @@ class LimitsTest {
         assertThat(store.table.limits())
                 .hasSize(Limit.values().length)
                 .contains(
-                        new LimitView(Limit.LEASES, Limit.LEASES.usual(), OptionalInt.of(3), Optional.empty()),
+                        new LimitView(
+                                Limit.LEASES,
+                                Limit.LEASES.usual(),
+                                Limit.LEASES.usual(),
+                                OptionalInt.of(3),
+                                Optional.empty()),
                         new LimitView(
                                 Limit.LOCKS_PER_NAMESPACE,
+                                Limit.LOCKS_PER_NAMESPACE.usual(),
                                 Limit.LOCKS_PER_NAMESPACE.usual(),
                                 OptionalInt.of(2),
                                 Optional.of("orders")),
                         new LimitView(
                                 Limit.WAITERS_PER_LOCK,
+                                Limit.WAITERS_PER_LOCK.usual(),
                                 Limit.WAITERS_PER_LOCK.usual(),
                                 OptionalInt.empty(),
                                 Optional.empty()));

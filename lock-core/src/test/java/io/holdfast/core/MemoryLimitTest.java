@@ -160,7 +160,8 @@ class MemoryLimitTest {
         old.run(new Command.RaiseFeatureLevel(FeatureLevel.STORE_BYTES, 9));
 
         assertThat(old.restored().table.limits())
-                .contains(new LimitView(Limit.STORE_MIB, 3, OptionalInt.of(2), Optional.empty()));
+                .contains(new LimitView(
+                        Limit.STORE_MIB, 3, Limit.STORE_MIB.usual(), OptionalInt.of(2), Optional.empty()));
     }
 
     @Test

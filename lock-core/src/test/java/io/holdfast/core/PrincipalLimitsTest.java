@@ -188,8 +188,18 @@ class PrincipalLimitsTest {
         assertThat(restored.table.limits())
                 .isEqualTo(store.table.limits())
                 .contains(
-                        new LimitView(Limit.LOCKS_PER_PRINCIPAL, 2, OptionalInt.of(2), Optional.of("shop")),
-                        new LimitView(Limit.SESSIONS_PER_PRINCIPAL, 1, OptionalInt.of(1), Optional.of("shop")));
+                        new LimitView(
+                                Limit.LOCKS_PER_PRINCIPAL,
+                                2,
+                                Limit.LOCKS_PER_PRINCIPAL.usual(),
+                                OptionalInt.of(2),
+                                Optional.of("shop")),
+                        new LimitView(
+                                Limit.SESSIONS_PER_PRINCIPAL,
+                                1,
+                                Limit.SESSIONS_PER_PRINCIPAL.usual(),
+                                OptionalInt.of(1),
+                                Optional.of("shop")));
         assertThat(restored.run(acquiring("shop", "d", "D"))).isEqualTo(FULL);
     }
 

@@ -5,13 +5,12 @@ import io.holdfast.client.ClusterStatus;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.client.LimitInfo;
+import io.holdfast.core.model.Limit;
 import java.util.List;
 import java.util.Optional;
 
-/** Recommends shares of the store to a cluster that has none, as after an upgrade. */
+/** Recommends the shares of a new cluster to one that has none, as after an upgrade. */
 final class SharesCheck {
-    private static final List<String> SHARES = List.of("store-percent-for-data", "store-percent-per-principal");
-
     private SharesCheck() {}
 
     /**
@@ -31,13 +30,14 @@ final class SharesCheck {
     }
 
     static Optional<Finding> check(List<LimitInfo> limits, String options) {
-        List<String> commands = limits.stream()
-                .filter(it -> SHARES.contains(it.name()) && it.most() == it.highest())
-                .map(it -> ShellWords.program() + " cluster limits " + it.name() + "=" + it.usual() + options)
+        List<String> commands = Limit.SHARES.stream()
+                .filter(share ->
+                        limits.stream().anyMatch(it -> it.name().equals(share.key()) && it.most() == it.highest()))
+                .map(it -> ShellWords.program() + " cluster limits " + it.key() + "=" + it.usual() + options)
                 .toList();
         String problem = "data or one principal can fill the store, which then refuses all new locks; set shares above"
                 + " the use that 'cluster limits' shows";
-        return commands.size() < SHARES.size()
+        return commands.size() < Limit.SHARES.size()
                 ? Optional.empty()
                 : Optional.of(new Finding("shares", Finding.State.NOTE, List.of(problem), commands));
     }

@@ -16,13 +16,13 @@ class SharesCheckTest {
     }
 
     private static LimitInfo share(String name, int most) {
-        return new LimitInfo(name, most, 50, 100, OptionalInt.of(1), Optional.empty());
+        return new LimitInfo(name, most, 100, 100, OptionalInt.of(1), Optional.empty());
     }
 
     @Test
     void it_recommends_shares_only_if_both_are_switched_off() {
         assertThat(check(100, 100).orElseThrow().toString())
-                .contains("NOTE", "cluster limits store-percent-for-data=50", "store-percent-per-principal=50");
+                .contains("NOTE", "cluster limits store-percent-for-data=75", "store-percent-per-principal=50");
         assertThat(check(75, 100)).isEmpty();
         assertThat(SharesCheck.check(List.of(), "")).isEmpty();
     }

@@ -22,6 +22,8 @@ import java.util.Map;
  * @param restores the restores from backups with {@link FeatureLevel#COUNTED_RESTORES} or a higher level
  * @param finishedUndated the state of the history of finished requests without an issue time
  * @param finishedOfKeyspaces the state of the history of finished commands of keyspaces
+ * @param sharesAreOffByDefault whether the store is older than the shares, and reached them together with
+ *     {@link FeatureLevel#NO_LIMITS_FROM_UPGRADE}
  */
 public record StoreImage(
         long appliedIndex,
@@ -35,7 +37,8 @@ public record StoreImage(
         Map<Limit, Integer> limits,
         Restores restores,
         Memory finishedUndated,
-        Memory finishedOfKeyspaces) {
+        Memory finishedOfKeyspaces,
+        boolean sharesAreOffByDefault) {
     /** The record of a new store. */
     public static final StoreImage NEW =
             new StoreImage(0, 0, 0, 0, 1, Memory.UNUSED, Memory.UNUSED, Events.NONE, new EnumMap<>(Limit.class));
@@ -74,7 +77,8 @@ public record StoreImage(
                 limits,
                 Restores.NONE,
                 Memory.UNUSED,
-                Memory.UNUSED);
+                Memory.UNUSED,
+                false);
     }
 
     private static Map<Limit, Integer> copyOf(Map<Limit, Integer> limits) {
@@ -177,7 +181,8 @@ public record StoreImage(
                 limits,
                 restores,
                 finishedUndated,
-                finishedOfKeyspaces);
+                finishedOfKeyspaces,
+                sharesAreOffByDefault);
     }
 
     /**
@@ -205,6 +210,7 @@ public record StoreImage(
                 limits,
                 after,
                 finishedUndated,
-                finishedOfKeyspaces);
+                finishedOfKeyspaces,
+                sharesAreOffByDefault);
     }
 }

@@ -1,5 +1,6 @@
 package io.holdfast.core.model;
 
+import java.util.List;
 import java.util.Locale;
 
 /**
@@ -42,6 +43,9 @@ public enum Limit {
     STORE_PERCENT_FOR_DATA("percent of store-mib for data (store-percent-for-data)", 75, 100),
     /** The part of {@link #STORE_MIB} that the sessions, locks and data of one principal can use, in percent. */
     STORE_PERCENT_PER_PRINCIPAL("percent of store-mib for one principal (store-percent-per-principal)", 50, 100);
+
+    /** The shares of the store. Their highest value switches them off. */
+    public static final List<Limit> SHARES = List.of(STORE_PERCENT_FOR_DATA, STORE_PERCENT_PER_PRINCIPAL);
 
     private final String words;
     private final int usual;

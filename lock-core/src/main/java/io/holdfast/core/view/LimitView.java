@@ -9,8 +9,9 @@ import java.util.OptionalInt;
  *
  * @param limit the limit
  * @param most the value of the limit
+ * @param usual its default in this store
  * @param used the current number; for a limit per namespace or principal, that of the fullest one. Empty if counting
  *     would be too expensive
  * @param fullest the fullest namespace or principal; empty if there is none
  */
-public record LimitView(Limit limit, int most, OptionalInt used, Optional<String> fullest) {}
+public record LimitView(Limit limit, int most, int usual, OptionalInt used, Optional<String> fullest) {}

@@ -318,7 +318,7 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
             io.holdfast.v1.Limit.Builder limit = response.addLimitsBuilder()
                     .setName(io.holdfast.v1.Limit.Name.valueOf(view.limit().name()))
                     .setMost(view.most())
-                    .setUsual(view.limit().usual())
+                    .setUsual(view.usual())
                     .setHighest(view.limit().highest());
             view.used().ifPresent(limit::setUsed);
             String fullest = view.fullest().orElse("");

@@ -34,7 +34,7 @@ record StoreMemory(long bytes, int limitMib, boolean isLimited, List<LimitView> 
     static StoreMemory of(LockTable table) {
         List<LimitView> shares = table.featureLevel() < FeatureLevel.STORE_SHARES
                 ? List.of()
-                : List.of(table.limit(Limit.STORE_PERCENT_FOR_DATA), table.limit(Limit.STORE_PERCENT_PER_PRINCIPAL));
+                : Limit.SHARES.stream().map(table::limit).toList();
         return new StoreMemory(
                 table.bytes(), table.storeMib(), table.featureLevel() >= FeatureLevel.STORE_BYTES, shares);
     }

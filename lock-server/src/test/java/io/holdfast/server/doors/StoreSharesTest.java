@@ -18,6 +18,7 @@ import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.Position;
 import io.holdfast.core.model.RequestId;
 import io.holdfast.core.model.RequestIdentity;
+import io.holdfast.core.view.LimitView;
 import io.holdfast.etcd.v1.EtcdCommand;
 import io.holdfast.etcd.v1.EtcdReply;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
@@ -160,6 +161,22 @@ class StoreSharesTest {
 
         fillWithData(open(port, "shop"));
         assertThat(percentUsed()).isGreaterThan(98);
+    }
+
+    @Test
+    void an_upgrade_changes_the_default_of_the_shares_so_that_only_set_limits_differ_from_theirs() {
+        start(FeatureLevel.ZOOKEEPER);
+        run(new Command.RaiseFeatureLevel(FeatureLevel.NEWEST));
+        setLimit(Limit.STORE_PERCENT_FOR_DATA, 60);
+
+        LockTable restored = LockTable.restore(
+                Limits.DEFAULT, table.takeChanges().store().restored(), table.images(), NodeKeyspaces.ALL);
+
+        assertThat(table.limits())
+                .filteredOn(it -> it.most() != it.usual())
+                .extracting(LimitView::limit)
+                .containsExactly(Limit.STORE_MIB, Limit.STORE_PERCENT_FOR_DATA);
+        assertThat(restored.limits()).isEqualTo(table.limits());
     }
 
     @ParameterizedTest

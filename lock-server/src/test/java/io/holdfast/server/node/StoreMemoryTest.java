@@ -49,8 +49,18 @@ class StoreMemoryTest {
 
     @Test
     void the_limits_for_data_and_principals_are_reported_before_they_are_reached() {
-        LimitView data = new LimitView(Limit.STORE_PERCENT_FOR_DATA, 75, OptionalInt.of(70), Optional.empty());
-        LimitView shop = new LimitView(Limit.STORE_PERCENT_PER_PRINCIPAL, 50, OptionalInt.of(46), Optional.of("shop"));
+        LimitView data = new LimitView(
+                Limit.STORE_PERCENT_FOR_DATA,
+                75,
+                Limit.STORE_PERCENT_FOR_DATA.usual(),
+                OptionalInt.of(70),
+                Optional.empty());
+        LimitView shop = new LimitView(
+                Limit.STORE_PERCENT_PER_PRINCIPAL,
+                50,
+                Limit.STORE_PERCENT_PER_PRINCIPAL.usual(),
+                OptionalInt.of(46),
+                Optional.of("shop"));
         StoreMemory memory = new StoreMemory(112 * MIB, 160, true, List.of(data, shop));
 
         assertThat(memory.troubles(512))

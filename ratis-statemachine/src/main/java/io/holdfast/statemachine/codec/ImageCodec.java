@@ -155,6 +155,7 @@ public final class ImageCodec {
                 .setLastTokenOfBackup(store.restores().lastToken())
                 .setLastSequenceOfBackup(store.restores().lastSequence())
                 .setRestoreEndsWaits(store.restores().endsWaits())
+                .setSharesAreOffByDefault(store.sharesAreOffByDefault())
                 .setFinished(memory(store.finished()))
                 .setEnded(memory(store.ended()));
         if (!store.finishedUndated().equals(StoreImage.Memory.UNUSED)) {
@@ -196,7 +197,8 @@ public final class ImageCodec {
                 store.hasFinishedUndated() ? memory(known(store.getFinishedUndated())) : StoreImage.Memory.UNUSED,
                 store.hasFinishedOfKeyspaces()
                         ? memory(known(store.getFinishedOfKeyspaces()))
-                        : StoreImage.Memory.UNUSED);
+                        : StoreImage.Memory.UNUSED,
+                store.getSharesAreOffByDefault());
     }
 
     private static EventsRecord.Builder events(StoreImage.Events events) {

@@ -86,8 +86,8 @@ class ImageCodecProperties {
                         new StoreImage(index, clock, token, sequence, level, finished, ended, events, Map.of()));
         Arbitrary<Map<Limit, Integer>> limits = Arbitraries.maps(
                 Arbitraries.of(Limit.class), Arbitraries.integers().between(0, 100));
-        return Combinators.combine(withoutLimits, limits)
-                .as((store, set) -> new StoreImage(
+        return Combinators.combine(withoutLimits, limits, Arbitraries.of(true, false))
+                .as((store, set, sharesAreOff) -> new StoreImage(
                         store.appliedIndex(),
                         store.clockNanos(),
                         store.lastToken(),
@@ -96,7 +96,11 @@ class ImageCodecProperties {
                         store.finished(),
                         store.ended(),
                         store.events(),
-                        set));
+                        set,
+                        store.restores(),
+                        store.finishedUndated(),
+                        store.finishedOfKeyspaces(),
+                        sharesAreOff));
     }
 
     @Provide

@@ -90,6 +90,7 @@ public final class PlantedState {
                 store.limits(),
                 store.restores(),
                 store.finishedUndated(),
-                store.finishedOfKeyspaces());
+                store.finishedOfKeyspaces(),
+                store.sharesAreOffByDefault());
     }
 }
