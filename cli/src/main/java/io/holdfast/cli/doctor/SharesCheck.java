@@ -5,12 +5,20 @@ import io.holdfast.client.ClusterStatus;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.client.LimitInfo;
-import io.holdfast.core.model.Limit;
+import io.holdfast.core.model.Bounds;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** Recommends the shares of a new cluster to one that has none, as after an upgrade. */
 final class SharesCheck {
+    /** Client commands run without the jar of the lock core, so they can use only its compile-time constants. */
+    private static final Map<String, Integer> SHARES = Map.of(
+            "store-percent-for-data",
+            Bounds.DEFAULT_PERCENT_FOR_DATA,
+            "store-percent-per-principal",
+            Bounds.DEFAULT_PERCENT_PER_PRINCIPAL);
+
     private SharesCheck() {}
 
     /**
@@ -30,14 +38,14 @@ final class SharesCheck {
     }
 
     static Optional<Finding> check(List<LimitInfo> limits, String options) {
-        List<String> commands = Limit.SHARES.stream()
-                .filter(share ->
-                        limits.stream().anyMatch(it -> it.name().equals(share.key()) && it.most() == it.highest()))
-                .map(it -> ShellWords.program() + " cluster limits " + it.key() + "=" + it.usual() + options)
+        List<String> commands = limits.stream()
+                .filter(it -> SHARES.containsKey(it.name()) && it.most() == it.highest())
+                .map(it ->
+                        ShellWords.program() + " cluster limits " + it.name() + "=" + SHARES.get(it.name()) + options)
                 .toList();
         String problem = "data or one principal can fill the store, which then refuses all new locks; set shares above"
                 + " the use that 'cluster limits' shows";
-        return commands.size() < Limit.SHARES.size()
+        return commands.size() < SHARES.size()
                 ? Optional.empty()
                 : Optional.of(new Finding("shares", Finding.State.NOTE, List.of(problem), commands));
     }

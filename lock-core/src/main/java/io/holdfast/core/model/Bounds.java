@@ -55,6 +55,12 @@ public final class Bounds {
     /** Maximum number of characters of an invalid value that a message contains. */
     private static final int MAX_SHOWN = 64;
 
+    /** The value of {@link Limit#STORE_PERCENT_FOR_DATA} in a new store. */
+    public static final int DEFAULT_PERCENT_FOR_DATA = 75;
+
+    /** The value of {@link Limit#STORE_PERCENT_PER_PRINCIPAL} in a new store. */
+    public static final int DEFAULT_PERCENT_PER_PRINCIPAL = 50;
+
     private Bounds() {}
 
     /**

@@ -40,9 +40,13 @@ public enum Limit {
      */
     STORE_MIB("MiB of memory for the store", 160, 1 << 20),
     /** The part of {@link #STORE_MIB} above which the store refuses data that is no lock, in percent. */
-    STORE_PERCENT_FOR_DATA("percent of store-mib for data (store-percent-for-data)", 75, 100),
+    STORE_PERCENT_FOR_DATA(
+            "percent of store-mib for data (store-percent-for-data)", Bounds.DEFAULT_PERCENT_FOR_DATA, 100),
     /** The part of {@link #STORE_MIB} that the sessions, locks and data of one principal can use, in percent. */
-    STORE_PERCENT_PER_PRINCIPAL("percent of store-mib for one principal (store-percent-per-principal)", 50, 100);
+    STORE_PERCENT_PER_PRINCIPAL(
+            "percent of store-mib for one principal (store-percent-per-principal)",
+            Bounds.DEFAULT_PERCENT_PER_PRINCIPAL,
+            100);
 
     /** The shares of the store. Their highest value switches them off. */
     public static final List<Limit> SHARES = List.of(STORE_PERCENT_FOR_DATA, STORE_PERCENT_PER_PRINCIPAL);
