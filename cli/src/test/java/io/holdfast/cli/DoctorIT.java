@@ -151,6 +151,14 @@ final class DoctorIT {
     }
 
     @Test
+    void snapshot_says_why_no_node_answers() throws IOException {
+        CommandLineRun run = CommandLineRun.withoutServer(
+                "snapshot", "--endpoints", FreePort.next().toString());
+
+        assertThat(run.err()).contains("no node answers; connection refused");
+    }
+
+    @Test
     void snapshot_waits_for_a_silent_node_until_its_timeout() throws Exception {
         try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
             long start = System.nanoTime();

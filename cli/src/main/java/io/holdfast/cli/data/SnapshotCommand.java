@@ -11,6 +11,7 @@ import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.client.SnapshotInfo;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -39,12 +40,14 @@ public final class SnapshotCommand extends ClientCommand {
         // Unlike admin().nodes(), this waits for a slow node until the timeout.
         List<ClusterStatus.Node> nodes = client.clusterStatus().nodes();
         if (nodes.stream().noneMatch(ClusterStatus.Node::isReachable)) {
-            throw new CommandFailure(ExitCode.UNAVAILABLE, "UNAVAILABLE", "endpoints", "no node answers");
+            String reasons =
+                    nodes.stream().map(SnapshotCommand::troubles).distinct().collect(Collectors.joining());
+            throw new CommandFailure(ExitCode.UNAVAILABLE, "UNAVAILABLE", "endpoints", "no node answers" + reasons);
         }
         ExitCode exit = ExitCode.YES;
         for (ClusterStatus.Node each : nodes) {
             if (!each.isReachable()) {
-                Printer.note("holdfast: " + each.id() + " does not answer and is left out");
+                Printer.note("holdfast: " + each.id() + " does not answer and is left out" + troubles(each));
                 continue;
             }
             try {
@@ -55,6 +58,10 @@ public final class SnapshotCommand extends ClientCommand {
             }
         }
         return exit;
+    }
+
+    private static String troubles(ClusterStatus.Node node) {
+        return node.health().troubles().stream().map(it -> "; " + it.message()).collect(Collectors.joining());
     }
 
     private ExitCode show(SnapshotInfo it) {
