@@ -36,7 +36,7 @@ public final class LeaseFlood {
     private static final Duration PAUSE = Duration.ofMillis(50);
 
     // Recreated after a fixed number of commands, because a request must not be older than the store's request history.
-    private static final int COMMANDS_PER_TAG = 10_000;
+    private static final int COMMANDS_PER_TAG = 1_000;
 
     private final WireConnection wire;
     private final Semaphore slots = new Semaphore(IN_FLIGHT);
