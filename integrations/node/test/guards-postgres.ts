@@ -138,6 +138,13 @@ test("a wrapper of a pool can update, and an object with other results is refuse
   assert.equal(await count(id), 1);
 });
 
+test("an update uses the query of an object that only looks like a pool", async () => {
+  const id = await newCounter();
+  const stub = { totalCount: 0, connect() {}, query: database.query.bind(database) };
+  await add(stub, TOKEN, id);
+  assert.equal(await count(id), 1);
+});
+
 test("a wrapper in an open transaction causes one warning", async () => {
   const id = await newCounter();
   const warnings = await warningsOf(() =>

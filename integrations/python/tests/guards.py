@@ -26,8 +26,8 @@ from libraries import place
 
 from holdfast import InvalidArgument, LockLost, RowMissing, StaleToken, UsageError
 from holdfast.guard import aio, fenced_transaction, fenced_update, present
-from holdfast.guard._handles import handle_of
-from holdfast.guard._rules import Query
+from holdfast.guard._handles import Handle, handle_of
+from holdfast.guard._rules import Dialect, Query
 from holdfast.testing import InMemoryCluster
 
 URL, MYSQL_URL = os.environ["DATABASE_URL"], os.environ["MYSQL_URL"]
@@ -531,6 +531,15 @@ if HAS_NEW_DRIVERS:
                         await aio.present(database, TOKEN - 1, self.id())
 
             asyncio.run(run())
+
+
+class Stubs(unittest.TestCase):
+    def test_a_stub_without_rows_for_unknown_queries_is_committed(self):
+        database = mock.Mock(spec=["cursor", "commit", "rollback"])
+        database.cursor().fetchall.return_value = []
+        with Handle(database, Dialect("format", "stub")).transaction():
+            pass
+        database.commit.assert_called_once()
 
 
 if __name__ == "__main__":

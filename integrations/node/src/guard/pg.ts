@@ -54,7 +54,7 @@ export function adaptWrapper(wrapper: Database, refusal: () => Error): Adapter {
 
 /** A subclass or a proxy can choose a schema or a transaction in `query`, so a single update must not bypass it. */
 function hasChangedQuery(pool: object): boolean {
-  if (types.isProxy(pool)) return true;
+  if (types.isProxy(pool) || Object.hasOwn(pool, "query")) return true;
   let owner = pool;
   while (!Object.hasOwn(owner, "query")) owner = Object.getPrototypeOf(owner) as object;
   return !Object.hasOwn(owner, "totalCount");

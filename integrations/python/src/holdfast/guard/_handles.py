@@ -81,7 +81,7 @@ class Handle:
         return has_transaction(self.database) is False or not self._has_written()
 
     def _has_written(self) -> bool:
-        return bool(self.execute(HAS_WRITTEN).rows[0][0])
+        return any(row[0] for row in self.execute(HAS_WRITTEN).rows)
 
     @contextmanager
     def _committing(self) -> Iterator[None]:

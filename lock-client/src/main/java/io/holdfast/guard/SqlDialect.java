@@ -5,6 +5,7 @@ import java.sql.DatabaseMetaData;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.Objects;
 import java.util.Optional;
 
 /** The databases that the guards treat differently, and what each can tell about the transaction of a connection. */
@@ -13,21 +14,27 @@ enum SqlDialect {
     /** MySQL and MariaDB. */
     MYSQL,
     SQLITE,
-    /** A connection without metadata: the stub in a test of an application. */
+    /** A connection that names no database: the stub in a test of an application. */
     STUB,
     OTHER;
 
     static SqlDialect of(Connection connection) throws SQLException {
-        DatabaseMetaData database = connection.getMetaData();
-        if (database == null) {
-            return STUB;
-        }
-        return switch (database.getDatabaseProductName()) {
+        return switch (productName(connection)) {
+            case "" -> STUB;
             case "PostgreSQL" -> POSTGRESQL;
             case "MySQL", "MariaDB" -> MYSQL;
             case "SQLite" -> SQLITE;
             default -> OTHER;
         };
+    }
+
+    private static String productName(Connection connection) throws SQLException {
+        try {
+            DatabaseMetaData database = connection.getMetaData();
+            return database == null ? "" : Objects.toString(database.getDatabaseProductName(), "");
+        } catch (UnsupportedOperationException e) {
+            return "";
+        }
     }
 
     /** {@return whether the application must commit the next statement}. Needs no network. */
