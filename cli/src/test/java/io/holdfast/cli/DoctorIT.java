@@ -151,7 +151,7 @@ final class DoctorIT {
     }
 
     @Test
-    void snapshot_says_why_no_node_answers() throws IOException {
+    void snapshot_says_why_no_node_answers() throws Exception {
         CommandLineRun run = CommandLineRun.withoutServer(
                 "snapshot", "--endpoints", FreePort.next().toString());
 
