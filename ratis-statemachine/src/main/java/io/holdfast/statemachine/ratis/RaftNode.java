@@ -347,7 +347,9 @@ public final class RaftNode implements AutoCloseable {
                     case CANDIDATE, UNRECOGNIZED -> RaftStatus.Role.CANDIDATE;
                 },
                 info.getCurrentTerm(),
-                Optional.ofNullable(info.getLeaderId()).map(RaftPeerId::toString),
+                // A candidate whose elections are paused still remembers its last leader.
+                Optional.ofNullable(info.isCandidate() ? null : info.getLeaderId())
+                        .map(RaftPeerId::toString),
                 info.isLeaderReady(),
                 info.getLastAppliedIndex(),
                 division.getRaftLog().getLastCommittedIndex(),

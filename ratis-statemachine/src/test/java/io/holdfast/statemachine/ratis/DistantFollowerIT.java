@@ -5,9 +5,7 @@ import static io.holdfast.statemachine.ratis.Replicas.acquire;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.holdfast.statemachine.port.Ports;
 import io.holdfast.statemachine.ratis.Replicas.Replica;
-import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -38,23 +36,9 @@ class DistantFollowerIT {
     void start() throws IOException {
         replicas = Replicas.of(folder, 2);
         for (String id : List.of("n1", "n2")) {
-            RaftNodeConfig usual = replicas.config(id);
-            int port = Ports.free();
-            ports.put(id, new DistantPort(Integer.parseInt(usual.bindAddress().split(":", -1)[1]), port));
-            replicas.start(
-                    new RaftNodeConfig(
-                            usual.cluster(),
-                            id,
-                            usual.members(),
-                            "127.0.0.1:" + port,
-                            usual.folder(),
-                            Duration.ofSeconds(2),
-                            Duration.ofSeconds(4),
-                            usual.diskReserveBytes(),
-                            usual.snapshots(),
-                            usual.keyspaces(),
-                            usual.tls()),
-                    new Recorder());
+            DistantPort port = new DistantPort(replicas.config(id));
+            ports.put(id, port);
+            replicas.start(port.config(Duration.ofSeconds(2)), new Recorder());
         }
         replicas.commit(acquire("first", "a"));
         replicas.agreement();

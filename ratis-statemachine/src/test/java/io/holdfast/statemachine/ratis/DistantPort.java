@@ -1,5 +1,7 @@
 package io.holdfast.statemachine.ratis;
 
+import io.holdfast.statemachine.port.Ports;
+import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -15,11 +17,12 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
 import org.apache.ratis.proto.netty.NettyProtos.RaftNettyServerReplyProto;
 import org.apache.ratis.proto.netty.NettyProtos.RaftNettyServerRequestProto;
 import org.apache.ratis.util.IOUtils;
 
-/** A proxy for the Raft port of a node. It delays all replies, and can lose those that confirm entries. */
+/** A proxy for the Raft port of a node. It delays all replies, and can lose requests and confirmations. */
 final class DistantPort implements AutoCloseable {
     static final Duration ROUND_TRIP = Duration.ofMillis(100);
 
@@ -29,6 +32,11 @@ final class DistantPort implements AutoCloseable {
     /** So many of the next replies to entries are lost. */
     final AtomicInteger toLose = new AtomicInteger();
 
+    /** Selects the requests that do not reach the node. */
+    volatile Predicate<RaftNettyServerRequestProto> isLost = request -> false;
+
+    private final RaftNodeConfig usual;
+    private final int target = Ports.free();
     private final ServerSocket server;
     private final Queue<Socket> sockets = new ConcurrentLinkedQueue<>();
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
@@ -37,12 +45,14 @@ final class DistantPort implements AutoCloseable {
         void run() throws IOException;
     }
 
-    DistantPort(int port, int target) throws IOException {
+    DistantPort(RaftNodeConfig usual) throws IOException {
+        this.usual = usual;
+        int port = Integer.parseInt(usual.bindAddress().split(":", -1)[1]);
         server = new ServerSocket(port, 50, InetAddress.getLoopbackAddress());
         Thread.startVirtualThread(() -> {
             while (!server.isClosed()) {
                 try {
-                    connect(server.accept(), target);
+                    connect(server.accept());
                 } catch (IOException e) {
                     // The proxy is closed, or the node does not listen yet.
                 }
@@ -50,7 +60,23 @@ final class DistantPort implements AutoCloseable {
         });
     }
 
-    private void connect(Socket leader, int target) throws IOException {
+    /** {@return the configuration of the node behind this proxy} */
+    RaftNodeConfig config(Duration electionTimeout) {
+        return new RaftNodeConfig(
+                usual.cluster(),
+                usual.nodeId(),
+                usual.members(),
+                "127.0.0.1:" + target,
+                usual.folder(),
+                electionTimeout,
+                electionTimeout.multipliedBy(2),
+                usual.diskReserveBytes(),
+                usual.snapshots(),
+                usual.keyspaces(),
+                usual.tls());
+    }
+
+    private void connect(Socket leader) throws IOException {
         Socket node = new Socket();
         sockets.add(leader);
         sockets.add(node);
@@ -77,10 +103,11 @@ final class DistantPort implements AutoCloseable {
         DataInputStream in = new DataInputStream(new BufferedInputStream(leader.getInputStream()));
         while (true) {
             byte[] request = in.readNBytes(in.readInt());
-            if (RaftNettyServerRequestProto.parseFrom(request)
-                            .getAppendEntriesRequest()
-                            .getEntriesCount()
-                    > 0) {
+            RaftNettyServerRequestProto parsed = RaftNettyServerRequestProto.parseFrom(request);
+            if (isLost.test(parsed)) {
+                continue;
+            }
+            if (parsed.getAppendEntriesRequest().getEntriesCount() > 0) {
                 requests.incrementAndGet();
             }
             node.getOutputStream().write(framed(request));

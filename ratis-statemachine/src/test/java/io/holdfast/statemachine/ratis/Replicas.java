@@ -143,11 +143,17 @@ public final class Replicas implements AutoCloseable {
 
     /** Does the same with another name of this machine. */
     public RaftNodeConfig.Member startNew(String id, String host) throws IOException {
+        RaftNodeConfig.Member member = configureNew(id, host);
+        start(id);
+        awaitWaiting(id, "it waits to be added");
+        return member;
+    }
+
+    /** Adds a node to the configuration of those that are started later. */
+    RaftNodeConfig.Member configureNew(String id, String host) {
         RaftNodeConfig.Member member =
                 new RaftNodeConfig.Member(id, host + ":" + Ports.free(), "client-of-" + id + ":7400");
         members.add(member);
-        start(id);
-        awaitWaiting(id, "it waits to be added");
         return member;
     }
 

@@ -127,6 +127,9 @@ public final class Bootstrap implements AutoCloseable {
             StateStore.warmUp(config.folder());
             do {
                 ProbeRound round = askOthers();
+                if (isLogOpen) {
+                    round.allowVoteIfNeeded(server.getDivision(RaftSettings.groupId(config)));
+                }
                 execute(decide(round), round);
             } while (waiting.isPresent() && !closed.await(pauseMillis(), TimeUnit.MILLISECONDS));
         } catch (IOException | RuntimeException e) {

@@ -3,6 +3,9 @@ package io.holdfast.statemachine.ratis.members;
 import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
 import io.holdfast.statemachine.ratis.identity.ClusterId;
 import io.holdfast.statemachine.ratis.members.ProbeResult.HasData;
+import io.holdfast.statemachine.ratis.wire.Candidacy;
+import java.io.IOException;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -11,6 +14,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.ratis.server.RaftServer;
 
 /**
  * The answers of all other nodes to the same question, and what they say about the membership of this node.
@@ -102,6 +106,34 @@ record ProbeRound(String self, Map<String, ProbeResult> results) {
                 && informed()
                         .flatMap(node -> Stream.of(node.members(), node.formerMembers()))
                         .allMatch(this::hasMajority);
+    }
+
+    /**
+     * Returns whether a change between one and two members has left the other node unable to win an election without
+     * this one. That node has all committed entries, because each majority contains it. So a vote for it is safe,
+     * whatever this node has lost.
+     *
+     * @param known the ids of the present and former members in the log of this node
+     */
+    boolean needsOwnVote(Collection<String> known) {
+        return leader().isEmpty()
+                && informed().anyMatch(other -> {
+                    Set<String> listed = Stream.concat(other.members().stream(), other.formerMembers().stream())
+                            .map(RaftNodeConfig.Member::nodeId)
+                            .collect(Collectors.toSet());
+                    return listed.equals(Set.of(self, other.nodeId()))
+                            && known.contains(other.nodeId())
+                            && listed.containsAll(known);
+                });
+    }
+
+    /** Lets this node vote if {@link #needsOwnVote}. Otherwise no leader would ever allow it. */
+    void allowVoteIfNeeded(RaftServer.Division node) throws IOException {
+        if (needsOwnVote(node.getRaftConf().getAllPeers().stream()
+                .map(it -> it.getId().toString())
+                .toList())) {
+            Candidacy.allowVotes(node);
+        }
     }
 
     private boolean hasMajority(List<RaftNodeConfig.Member> members) {

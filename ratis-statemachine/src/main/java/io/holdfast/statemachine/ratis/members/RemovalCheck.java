@@ -5,6 +5,7 @@ import io.holdfast.statemachine.ratis.config.RaftPeers;
 import io.holdfast.statemachine.ratis.config.RaftSettings;
 import io.holdfast.statemachine.ratis.folder.SavedMembership;
 import io.holdfast.statemachine.ratis.folder.StartChecks;
+import io.holdfast.statemachine.ratis.wire.Candidacy;
 import io.holdfast.statemachine.ratis.wire.PeerCheck;
 import java.io.IOException;
 import java.time.Duration;
@@ -17,14 +18,16 @@ import java.util.function.Consumer;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.util.LifeCycle;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Detects that this node was removed from the cluster, and stops it.
  *
- * <p>A removed node does not receive the log entry that removes it. It only loses its leader, and when it becomes a
- * candidate, the leader makes Ratis close it. In both cases this class asks the other nodes. Thread safe.
+ * <p>The log of a removed node usually does not say that its removal is committed. So this class asks the other nodes
+ * if the node has no leader, is missing from its own list of members, or was closed by Ratis. Their answers can also
+ * show that the removal or addition of this node still needs its vote. Thread safe.
  */
 public final class RemovalCheck {
     private static final Logger LOG = LoggerFactory.getLogger(RemovalCheck.class);
@@ -54,10 +57,10 @@ public final class RemovalCheck {
         this.stop = stop;
     }
 
-    /** Asks the other nodes on another thread if this node has had no leader for some time. */
+    /** Asks the other nodes on another thread if this node has not been a member with a leader for some time. */
     public void poll() {
         long now = System.nanoTime();
-        if (hasLeader()) {
+        if (isMemberWithLeader()) {
             lastLeaderNanos = now;
         } else if (now - lastLeaderNanos > 2 * config.electionTimeoutMax().toNanos()
                 && now - lastCheckNanos > PAUSE.toNanos()
@@ -66,10 +69,13 @@ public final class RemovalCheck {
         }
     }
 
-    private boolean hasLeader() {
+    private boolean isMemberWithLeader() {
         try {
-            DivisionInfo info = server.getDivision(groupId).getInfo();
-            return info.isAlive() && info.getLeaderId() != null;
+            RaftServer.Division node = server.getDivision(groupId);
+            DivisionInfo info = node.getInfo();
+            return info.getLifeCycleState() == LifeCycle.State.RUNNING
+                    && Candidacy.isMember(node)
+                    && info.getLeaderId() != null;
         } catch (IOException e) {
             LOG.debug("Raft has not opened the log", e);
             return false;
@@ -104,6 +110,7 @@ public final class RemovalCheck {
             round.informed()
                     .flatMap(node -> node.members().stream())
                     .forEach(it -> config.tls().addMembers(List.of(it.raftAddress(), it.clientAddress())));
+            round.allowVoteIfNeeded(server.getDivision(groupId));
             boolean isRemoved = round.isCertainlyNoMember();
             if (isRemoved) {
                 SavedMembership.REMOVED.write(config.folder());

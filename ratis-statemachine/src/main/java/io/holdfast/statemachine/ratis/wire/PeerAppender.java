@@ -188,6 +188,10 @@ final class PeerAppender extends LogAppenderBase {
 
     @Override
     public void run() throws InterruptedException, IOException {
+        if (isRemoved()) {
+            getLeaderState().restart(this); // Ratis starts a new sender only for a member
+            return;
+        }
         sender = Thread.currentThread();
         // A virtual thread would wait for a carrier behind the work for clients, and keep the sender from the lock.
         Thread watchdog =
@@ -204,6 +208,15 @@ final class PeerAppender extends LogAppenderBase {
             watchdog.interrupt();
             locked(this::disconnect);
         }
+    }
+
+    /**
+     * A new leader completes an interrupted removal with its first entry. But Ratis keeps the sender for the removed
+     * node, and would then fail to add that node again.
+     */
+    private boolean isRemoved() {
+        return !getLeaderState().isFollowerBootstrapping(getFollower())
+                && getServer().getRaftConf().getPeer(getFollowerId()) == null;
     }
 
     private void step() throws RaftLogIOException, InterruptedException {

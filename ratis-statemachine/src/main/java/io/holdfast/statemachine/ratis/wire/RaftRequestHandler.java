@@ -16,8 +16,11 @@ import org.apache.ratis.proto.netty.NettyProtos.RaftNettyExceptionReplyProto;
 import org.apache.ratis.proto.netty.NettyProtos.RaftNettyServerReplyProto;
 import org.apache.ratis.proto.netty.NettyProtos.RaftNettyServerRequestProto;
 import org.apache.ratis.protocol.RaftClientReply;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,11 +54,16 @@ final class RaftRequestHandler {
     private final ReplicationGate replication;
     private final BooleanSupplier awaitsCommits;
     private final AtomicLong forwardTripNanos;
+    private final RaftGroupId groupId;
+
+    // Guarded by the monitor of the node in Ratis.
+    private @Nullable RaftConfiguration examinedMembers;
 
     RaftRequestHandler(RaftServer server, PeerRpc.Settings settings, PeerCheck check) {
         this.server = server;
         this.folders = settings.folders();
         this.check = check;
+        this.groupId = settings.groupId();
         this.awaitsCommits = settings.awaitsCommits();
         this.forwardTripNanos = settings.forwardTripNanos();
         this.local = LocalLog.of(server, settings.groupId());
@@ -140,7 +148,12 @@ final class RaftRequestHandler {
     }
 
     private AppendEntriesReplyProto append(AppendEntriesRequestProto request) throws IOException {
-        AppendEntriesReplyProto reply = RaftTrace.answering(server, request, replication.append(request));
+        AppendEntriesReplyProto reply;
+        try {
+            reply = RaftTrace.answering(server, request, replication.append(request));
+        } finally {
+            examineMembers();
+        }
         if (request.getEntriesCount() == 0 && reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS) {
             PeerHeader.forwardTripOf(request).ifPresent(forwardTripNanos::set);
         }
@@ -152,7 +165,22 @@ final class RaftRequestHandler {
     }
 
     private InstallSnapshotReplyProto install(InstallSnapshotRequestProto request) throws IOException {
-        return RaftTrace.installing(request, () -> replication.install(request));
+        try {
+            return RaftTrace.installing(request, () -> replication.install(request));
+        } finally {
+            examineMembers();
+        }
+    }
+
+    /** A request can change the members even if it fails. */
+    @SuppressWarnings("ReferenceEquality") // each change creates a new object
+    private void examineMembers() throws IOException {
+        RaftServer.Division node = server.getDivision(groupId);
+        synchronized (node) {
+            if (node.getRaftConf() != examinedMembers) {
+                examinedMembers = Candidacy.allowOnlyIfMember(node);
+            }
+        }
     }
 
     private RequestVoteReplyProto vote(RequestVoteRequestProto request) throws IOException {

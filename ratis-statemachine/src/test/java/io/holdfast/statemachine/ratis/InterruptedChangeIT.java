@@ -1,0 +1,142 @@
+package io.holdfast.statemachine.ratis;
+
+import static io.holdfast.statemachine.ratis.Replicas.PATIENCE;
+import static io.holdfast.statemachine.ratis.Replicas.acquire;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.holdfast.statemachine.ratis.Replicas.Replica;
+import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
+import io.holdfast.statemachine.ratis.config.RaftSettings;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import org.apache.ratis.proto.netty.NettyProtos.RaftNettyServerRequestProto;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.util.LifeCycle;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The leader loses its role while it adds or removes a second node. It then needs the vote of that node. */
+@Tag("faults")
+class InterruptedChangeIT {
+    private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(1);
+
+    @TempDir
+    Path folder;
+
+    private Replicas replicas;
+    private RaftNode first;
+    private RaftNodeConfig.Member second;
+    private DistantPort port;
+
+    @BeforeEach
+    void start() throws IOException {
+        replicas = Replicas.start(folder, 1);
+        replicas.commit(acquire("before", "a"));
+        first = replicas.get("n1").node();
+        second = replicas.configureNew("n2", "127.0.0.1");
+        port = new DistantPort(replicas.config("n2"));
+        replicas.start(port.config(ELECTION_TIMEOUT), new Recorder());
+        replicas.awaitWaiting("n2", "it waits to be added");
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        replicas.close();
+        port.close();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_node_votes_before_it_has_the_entry_that_adds_it(boolean restarts) throws Exception {
+        port.isLost = request -> setsMembers(request, 2);
+        addSecond();
+        pollUntil(() -> ratis("n2").getInfo().getLifeCycleState() == LifeCycle.State.RUNNING);
+
+        port.isLost = request -> true;
+        // The first node can win one more election alone. Its first entry then completes the change.
+        pollUntil(() -> ratis("n1").getRaftConf().getPreviousPeers().isEmpty());
+        reconnectWithoutLeader(restarts);
+
+        replicas.commit(acquire("after", "a"));
+        replicas.agreement();
+        assertThat(replicas.get("n2").recorder().fatal).isEmpty();
+        pollUntil(() -> replicas.get("n2").recorder().leads() || first.transferLeadership("n2", PATIENCE));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_node_votes_until_its_removal_is_committed(boolean restarts) throws Exception {
+        addSecond();
+        replicas.agreement();
+        port.isLost = request -> {
+            if (setsMembers(request, 1)) {
+                port.toLose.set(Integer.MAX_VALUE);
+                port.isLost = next -> true;
+            }
+            return false;
+        };
+        pollUntil(() -> {
+            if (replicas.get("n2").recorder().leads()) {
+                var unused = replicas.get("n2").node().transferLeadership("n1", PATIENCE);
+            }
+            var unused = first.removeMember("n2", ELECTION_TIMEOUT);
+            return first.members().size() == 1;
+        });
+
+        reconnectWithoutLeader(restarts);
+
+        pollUntil(() -> !replicas.get("n2").recorder().fatal.isEmpty());
+        assertThat(replicas.get("n2").recorder().fatal.toString()).contains("was removed");
+        replicas.stop(replicas.get("n2"));
+        replicas.commit(acquire("after", "a"));
+
+        replicas.wipe("n2");
+        replicas.start(port.config(ELECTION_TIMEOUT), new Recorder());
+        addSecond();
+        replicas.commit(acquire("again", "a"));
+        replicas.agreement();
+    }
+
+    private static boolean setsMembers(RaftNettyServerRequestProto request, int count) {
+        return request.getAppendEntriesRequest().getEntriesList().stream()
+                .anyMatch(entry -> entry.getConfigurationEntry().getPeersCount() == count);
+    }
+
+    private void addSecond() {
+        pollUntil(() -> {
+            var unused = first.addMember(second, ELECTION_TIMEOUT);
+            return first.members().size() == 2;
+        });
+    }
+
+    private void reconnectWithoutLeader(boolean restarts) throws IOException {
+        pollUntil(
+                () -> !ratis("n1").getInfo().isLeader() && ratis("n2").getInfo().isCandidate());
+        if (restarts) {
+            replicas.stop(replicas.get("n2"));
+            replicas.start(port.config(ELECTION_TIMEOUT), new Recorder());
+        }
+        port.toLose.set(0);
+        port.isLost = request -> false;
+        port.reset();
+        pollUntil(() -> replicas.all().stream().anyMatch(it -> it.recorder().leads()));
+    }
+
+    private void pollUntil(Callable<Boolean> condition) {
+        await().atMost(PATIENCE).until(() -> {
+            replicas.all().stream().map(Replica::node).forEach(RaftNode::poll);
+            return condition.call();
+        });
+    }
+
+    private RaftServer.Division ratis(String id) throws IOException {
+        return replicas.get(id).machine().getServer().join().getDivision(RaftSettings.groupId(replicas.config(id)));
+    }
+}
