@@ -26,7 +26,7 @@ _NEW_NAMES = {
     "LOAD_ASSERTION_ERROR": "ASSERT",
     "LOAD_METHOD": "LOAD_ATTR",
     "DUP_TOP": "COPY",
-    "LOAD_SMALL_INT": "LOAD_CONST",
+    **dict.fromkeys(("LOAD_COMMON_CONSTANT", "LOAD_SMALL_INT"), "LOAD_CONST"),
 }
 
 
@@ -90,6 +90,10 @@ def _translate(code: CodeType) -> Iterator[Step]:
         elif name == "COPY" and instructions[i + 1].opname == "LOAD_SPECIAL":  # the `with` of Python 3.14
             skipped = 5
             yield step._replace(name="WITH", effect=2)
+        elif name == "PUSH_NULL" and instructions[i - 1].opname in ("GET_AWAITABLE", "GET_ANEXT"):
+            pass  # an await of Python 3.15 has one more slot, up to its END_SEND
+        elif name == "END_SEND":
+            yield step._replace(effect=-1)
         elif step.name == "CALL":
             if name.endswith("_KW"):
                 keywords = instructions[i - 1].argval
