@@ -27,15 +27,22 @@ def current_worker() -> Worker:
     return task or threading.current_thread()
 
 
+def as_task(worker: Worker) -> asyncio.Task[Any] | None:
+    """Returns None for a thread. Its class cannot tell, because gevent replaces `threading.Thread` by a subclass."""
+    return None if hasattr(worker, "is_alive") else worker
+
+
 def has_ended(worker: Worker) -> bool:
-    return worker not in threading.enumerate() if isinstance(worker, threading.Thread) else worker.done()
+    task = as_task(worker)
+    return task.done() if task else worker not in threading.enumerate()
 
 
 def has_returned(worker: Worker) -> bool:
     """Tells whether a task has ended with a result, so that another task can continue its work."""
-    if isinstance(worker, threading.Thread) or not worker.done() or worker.cancelled():
+    task = as_task(worker)
+    if not task or not task.done() or task.cancelled():
         return False
-    return getattr(worker, "_exception", None) is None  # `exception()` would stop asyncio from logging it
+    return getattr(task, "_exception", None) is None  # `exception()` would stop asyncio from logging it
 
 
 def remaining_work() -> str:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import sys
-import threading
 import warnings
 import weakref
 from collections.abc import Callable, Iterator, Mapping
@@ -14,7 +13,7 @@ from typing import Any, Protocol, Union
 
 from .._errors import InvalidArgument, UsageError
 from .._leases import FencedWrite
-from .._workers import Worker, current_worker
+from .._workers import Worker, as_task, current_worker
 from ._drivers import PG_IN_FAILED_TRANSACTION, has_transaction, packages_of, transaction_test
 from ._rules import Dialect, Fence, Query, Result, Steps
 
@@ -356,7 +355,7 @@ def _after_session_transaction(session: Any, transaction: Any) -> None:
 
 
 def _release_after_commit(fence: Fence) -> None:
-    if fence.lease and isinstance(current_worker(), threading.Thread):  # an event loop must not wait for the cluster
+    if fence.lease and not as_task(current_worker()):  # an event loop must not wait for the cluster
         fence.lease.leases.kept.release_finished(fence.token)
 
 
