@@ -18,11 +18,12 @@ import org.apache.ratis.util.LifeCycle;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The leader loses its role while it adds or removes a second node. It then needs the vote of that node. */
+/** The leader loses its role while it adds or removes a node. The next leader can need the vote of that node. */
 @Tag("faults")
 class InterruptedChangeIT {
     private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(1);
@@ -56,7 +57,7 @@ class InterruptedChangeIT {
     @ValueSource(booleans = {false, true})
     void a_node_votes_before_it_has_the_entry_that_adds_it(boolean restarts) throws Exception {
         port.isLost = request -> setsMembers(request, 2);
-        addSecond();
+        add(second);
         pollUntil(() -> ratis("n2").getInfo().getLifeCycleState() == LifeCycle.State.RUNNING);
 
         port.isLost = request -> true;
@@ -73,7 +74,7 @@ class InterruptedChangeIT {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void a_node_votes_until_its_removal_is_committed(boolean restarts) throws Exception {
-        addSecond();
+        add(second);
         replicas.agreement();
         port.isLost = request -> {
             if (setsMembers(request, 1)) {
@@ -82,13 +83,7 @@ class InterruptedChangeIT {
             }
             return false;
         };
-        pollUntil(() -> {
-            if (replicas.get("n2").recorder().leads()) {
-                var unused = replicas.get("n2").node().transferLeadership("n1", PATIENCE);
-            }
-            var unused = first.removeMember("n2", ELECTION_TIMEOUT);
-            return first.members().size() == 1;
-        });
+        remove(second);
 
         reconnectWithoutLeader(restarts);
 
@@ -99,9 +94,42 @@ class InterruptedChangeIT {
 
         replicas.wipe("n2");
         replicas.start(port.config(ELECTION_TIMEOUT), new Recorder());
-        addSecond();
+        add(second);
         replicas.commit(acquire("again", "a"));
         replicas.agreement();
+    }
+
+    @Test
+    void the_successor_of_a_dead_member_votes_after_a_restart() throws Exception {
+        add(replicas.startNew("n3"));
+        add(replicas.startNew("n4"));
+        pollUntil(() -> replicas.get("n4").node().waiting().isEmpty());
+        replicas.stop(replicas.get("n4"));
+        port.isLost = request -> setsMembers(request, 4);
+        add(second);
+        pollUntil(() -> ratis("n2").getInfo().getLifeCycleState() == LifeCycle.State.RUNNING);
+
+        port.isLost = request -> true;
+        reconnectWithoutLeader(true);
+
+        replicas.commit(acquire("after", "a"));
+        replicas.agreement();
+        assertThat(replicas.get("n2").tokenOf("before")).isPresent();
+    }
+
+    @Test
+    void a_leaving_node_does_not_get_ahead_of_those_that_need_its_vote() throws Exception {
+        add(second);
+        RaftNodeConfig.Member third = replicas.startNew("n3");
+        add(third);
+        replicas.agreement();
+        port.isLost = request -> setsMembers(request, 2);
+        remove(third);
+
+        replicas.stop(replicas.get("n1"));
+
+        replicas.commit(acquire("after", "a"));
+        assertThat(replicas.leader().node().members()).contains(third);
     }
 
     private static boolean setsMembers(RaftNettyServerRequestProto request, int count) {
@@ -109,11 +137,27 @@ class InterruptedChangeIT {
                 .anyMatch(entry -> entry.getConfigurationEntry().getPeersCount() == count);
     }
 
-    private void addSecond() {
+    private void add(RaftNodeConfig.Member member) {
         pollUntil(() -> {
-            var unused = first.addMember(second, ELECTION_TIMEOUT);
-            return first.members().size() == 2;
+            makeFirstLead();
+            var unused = first.addMember(member, ELECTION_TIMEOUT);
+            return first.members().contains(member);
         });
+    }
+
+    private void remove(RaftNodeConfig.Member member) {
+        pollUntil(() -> {
+            makeFirstLead();
+            var unused = first.removeMember(member.nodeId(), ELECTION_TIMEOUT);
+            return !first.members().contains(member);
+        });
+    }
+
+    private void makeFirstLead() {
+        Replica leader = replicas.leader();
+        if (!leader.id().equals("n1")) {
+            var unused = leader.node().transferLeadership("n1", ELECTION_TIMEOUT);
+        }
     }
 
     private void reconnectWithoutLeader(boolean restarts) throws IOException {

@@ -109,22 +109,31 @@ record ProbeRound(String self, Map<String, ProbeResult> results) {
     }
 
     /**
-     * Returns whether a change between one and two members has left the other node unable to win an election without
-     * this one. That node has all committed entries, because each majority contains it. So a vote for it is safe,
-     * whatever this node has lost.
+     * Returns whether there is no leader, and this node is certainly a member with its present disk. This requires that
+     * at least half of the members, without this node, report the same configuration with this node.
+     *
+     * <p>Each majority contains one of them, so no later configuration is committed. After the loss of a disk, a node
+     * opens a log only when its removal is committed. So this configuration is not one from before such a loss.
      *
      * @param known the ids of the present and former members in the log of this node
      */
     boolean needsOwnVote(Collection<String> known) {
         return leader().isEmpty()
-                && informed().anyMatch(other -> {
-                    Set<String> listed = Stream.concat(other.members().stream(), other.formerMembers().stream())
-                            .map(RaftNodeConfig.Member::nodeId)
-                            .collect(Collectors.toSet());
-                    return listed.equals(Set.of(self, other.nodeId()))
-                            && known.contains(other.nodeId())
-                            && listed.containsAll(known);
-                });
+                && informed()
+                        .filter(node -> node.lists(self)
+                                && known.contains(node.nodeId())
+                                && known.stream().allMatch(node::lists))
+                        .anyMatch(node ->
+                                halfAgreeWith(node, node.members()) && halfAgreeWith(node, node.formerMembers()));
+    }
+
+    private boolean halfAgreeWith(HasData node, List<RaftNodeConfig.Member> members) {
+        long agreeing = members.stream()
+                .filter(member -> results.get(member.nodeId()) instanceof HasData other
+                        && Set.copyOf(other.members()).equals(Set.copyOf(node.members()))
+                        && Set.copyOf(other.formerMembers()).equals(Set.copyOf(node.formerMembers())))
+                .count();
+        return 2 * agreeing >= members.size();
     }
 
     /** Lets this node vote if {@link #needsOwnVote}. Otherwise no leader would ever allow it. */

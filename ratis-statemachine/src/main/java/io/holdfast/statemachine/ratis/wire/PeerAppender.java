@@ -63,6 +63,7 @@ final class PeerAppender extends LogAppenderBase {
     private final AtomicLong nextCall = new AtomicLong();
 
     private final HeartbeatRounds rounds;
+    private final LeavingNodeLimit limit;
     private final long heartbeatIntervalNanos;
 
     private volatile @Nullable Thread sender;
@@ -116,9 +117,15 @@ final class PeerAppender extends LogAppenderBase {
         }
     }
 
-    PeerAppender(RaftServer.Division server, LeaderState leaderState, FollowerInfo follower, HeartbeatRounds rounds) {
+    PeerAppender(
+            RaftServer.Division server,
+            LeaderState leaderState,
+            FollowerInfo follower,
+            HeartbeatRounds rounds,
+            LeavingNodeLimit limit) {
         super(server, leaderState, follower);
         this.rounds = rounds;
+        this.limit = limit;
         this.heartbeatIntervalNanos = PeerRpc.heartbeatInterval(
                         Duration.ofMillis(server.properties().minRpcTimeoutMs()))
                 .toNanos();
@@ -297,6 +304,11 @@ final class PeerAppender extends LogAppenderBase {
         if (request == null) {
             pause(PAUSE);
             return null;
+        }
+        int available = request.getEntriesCount();
+        request = limit.trim(getServer(), getFollowerId(), request);
+        if (request.getEntriesCount() < available) {
+            pause(PAUSE); // nothing wakes the sender when the other members have stored the rest
         }
         if (request.getEntriesCount() == 0) {
             request = request.toBuilder()

@@ -86,10 +86,10 @@ public final class PeerRpc implements RpcType {
 
     @Override
     public RpcFactory newFactory(Parameters parameters) {
-        return new Factory(parameters.getNonNull(SETTINGS, Settings.class));
+        return new Factory(parameters.getNonNull(SETTINGS, Settings.class), new LeavingNodeLimit());
     }
 
-    private record Factory(Settings settings) implements ServerFactory {
+    private record Factory(Settings settings, LeavingNodeLimit limit) implements ServerFactory {
         @Override
         public RpcType getRpcType() {
             return new PeerRpc();
@@ -102,7 +102,8 @@ public final class PeerRpc implements RpcType {
 
         @Override
         public LogAppender newLogAppender(RaftServer.Division server, LeaderState state, FollowerInfo follower) {
-            return new PeerAppender(server, state, follower, settings.rounds());
+            limit.add(follower);
+            return new PeerAppender(server, state, follower, settings.rounds(), limit);
         }
     }
 }

@@ -152,7 +152,7 @@ class JoinDecisionTest {
     }
 
     @Test
-    void without_a_leader_a_new_node_votes_only_in_a_cluster_of_two() {
+    void without_a_leader_a_new_node_votes_only_if_half_of_the_members_list_it() {
         ProbeRound pair = round(NO_ANSWER, follower("n3", "n1", "n3"));
 
         assertThat(pair.needsOwnVote(List.of("n3"))).isTrue();
@@ -161,6 +161,7 @@ class JoinDecisionTest {
         assertThat(List.of(
                         round(NO_ANSWER, follower("n3", "n3")),
                         round(NO_ANSWER, follower("n3", "n1", "n2", "n3")),
+                        round(follower("n2", "n2", "n3", "n4"), follower("n3", "n1", "n2", "n3", "n4")),
                         round(leader("n2", "n2", "n3"), follower("n3", "n1", "n3"))))
                 .noneMatch(it -> it.needsOwnVote(List.of("n3")));
     }
