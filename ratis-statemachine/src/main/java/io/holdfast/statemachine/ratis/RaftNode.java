@@ -14,6 +14,7 @@ import io.holdfast.statemachine.ratis.folder.PendingData;
 import io.holdfast.statemachine.ratis.folder.SavedMembership;
 import io.holdfast.statemachine.ratis.folder.StartChecks;
 import io.holdfast.statemachine.ratis.identity.ClusterId;
+import io.holdfast.statemachine.ratis.identity.LogCopy;
 import io.holdfast.statemachine.ratis.identity.NodeIdentity;
 import io.holdfast.statemachine.ratis.members.AddressCheck;
 import io.holdfast.statemachine.ratis.members.Bootstrap;
@@ -138,7 +139,14 @@ public final class RaftNode implements AutoCloseable {
         }
         RaftNode node = startUnchecked(config, stateMachine, null);
         Bootstrap started = new Bootstrap(
-                config, node.server, node.check, node.port.identity(), membership, hasData, stateMachine::fail);
+                config,
+                node.server,
+                node.check,
+                node.port.identity(),
+                node.port.copy(),
+                membership,
+                hasData,
+                stateMachine::fail);
         node.bootstrap = started;
         started.start();
         return node;
@@ -185,6 +193,7 @@ public final class RaftNode implements AutoCloseable {
                 new RaftPortCounts(),
                 RaftSettings.groupId(config),
                 identity,
+                new LogCopy(config.folder(), group != null),
                 new WrongPeers(System::nanoTime),
                 new HeartbeatRounds(),
                 new AtomicLong(),

@@ -132,6 +132,37 @@ class InterruptedChangeIT {
         assertThat(replicas.leader().node().members()).contains(third);
     }
 
+    @Test
+    void a_partly_copied_log_is_not_opened_after_a_restart() throws Exception {
+        add(second);
+        // The list with both nodes and the removal now need separate requests.
+        replicas.commitBytes(2_500_000);
+        replicas.commitBytes(2_500_000);
+        remove(second);
+        pollUntil(() -> !replicas.get("n2").recorder().fatal.isEmpty());
+        replicas.stop(replicas.get("n2"));
+        replicas.wipe("n2");
+        long removal = ratis("n1").getRaftConf().getLogEntryIndex();
+        port.isLost = request -> request.getAppendEntriesRequest().getEntriesList().stream()
+                .anyMatch(entry -> entry.getIndex() == removal);
+        replicas.start(port.config(ELECTION_TIMEOUT), new Recorder());
+        replicas.awaitWaiting("n2", "it waits to be added");
+        pollUntil(() -> {
+            var unused = first.addMember(second, ELECTION_TIMEOUT);
+            return ratis("n2").getRaftConf().getCurrentPeers().size() == 2;
+        });
+        replicas.stopAll();
+
+        replicas.start(port.config(ELECTION_TIMEOUT), new Recorder());
+
+        replicas.awaitWaiting("n2", "has no data and cannot tell yet whether it is a member");
+        port.isLost = request -> false;
+        first = replicas.start("n1").node();
+        add(second);
+        replicas.agreement();
+        assertThat(replicas.get("n2").tokenOf("before")).isPresent();
+    }
+
     private static boolean setsMembers(RaftNettyServerRequestProto request, int count) {
         return request.getAppendEntriesRequest().getEntriesList().stream()
                 .anyMatch(entry -> entry.getConfigurationEntry().getPeersCount() == count);

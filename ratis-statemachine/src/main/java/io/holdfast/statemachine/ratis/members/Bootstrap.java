@@ -6,6 +6,7 @@ import io.holdfast.statemachine.ratis.folder.PendingData;
 import io.holdfast.statemachine.ratis.folder.SavedMembership;
 import io.holdfast.statemachine.ratis.folder.StartChecks;
 import io.holdfast.statemachine.ratis.identity.ClusterId;
+import io.holdfast.statemachine.ratis.identity.LogCopy;
 import io.holdfast.statemachine.ratis.identity.NodeIdentity;
 import io.holdfast.statemachine.ratis.members.JoinDecision.Step;
 import io.holdfast.statemachine.ratis.members.ProbeResult.HasData;
@@ -47,8 +48,8 @@ public final class Bootstrap implements AutoCloseable {
     private static final Duration LOG_DELAY = Duration.ofSeconds(2);
 
     /**
-     * After this time the node opens its unconfirmed data without an answer. This is safe, because the data is
-     * complete.
+     * After this time the node opens its unconfirmed data without an answer. This is safe, because it never opens a
+     * partial {@link LogCopy}.
      */
     private static final Duration UNCONFIRMED_DATA_TIMEOUT = Duration.ofSeconds(10);
 
@@ -58,6 +59,7 @@ public final class Bootstrap implements AutoCloseable {
     private final RaftServer server;
     private final PeerProbe probe;
     private final NodeIdentity identity;
+    private final LogCopy copy;
     private final Consumer<String> stop;
     private final JoinDecision decision;
     private final CountDownLatch closed = new CountDownLatch(1);
@@ -84,6 +86,7 @@ public final class Bootstrap implements AutoCloseable {
      *
      * @param server Ratis, which runs without a log
      * @param identity receives the id of the cluster that this node joins
+     * @param copy the progress of the copy of the log
      * @param membership what this node saved about its membership
      * @param hasUnconfirmedData whether the node has data but does not know whether it is a member
      * @param stop stops this node; receives the reason
@@ -93,6 +96,7 @@ public final class Bootstrap implements AutoCloseable {
             RaftServer server,
             PeerCheck check,
             NodeIdentity identity,
+            LogCopy copy,
             SavedMembership membership,
             boolean hasUnconfirmedData,
             Consumer<String> stop) {
@@ -100,6 +104,7 @@ public final class Bootstrap implements AutoCloseable {
         this.server = server;
         this.probe = new PeerProbe(config, check);
         this.identity = identity;
+        this.copy = copy;
         this.stop = stop;
         this.decision = new JoinDecision(config, membership);
         this.membership = membership;
@@ -127,9 +132,6 @@ public final class Bootstrap implements AutoCloseable {
             StateStore.warmUp(config.folder());
             do {
                 ProbeRound round = askOthers();
-                if (isLogOpen) {
-                    round.allowVoteIfNeeded(server.getDivision(RaftSettings.groupId(config)));
-                }
                 execute(decide(round), round);
             } while (waiting.isPresent() && !closed.await(pauseMillis(), TimeUnit.MILLISECONDS));
         } catch (IOException | RuntimeException e) {
@@ -160,9 +162,12 @@ public final class Bootstrap implements AutoCloseable {
 
     private Step decide(ProbeRound round) {
         if (isLogOpen) {
-            return isLeader() ? new Step.Finish() : decision.withOpenLog(membership, round);
+            Step next = isLeader() ? new Step.Finish() : decision.withOpenLog(membership, round);
+            return next instanceof Step.Finish && copy.isPartial()
+                    ? new Step.Wait("This node is being added", "")
+                    : next;
         }
-        if (!hasUnconfirmedData) {
+        if (!hasUnconfirmedData || copy.isPartial()) {
             return decision.withoutData(round);
         }
         Step step = decision.withUnconfirmedData(round);
@@ -223,6 +228,7 @@ public final class Bootstrap implements AutoCloseable {
     private void openEmptyLog(ProbeRound round) throws IOException {
         join(round.clusterId());
         save(membership == SavedMembership.REJOINING ? SavedMembership.REJOINING : SavedMembership.WAITING);
+        copy.begin(round.newestMembersIndex());
         if (hasUnconfirmedData) {
             LOG.info("Node {} did not become a member before it was stopped. Deleting its data", config.nodeId());
             PendingData.of(config).delete();
@@ -283,6 +289,7 @@ public final class Bootstrap implements AutoCloseable {
 
     private void finish() throws IOException {
         save(SavedMembership.MEMBER);
+        copy.end();
         waiting = Optional.empty();
         LOG.info("Node {} is now a member of cluster {}", config.nodeId(), config.cluster());
     }

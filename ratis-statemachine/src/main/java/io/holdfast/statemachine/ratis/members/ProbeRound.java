@@ -3,9 +3,6 @@ package io.holdfast.statemachine.ratis.members;
 import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
 import io.holdfast.statemachine.ratis.identity.ClusterId;
 import io.holdfast.statemachine.ratis.members.ProbeResult.HasData;
-import io.holdfast.statemachine.ratis.wire.Candidacy;
-import java.io.IOException;
-import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -14,7 +11,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.apache.ratis.server.RaftServer;
 
 /**
  * The answers of all other nodes to the same question, and what they say about the membership of this node.
@@ -82,6 +78,16 @@ record ProbeRound(String self, Map<String, ProbeResult> results) {
         return informed().filter(HasData::isLeader).findFirst();
     }
 
+    /**
+     * {@return the highest log index of a list of members; {@code Long.MAX_VALUE} if a node does not report its own}
+     */
+    long newestMembersIndex() {
+        return informed()
+                .mapToLong(node -> node.membersIndex().orElse(Long.MAX_VALUE))
+                .max()
+                .orElse(Long.MAX_VALUE);
+    }
+
     /** Returns whether any node knows this node as a present or former member. */
     boolean isListed() {
         return informed().anyMatch(node -> node.lists(self));
@@ -106,43 +112,6 @@ record ProbeRound(String self, Map<String, ProbeResult> results) {
                 && informed()
                         .flatMap(node -> Stream.of(node.members(), node.formerMembers()))
                         .allMatch(this::hasMajority);
-    }
-
-    /**
-     * Returns whether there is no leader, and this node is certainly a member with its present disk. This requires that
-     * at least half of the members, without this node, report the same configuration with this node.
-     *
-     * <p>Each majority contains one of them, so no later configuration is committed. After the loss of a disk, a node
-     * opens a log only when its removal is committed. So this configuration is not one from before such a loss.
-     *
-     * @param known the ids of the present and former members in the log of this node
-     */
-    boolean needsOwnVote(Collection<String> known) {
-        return leader().isEmpty()
-                && informed()
-                        .filter(node -> node.lists(self)
-                                && known.contains(node.nodeId())
-                                && known.stream().allMatch(node::lists))
-                        .anyMatch(node ->
-                                halfAgreeWith(node, node.members()) && halfAgreeWith(node, node.formerMembers()));
-    }
-
-    private boolean halfAgreeWith(HasData node, List<RaftNodeConfig.Member> members) {
-        long agreeing = members.stream()
-                .filter(member -> results.get(member.nodeId()) instanceof HasData other
-                        && Set.copyOf(other.members()).equals(Set.copyOf(node.members()))
-                        && Set.copyOf(other.formerMembers()).equals(Set.copyOf(node.formerMembers())))
-                .count();
-        return 2 * agreeing >= members.size();
-    }
-
-    /** Lets this node vote if {@link #needsOwnVote}. Otherwise no leader would ever allow it. */
-    void allowVoteIfNeeded(RaftServer.Division node) throws IOException {
-        if (needsOwnVote(node.getRaftConf().getAllPeers().stream()
-                .map(it -> it.getId().toString())
-                .toList())) {
-            Candidacy.allowVotes(node);
-        }
     }
 
     private boolean hasMajority(List<RaftNodeConfig.Member> members) {

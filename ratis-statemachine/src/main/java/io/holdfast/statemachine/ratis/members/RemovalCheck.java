@@ -18,7 +18,6 @@ import java.util.function.Consumer;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.util.LifeCycle;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,8 +25,7 @@ import org.slf4j.LoggerFactory;
  * Detects that this node was removed from the cluster, and stops it.
  *
  * <p>The log of a removed node usually does not say that its removal is committed. So this class asks the other nodes
- * if the node has no leader, is missing from its own list of members, or was closed by Ratis. Their answers can also
- * show that the removal or addition of this node still needs its vote. Thread safe.
+ * if the node has no leader, is missing from its own list of members, or was closed by Ratis. Thread safe.
  */
 public final class RemovalCheck {
     private static final Logger LOG = LoggerFactory.getLogger(RemovalCheck.class);
@@ -73,9 +71,7 @@ public final class RemovalCheck {
         try {
             RaftServer.Division node = server.getDivision(groupId);
             DivisionInfo info = node.getInfo();
-            return info.getLifeCycleState() == LifeCycle.State.RUNNING
-                    && Candidacy.isMember(node)
-                    && info.getLeaderId() != null;
+            return info.isAlive() && Candidacy.isMember(node) && info.getLeaderId() != null;
         } catch (IOException e) {
             LOG.debug("Raft has not opened the log", e);
             return false;
@@ -110,7 +106,6 @@ public final class RemovalCheck {
             round.informed()
                     .flatMap(node -> node.members().stream())
                     .forEach(it -> config.tls().addMembers(List.of(it.raftAddress(), it.clientAddress())));
-            round.allowVoteIfNeeded(server.getDivision(groupId));
             boolean isRemoved = round.isCertainlyNoMember();
             if (isRemoved) {
                 SavedMembership.REMOVED.write(config.folder());

@@ -57,16 +57,17 @@ public final class Candidacy {
 
     /**
      * Lets a node with an open log vote. If it was not a full member at its start, Ratis waits for a leader to do that.
-     * The caller must know that the vote is safe even if this node has lost an earlier disk.
+     * The caller must know that the log is no partial copy.
      */
-    public static void allowVotes(RaftServer.Division node) throws IOException {
+    static void allowVotes(RaftServer.Division node) throws IOException {
         synchronized (node) {
-            if (node.getInfo().getLifeCycleState() != LifeCycle.State.STARTING) {
-                return;
-            }
-            var unused = allowOnlyIfMember(node);
             try {
-                method(node, "startAsPeer", RaftPeerRole.class).invoke(node, RaftPeerRole.FOLLOWER);
+                // Until its start is complete, Ratis can still make the node a follower by itself.
+                if (flag(node, "startComplete").get()
+                        && node.getInfo().getLifeCycleState() == LifeCycle.State.STARTING) {
+                    var unused = allowOnlyIfMember(node);
+                    method(node, "startAsPeer", RaftPeerRole.class).invoke(node, RaftPeerRole.FOLLOWER);
+                }
             } catch (ReflectiveOperationException e) {
                 throw new IOException("Ratis did not make this node a follower", e);
             }
@@ -81,10 +82,13 @@ public final class Candidacy {
 
     /** The API for this flag refuses a node that does not vote yet. */
     private static AtomicBoolean pauseOfElections(RaftServer.Division node) throws ReflectiveOperationException {
-        Object role = method(node, "getRole").invoke(node);
-        Field pause = role.getClass().getDeclaredField("pauseLeaderElection");
-        pause.setAccessible(true);
-        return (AtomicBoolean) pause.get(role);
+        return flag(method(node, "getRole").invoke(node), "pauseLeaderElection");
+    }
+
+    private static AtomicBoolean flag(Object target, String name) throws ReflectiveOperationException {
+        Field flag = target.getClass().getDeclaredField(name);
+        flag.setAccessible(true);
+        return (AtomicBoolean) flag.get(target);
     }
 
     private static Method method(Object target, String name, Class<?>... parameters) throws NoSuchMethodException {

@@ -1,6 +1,7 @@
 package io.holdfast.statemachine.ratis.wire;
 
 import io.holdfast.statemachine.ratis.flow.HeartbeatRounds;
+import io.holdfast.statemachine.ratis.identity.LogCopy;
 import io.holdfast.statemachine.ratis.identity.NodeIdentity;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -35,6 +36,7 @@ public final class PeerRpc implements RpcType {
      * @param counts counts the connections that are closed because of a limit
      * @param groupId the Raft group, which stands for the name of the cluster
      * @param identity has the id of the cluster
+     * @param copy tells whether a joining node may vote
      * @param refusals records messages that belong to another node or cluster
      * @param rounds confirms that this node leads
      * @param forwardTripNanos receives from the leader how long the commands of this follower are in the network
@@ -49,6 +51,7 @@ public final class PeerRpc implements RpcType {
             RaftPortCounts counts,
             RaftGroupId groupId,
             NodeIdentity identity,
+            LogCopy copy,
             WrongPeers refusals,
             HeartbeatRounds rounds,
             AtomicLong forwardTripNanos,

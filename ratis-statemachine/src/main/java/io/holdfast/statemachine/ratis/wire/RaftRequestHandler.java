@@ -1,5 +1,6 @@
 package io.holdfast.statemachine.ratis.wire;
 
+import io.holdfast.statemachine.ratis.identity.LogCopy;
 import java.io.IOException;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicLong;
@@ -9,6 +10,7 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
@@ -55,6 +57,7 @@ final class RaftRequestHandler {
     private final BooleanSupplier awaitsCommits;
     private final AtomicLong forwardTripNanos;
     private final RaftGroupId groupId;
+    private final LogCopy copy;
 
     // Guarded by the monitor of the node in Ratis.
     private @Nullable RaftConfiguration examinedMembers;
@@ -63,6 +66,7 @@ final class RaftRequestHandler {
         this.server = server;
         this.folders = settings.folders();
         this.check = check;
+        this.copy = settings.copy();
         this.groupId = settings.groupId();
         this.awaitsCommits = settings.awaitsCommits();
         this.forwardTripNanos = settings.forwardTripNanos();
@@ -154,6 +158,13 @@ final class RaftRequestHandler {
         } finally {
             examineMembers();
         }
+        if (copy.isPartial() && reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS) {
+            if (!request.getInitializing()) {
+                copy.complete(); // the leader has seen this node catch up
+            } else if (request.getEntriesCount() > 0) {
+                copy.reach(reply.getMatchIndex());
+            }
+        }
         if (request.getEntriesCount() == 0 && reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS) {
             PeerHeader.forwardTripOf(request).ifPresent(forwardTripNanos::set);
         }
@@ -166,7 +177,11 @@ final class RaftRequestHandler {
 
     private InstallSnapshotReplyProto install(InstallSnapshotRequestProto request) throws IOException {
         try {
-            return RaftTrace.installing(request, () -> replication.install(request));
+            InstallSnapshotReplyProto reply = RaftTrace.installing(request, () -> replication.install(request));
+            if (request.getSnapshotChunk().getDone() && reply.getResult() == InstallSnapshotResult.SUCCESS) {
+                copy.reach(request.getSnapshotChunk().getTermIndex().getIndex());
+            }
+            return reply;
         } finally {
             examineMembers();
         }
@@ -184,6 +199,9 @@ final class RaftRequestHandler {
     }
 
     private RequestVoteReplyProto vote(RequestVoteRequestProto request) throws IOException {
+        if (copy.isComplete()) {
+            Candidacy.allowVotes(server.getDivision(groupId));
+        }
         RequestVoteReplyProto reply = server.requestVote(request);
         folders.forceLog(); // a node that loses its vote could vote twice in one term
         return RaftTrace.answering(server, request, reply);

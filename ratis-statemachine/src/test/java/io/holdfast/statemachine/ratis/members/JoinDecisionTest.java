@@ -151,21 +151,6 @@ class JoinDecisionTest {
                 .isInstanceOf(Step.OpenEmptyLog.class);
     }
 
-    @Test
-    void without_a_leader_a_new_node_votes_only_if_half_of_the_members_list_it() {
-        ProbeRound pair = round(NO_ANSWER, follower("n3", "n1", "n3"));
-
-        assertThat(pair.needsOwnVote(List.of("n3"))).isTrue();
-        assertThat(pair.needsOwnVote(List.of())).isFalse();
-        assertThat(pair.needsOwnVote(List.of("n2", "n3"))).isFalse();
-        assertThat(List.of(
-                        round(NO_ANSWER, follower("n3", "n3")),
-                        round(NO_ANSWER, follower("n3", "n1", "n2", "n3")),
-                        round(follower("n2", "n2", "n3", "n4"), follower("n3", "n1", "n2", "n3", "n4")),
-                        round(leader("n2", "n2", "n3"), follower("n3", "n1", "n3"))))
-                .noneMatch(it -> it.needsOwnVote(List.of("n3")));
-    }
-
     private Step withoutData(ProbeResult n2, ProbeResult n3) {
         return decision.withoutData(round(n2, n3));
     }

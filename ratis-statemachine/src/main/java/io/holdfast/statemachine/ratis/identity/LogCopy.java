@@ -1,0 +1,73 @@
+package io.holdfast.statemachine.ratis.identity;
+
+import io.holdfast.statemachine.disk.Folders;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/**
+ * Remembers whether a joining node has copied enough of the log to take part in elections. Thread safe.
+ *
+ * <p>A partial copy can end in an old list of members that contains this node, from before it lost its disk. With that
+ * list, it could elect a second leader. The copy is complete when it reaches the list that the cluster had when the
+ * copy began. A leader adds a node only after it has confirmed that entry, and the node saves this state before it
+ * does. So no majority has ever relied on a partial copy.
+ */
+public final class LogCopy {
+    // Empty files. A node that began to join with version 0.4.0 or earlier has neither.
+    private final Path begun;
+    private final Path completed;
+
+    private volatile boolean isPartial;
+    private volatile boolean isComplete;
+    private volatile long goal = Long.MAX_VALUE;
+
+    /** Reads the saved state. The log of a member is always complete. */
+    public LogCopy(Path dataFolder, boolean isMember) {
+        begun = dataFolder.resolve("copy-begun");
+        completed = dataFolder.resolve("copy-completed");
+        isComplete = isMember || Files.exists(completed);
+        isPartial = !isComplete && !Files.notExists(begun);
+    }
+
+    /** {@return whether the log must not be opened again after a restart} */
+    public boolean isPartial() {
+        return isPartial;
+    }
+
+    /** {@return whether this node may vote, even if its log does not list it as a member} */
+    public boolean isComplete() {
+        return isComplete;
+    }
+
+    /** Must be called before an empty log is opened. The index is that of the newest list of members. */
+    public synchronized void begin(long membersIndex) throws IOException {
+        isComplete = false;
+        Files.deleteIfExists(completed);
+        Folders.write(begun, new byte[0]);
+        goal = membersIndex;
+        isPartial = true;
+    }
+
+    /** Must be called before this node confirms the entries up to this index. */
+    public void reach(long index) throws IOException {
+        if (index >= goal) {
+            complete();
+        }
+    }
+
+    /** Saves that the copy is complete, if there is one. */
+    public synchronized void complete() throws IOException {
+        if (isPartial) {
+            Folders.write(completed, new byte[0]);
+            isComplete = true;
+            isPartial = false;
+        }
+    }
+
+    /** Deletes the files, after this node has saved that it is a member. */
+    public synchronized void end() throws IOException {
+        Files.deleteIfExists(begun);
+        Files.deleteIfExists(completed);
+    }
+}
