@@ -132,8 +132,9 @@ class InterruptedChangeIT {
         assertThat(replicas.leader().node().members()).contains(third);
     }
 
-    @Test
-    void a_partly_copied_log_is_not_opened_after_a_restart() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void no_node_believes_the_members_in_a_partly_copied_log(boolean restarts) throws Exception {
         add(second);
         // The list with both nodes and the removal now need separate requests.
         replicas.commitBytes(2_500_000);
@@ -151,11 +152,14 @@ class InterruptedChangeIT {
             var unused = first.addMember(second, ELECTION_TIMEOUT);
             return ratis("n2").getRaftConf().getCurrentPeers().size() == 2;
         });
-        replicas.stopAll();
+        replicas.stop(replicas.get("n1"));
+        if (restarts) {
+            replicas.stop(replicas.get("n2"));
+            replicas.start(port.config(ELECTION_TIMEOUT), new Recorder());
+            replicas.awaitWaiting("n2", "has no data and cannot tell yet whether it is a member");
+        }
 
-        replicas.start(port.config(ELECTION_TIMEOUT), new Recorder());
-
-        replicas.awaitWaiting("n2", "has no data and cannot tell yet whether it is a member");
+        // A leader refuses to add a node that reports itself as a member.
         port.isLost = request -> false;
         first = replicas.start("n1").node();
         add(second);

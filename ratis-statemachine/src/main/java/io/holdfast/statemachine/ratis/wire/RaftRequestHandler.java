@@ -8,9 +8,12 @@ import java.util.function.BooleanSupplier;
 import org.apache.ratis.client.impl.ClientProtoUtils;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.GroupInfoReplyProto;
+import org.apache.ratis.proto.RaftProtos.GroupInfoRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
@@ -129,13 +132,23 @@ final class RaftRequestHandler {
             case GROUPLISTREQUEST ->
                 reply.setGroupListReply(ClientProtoUtils.toGroupListReplyProto(
                         server.getGroupList(ClientProtoUtils.toGroupListRequest(request.getGroupListRequest()))));
-            case GROUPINFOREQUEST ->
-                reply.setGroupInfoReply(ClientProtoUtils.toGroupInfoReplyProto(
-                        server.getGroupInfo(ClientProtoUtils.toGroupInfoRequest(request.getGroupInfoRequest()))));
+            case GROUPINFOREQUEST -> reply.setGroupInfoReply(groupInfo(request.getGroupInfoRequest()));
             case SETCONFIGURATIONREQUEST ->
                 reply.setRaftClientReply(ClientProtoUtils.toRaftClientReplyProto(changeMembers(request)));
             default -> throw new IllegalStateException("head() has refused this request");
         };
+    }
+
+    /** A partial copy reports no members, because other nodes would take its old list for the present one. */
+    private GroupInfoReplyProto groupInfo(GroupInfoRequestProto request) throws IOException {
+        boolean wasPartial = copy.isPartial();
+        GroupInfoReplyProto info = ClientProtoUtils.toGroupInfoReplyProto(
+                server.getGroupInfo(ClientProtoUtils.toGroupInfoRequest(request)));
+        return wasPartial || copy.isPartial()
+                ? info.toBuilder()
+                        .setConf(RaftConfigurationProto.getDefaultInstance())
+                        .build()
+                : info;
     }
 
     private RaftClientReply changeMembers(RaftNettyServerRequestProto request) throws IOException {
