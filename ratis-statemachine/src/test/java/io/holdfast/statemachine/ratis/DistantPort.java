@@ -35,6 +35,9 @@ final class DistantPort implements AutoCloseable {
     /** Selects the requests that do not reach the node. */
     volatile Predicate<RaftNettyServerRequestProto> isLost = request -> false;
 
+    /** Makes all requests look like those of a leader that has seen the node catch up. */
+    volatile boolean claimsCaughtUp;
+
     private final RaftNodeConfig usual;
     private final int target = Ports.free();
     private final ServerSocket server;
@@ -109,6 +112,13 @@ final class DistantPort implements AutoCloseable {
             }
             if (parsed.getAppendEntriesRequest().getEntriesCount() > 0) {
                 requests.incrementAndGet();
+            }
+            if (claimsCaughtUp && parsed.hasAppendEntriesRequest()) {
+                request = parsed.toBuilder()
+                        .setAppendEntriesRequest(
+                                parsed.getAppendEntriesRequest().toBuilder().setInitializing(false))
+                        .build()
+                        .toByteArray();
             }
             node.getOutputStream().write(framed(request));
         }

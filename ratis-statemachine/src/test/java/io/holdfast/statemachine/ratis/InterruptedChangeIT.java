@@ -143,6 +143,7 @@ class InterruptedChangeIT {
         pollUntil(() -> !replicas.get("n2").recorder().fatal.isEmpty());
         replicas.stop(replicas.get("n2"));
         replicas.wipe("n2");
+        port.claimsCaughtUp = true;
         long removal = ratis("n1").getRaftConf().getLogEntryIndex();
         port.isLost = request -> request.getAppendEntriesRequest().getEntriesList().stream()
                 .anyMatch(entry -> entry.getIndex() == removal);
@@ -152,6 +153,7 @@ class InterruptedChangeIT {
             var unused = first.addMember(second, ELECTION_TIMEOUT);
             return ratis("n2").getRaftConf().getCurrentPeers().size() == 2;
         });
+        assertThat(ratis("n2").getInfo().getLifeCycleState()).isEqualTo(LifeCycle.State.STARTING);
         replicas.stop(replicas.get("n1"));
         if (restarts) {
             replicas.stop(replicas.get("n2"));

@@ -10,8 +10,8 @@ import java.nio.file.Path;
  *
  * <p>A partial copy can end in an old list of members that contains this node, from before it lost its disk. With that
  * list, it could elect a second leader. The copy is complete when it reaches the list that the cluster had when the
- * copy began. A leader adds a node only after it has confirmed that entry, and the node saves this state before it
- * does. So no majority has ever relied on a partial copy.
+ * copy began. The node saves this state before it confirms that entry. Until then, it neither votes nor reports
+ * members, and a restart treats it like a node without data.
  */
 public final class LogCopy {
     // Empty files. A node that began to join with version 0.4.0 or earlier has neither.
@@ -33,6 +33,11 @@ public final class LogCopy {
     /** {@return whether the log must not be opened again after a restart} */
     public boolean isPartial() {
         return isPartial;
+    }
+
+    /** {@return whether the copy is certainly partial, whatever a leader says} */
+    public boolean isBelowKnownGoal() {
+        return isPartial && goal != Long.MAX_VALUE;
     }
 
     /** {@return whether this node may vote, even if its log does not list it as a member} */

@@ -164,7 +164,12 @@ final class RaftRequestHandler {
                 ClientProtoUtils.toSetConfigurationRequest(request.getSetConfigurationRequest()));
     }
 
-    private AppendEntriesReplyProto append(AppendEntriesRequestProto request) throws IOException {
+    private AppendEntriesReplyProto append(AppendEntriesRequestProto received) throws IOException {
+        // Without this flag, Ratis starts elections. The leader can have cleared it because of an earlier, deleted
+        // copy.
+        AppendEntriesRequestProto request = copy.isBelowKnownGoal()
+                ? received.toBuilder().setInitializing(true).build()
+                : received;
         AppendEntriesReplyProto reply;
         try {
             reply = RaftTrace.answering(server, request, replication.append(request));
@@ -173,7 +178,7 @@ final class RaftRequestHandler {
         }
         if (copy.isPartial() && reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS) {
             if (!request.getInitializing()) {
-                copy.complete(); // the leader has seen this node catch up
+                copy.complete(); // beside old versions, only the leader can tell
             } else if (request.getEntriesCount() > 0) {
                 copy.reach(reply.getMatchIndex());
             }
