@@ -33,7 +33,7 @@ public final class Candidacy {
     /**
      * Lets a node start elections only if it is in its own newest list of members. Ratis closes any other node that
      * starts one, although a node that is being added or removed can be needed for a majority. After a timeout, such a
-     * node now has the role of a candidate, but only votes for others.
+     * node has the role of a candidate, but only votes for others.
      *
      * @return the list of members that was examined
      */
@@ -57,7 +57,7 @@ public final class Candidacy {
 
     /**
      * Lets a node with an open log vote. If it was not a full member at its start, Ratis waits for a leader to do that.
-     * The caller must know that the log is no partial copy.
+     * The caller must know that the log is not a partial copy.
      */
     static void allowVotes(RaftServer.Division node) throws IOException {
         synchronized (node) {

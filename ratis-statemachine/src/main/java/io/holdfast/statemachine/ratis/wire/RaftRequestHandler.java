@@ -165,8 +165,8 @@ final class RaftRequestHandler {
     }
 
     private AppendEntriesReplyProto append(AppendEntriesRequestProto received) throws IOException {
-        // Without this flag, Ratis starts elections. The leader can have cleared it because of an earlier, deleted
-        // copy.
+        // The flag "initializing" keeps this node out of elections. The leader may have cleared it because of an
+        // earlier copy, which this node has deleted.
         AppendEntriesRequestProto request = copy.isBelowKnownGoal()
                 ? received.toBuilder().setInitializing(true).build()
                 : received;
@@ -178,7 +178,7 @@ final class RaftRequestHandler {
         }
         if (copy.isPartial() && reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS) {
             if (!request.getInitializing()) {
-                copy.complete(); // beside old versions, only the leader can tell
+                copy.complete(); // the goal is unknown, because a node of an old version has not reported it
             } else if (request.getEntriesCount() > 0) {
                 copy.reach(reply.getMatchIndex());
             }
