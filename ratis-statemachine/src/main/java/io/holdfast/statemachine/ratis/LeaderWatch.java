@@ -2,9 +2,9 @@ package io.holdfast.statemachine.ratis;
 
 import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
 import io.holdfast.statemachine.ratis.config.RaftSettings;
+import io.holdfast.statemachine.ratis.election.Candidacy;
 import io.holdfast.statemachine.ratis.members.LogProgress;
 import io.holdfast.statemachine.ratis.members.PeerProbe;
-import io.holdfast.statemachine.ratis.wire.Candidacy;
 import io.holdfast.statemachine.ratis.wire.PeerCheck;
 import io.holdfast.statemachine.ratis.wire.PeerRpc;
 import java.io.IOException;

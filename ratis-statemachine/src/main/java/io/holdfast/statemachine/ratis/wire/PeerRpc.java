@@ -1,5 +1,6 @@
 package io.holdfast.statemachine.ratis.wire;
 
+import io.holdfast.statemachine.ratis.election.LeavingNodeLimit;
 import io.holdfast.statemachine.ratis.flow.HeartbeatRounds;
 import io.holdfast.statemachine.ratis.identity.LogCopy;
 import io.holdfast.statemachine.ratis.identity.NodeIdentity;

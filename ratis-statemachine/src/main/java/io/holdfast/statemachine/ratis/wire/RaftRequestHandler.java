@@ -1,5 +1,6 @@
 package io.holdfast.statemachine.ratis.wire;
 
+import io.holdfast.statemachine.ratis.election.Candidacy;
 import io.holdfast.statemachine.ratis.identity.LogCopy;
 import java.io.IOException;
 import java.util.OptionalLong;

@@ -1,4 +1,4 @@
-package io.holdfast.statemachine.ratis.wire;
+package io.holdfast.statemachine.ratis.election;
 
 import java.io.IOException;
 import java.lang.reflect.Field;
@@ -37,7 +37,7 @@ public final class Candidacy {
      *
      * @return the list of members that was examined
      */
-    static RaftConfiguration allowOnlyIfMember(RaftServer.Division node) throws IOException {
+    public static RaftConfiguration allowOnlyIfMember(RaftServer.Division node) throws IOException {
         synchronized (node) {
             RaftConfiguration members = node.getRaftConf();
             boolean isMember = isMember(node);
@@ -59,7 +59,7 @@ public final class Candidacy {
      * Lets a node with an open log vote. If it was not a full member at its start, Ratis waits for a leader to do that.
      * The caller must know that the log is not a partial copy.
      */
-    static void allowVotes(RaftServer.Division node) throws IOException {
+    public static void allowVotes(RaftServer.Division node) throws IOException {
         synchronized (node) {
             try {
                 // Until its start is complete, Ratis can still make the node a follower by itself.

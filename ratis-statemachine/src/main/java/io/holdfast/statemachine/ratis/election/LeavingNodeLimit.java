@@ -1,4 +1,4 @@
-package io.holdfast.statemachine.ratis.wire;
+package io.holdfast.statemachine.ratis.election;
 
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -17,16 +17,17 @@ import org.apache.ratis.server.raftlog.RaftLog;
  * longest log after a failure of the leader, it would also refuse its vote to all others. So it gets this entry and
  * later ones only when a majority of the remaining members have stored them.
  */
-final class LeavingNodeLimit {
+public final class LeavingNodeLimit {
     private final Map<RaftPeerId, FollowerInfo> followers = new ConcurrentHashMap<>();
 
     /** Replaces what an earlier sender knew about this follower. */
-    void add(FollowerInfo follower) {
+    public void add(FollowerInfo follower) {
         followers.put(follower.getId(), follower);
     }
 
     /** {@return the request with only those entries that the follower may get now, which can be none} */
-    AppendEntriesRequestProto trim(RaftServer.Division leader, RaftPeerId follower, AppendEntriesRequestProto request) {
+    public AppendEntriesRequestProto trim(
+            RaftServer.Division leader, RaftPeerId follower, AppendEntriesRequestProto request) {
         RaftConfiguration members = leader.getRaftConf();
         long last = isLeaving(members, follower)
                 ? Math.max(members.getLogEntryIndex() - 1, storedByMajority(leader, members))
