@@ -20,7 +20,7 @@ public final class LogCopy {
 
     private volatile boolean isPartial;
     private volatile boolean isComplete;
-    private volatile long goal = Long.MAX_VALUE;
+    private long goal = Long.MAX_VALUE;
 
     /** Reads the saved state. The log of a member is always complete. */
     public LogCopy(Path dataFolder, boolean isMember) {
@@ -30,14 +30,9 @@ public final class LogCopy {
         isPartial = !isComplete && !Files.notExists(begun);
     }
 
-    /** {@return whether the log must not be opened again after a restart} */
+    /** {@return whether a copy has begun and is not complete} */
     public boolean isPartial() {
         return isPartial;
-    }
-
-    /** {@return whether the copy is certainly partial, whatever a leader says} */
-    public boolean isBelowKnownGoal() {
-        return isPartial && goal != Long.MAX_VALUE;
     }
 
     /** {@return whether this node may vote, even if its log does not list it as a member} */
@@ -55,15 +50,8 @@ public final class LogCopy {
     }
 
     /** Must be called before this node confirms the entries up to this index. */
-    public void reach(long index) throws IOException {
-        if (index >= goal) {
-            complete();
-        }
-    }
-
-    /** Saves that the copy is complete, if there is one. */
-    public synchronized void complete() throws IOException {
-        if (isPartial) {
+    public synchronized void reach(long index) throws IOException {
+        if (isPartial && index >= goal) {
             Folders.write(completed, new byte[0]);
             isComplete = true;
             isPartial = false;

@@ -171,7 +171,9 @@ public final class PeerProbe implements AutoCloseable {
                 node.toString(),
                 members(members.getPeersList()),
                 members(members.getOldPeersList()),
-                log.hasLastEntry() || log.hasLastSnapshot(),
+                Math.max(
+                        log.hasLastEntry() ? log.getLastEntry().getIndex() : -1,
+                        log.hasLastSnapshot() ? log.getLastSnapshot().getIndex() : -1),
                 info.getRoleInfoProto().getRole() == RaftPeerRole.LEADER,
                 header.flatMap(PeerHeader::clusterId),
                 header.map(PeerHeader::membersIndex).orElse(OptionalLong.empty()));

@@ -28,7 +28,7 @@ sealed interface ProbeResult {
      * @param members the members in the newest configuration that the node knows, committed or not. Empty if the node
      *     waits to be added
      * @param formerMembers the previous members while the members are being changed; otherwise empty
-     * @param hasLog whether the node has a log entry or a snapshot
+     * @param lastIndex index of its last log entry or of its snapshot; negative if it has neither
      * @param isLeader whether the node considers itself the leader
      * @param clusterId the id of its cluster, if it knows one
      * @param membersIndex log index of its list of members; empty if its version does not report it
@@ -37,7 +37,7 @@ sealed interface ProbeResult {
             String nodeId,
             List<RaftNodeConfig.Member> members,
             List<RaftNodeConfig.Member> formerMembers,
-            boolean hasLog,
+            long lastIndex,
             boolean isLeader,
             Optional<ClusterId> clusterId,
             OptionalLong membersIndex)
@@ -46,6 +46,11 @@ sealed interface ProbeResult {
         public HasData {
             members = List.copyOf(members);
             formerMembers = List.copyOf(formerMembers);
+        }
+
+        /** Returns whether the node has a log entry or a snapshot. */
+        boolean hasLog() {
+            return lastIndex >= 0;
         }
 
         /** Returns whether the node knows this id as a present or former member. */

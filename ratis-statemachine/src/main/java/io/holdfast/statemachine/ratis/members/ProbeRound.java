@@ -79,13 +79,14 @@ record ProbeRound(String self, Map<String, ProbeResult> results) {
     }
 
     /**
-     * {@return the highest log index of a list of members; {@code Long.MAX_VALUE} if a node does not report its own}
+     * Returns the highest log index of a list of members. For a node of an old version, which does not report that
+     * index, the end of its log counts. At least one node must know the members.
      */
     long newestMembersIndex() {
         return informed()
-                .mapToLong(node -> node.membersIndex().orElse(Long.MAX_VALUE))
+                .mapToLong(node -> node.membersIndex().orElse(node.lastIndex()))
                 .max()
-                .orElse(Long.MAX_VALUE);
+                .orElseThrow();
     }
 
     /** Returns whether any node knows this node as a present or former member. */

@@ -168,21 +168,18 @@ final class RaftRequestHandler {
     private AppendEntriesReplyProto append(AppendEntriesRequestProto received) throws IOException {
         // The flag "initializing" keeps this node out of elections. The leader may have cleared it because of an
         // earlier copy, which this node has deleted.
-        AppendEntriesRequestProto request = copy.isBelowKnownGoal()
-                ? received.toBuilder().setInitializing(true).build()
-                : received;
+        AppendEntriesRequestProto request =
+                copy.isPartial() ? received.toBuilder().setInitializing(true).build() : received;
         AppendEntriesReplyProto reply;
         try {
             reply = RaftTrace.answering(server, request, replication.append(request));
         } finally {
             examineMembers();
         }
-        if (copy.isPartial() && reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS) {
-            if (!request.getInitializing()) {
-                copy.complete(); // the goal is unknown, because a node of an old version has not reported it
-            } else if (request.getEntriesCount() > 0) {
-                copy.reach(reply.getMatchIndex());
-            }
+        if (copy.isPartial()
+                && request.getEntriesCount() > 0
+                && reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS) {
+            copy.reach(reply.getMatchIndex());
         }
         if (request.getEntriesCount() == 0 && reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS) {
             PeerHeader.forwardTripOf(request).ifPresent(forwardTripNanos::set);
