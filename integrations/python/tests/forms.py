@@ -574,6 +574,15 @@ class ThreadsInMemory(WithDouble, Threads):
         self.assertRaisesRegex(LockLost, "revoked", held.check)
         self.assert_free()
 
+    def test_a_mutex_is_released_by_a_caller_that_is_no_python_code(self):
+        program = """if True:
+            import atexit, holdfast.testing
+            mutex = holdfast.testing.InMemoryCluster().connect().mutex("a")
+            mutex.acquire()
+            atexit.register(lambda: print(mutex.locked()))
+            atexit.register(mutex.release)"""
+        self.assertEqual(subprocess.check_output([sys.executable, "-B", "-c", program], timeout=120), b"False\n")
+
     def test_a_lock_is_renewed_and_a_lease_expires(self):
         with self.locks.lock(self.name, ttl=3) as held:
             self.other.lease(self.name + "/lease", ttl=3.5)

@@ -91,7 +91,7 @@ class Mutex(MutexState[Held]):
 
     def acquire(self, blocking: bool = True, timeout: Seconds | None = -1) -> bool:
         """Returns false only with `blocking=False` or a `timeout`. After the option `wait`, it raises `NotAcquired`."""
-        owner = self._owner(sys._getframe(1))
+        owner = self._owner(sys._getframe())
         try:
             self._enter(owner, blocking, timeout)
         except NotAcquired:
@@ -106,14 +106,14 @@ class Mutex(MutexState[Held]):
 
     def release(self) -> None:
         """Releases the grant of the calling thread or generator, and raises `LockLost` if it was lost before."""
-        self._leave(self._owner(sys._getframe(1))).release()
+        self._leave(self._owner(sys._getframe())).release()
 
     def locked(self) -> bool:
         """Asks the cluster whether any client holds the lock."""
         return self._client.leader(self.name) is not None
 
     def __enter__(self) -> Held:
-        return self._enter(self._owner(sys._getframe(1)))
+        return self._enter(self._owner(sys._getframe()))
 
     if TYPE_CHECKING:
 

@@ -41,9 +41,9 @@ class MutexState(Generic[H]):
         return threading.current_thread()
 
     @classmethod
-    def _owner(cls, caller: FrameType) -> Owner:
+    def _owner(cls, method: FrameType) -> Owner:
         """A generator owns its grant, because it can continue in any thread or task while they do other work."""
-        frame = outside_contextlib(caller)
+        frame = outside_contextlib(method.f_back or method)  # a call from `atexit` or a greenlet has no caller
         is_generator = frame.f_code.co_flags & (inspect.CO_GENERATOR | inspect.CO_ASYNC_GENERATOR)
         # An expression has no later statement that could release the lock.
         return os.getpid(), frame if is_generator and frame.f_code.co_name != "<genexpr>" else cls._worker()
@@ -123,7 +123,7 @@ class BoundAtEntry:
         self._leave = leave
 
     def __get__(self, mutex: MutexState[Any] | None, kind: type[MutexState[Any]]) -> object:
-        owner = kind._owner(sys._getframe(1))
+        owner = kind._owner(sys._getframe())
 
         def leave(own: MutexState[Any], error: type[BaseException] | None, *_: object) -> object:
             return self._leave(own._leave(owner), error)

@@ -269,7 +269,7 @@ class Mutex(MutexState[Held]):
 
     def acquire(self, blocking: bool = True, timeout: Seconds | None = None) -> Coroutine[Any, Any, bool]:
         """Returns false only with `blocking=False` or a `timeout`. After the option `wait`, it raises `NotAcquired`."""
-        owner = self._owner(sys._getframe(1))  # `wait_for` can run the call in another task
+        owner = self._owner(sys._getframe())  # `wait_for` can run the call in another task
 
         async def run() -> bool:
             entry = self._enter(owner, blocking, timeout)
@@ -286,7 +286,7 @@ class Mutex(MutexState[Held]):
 
     def release(self) -> asyncio.Future[None]:
         """Releases the grant of the calling task or generator, like `Held.release`."""
-        return self._leave(self._owner(sys._getframe(1))).release()
+        return self._leave(self._owner(sys._getframe())).release()
 
     def locked(self) -> Coroutine[Any, Any, bool]:
         """Asks the cluster whether any client holds the lock."""
@@ -297,7 +297,7 @@ class Mutex(MutexState[Held]):
         return _Call("lock.locked()", run)
 
     def __aenter__(self) -> Coroutine[Any, Any, Held]:
-        return self._enter(self._owner(sys._getframe(1)))
+        return self._enter(self._owner(sys._getframe()))
 
     if TYPE_CHECKING:
 
