@@ -18,6 +18,8 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.netty.NettyProtos.RaftNettyServerReplyProto;
 import org.apache.ratis.proto.netty.NettyProtos.RaftNettyServerRequestProto;
 import org.apache.ratis.util.IOUtils;
@@ -35,8 +37,8 @@ final class DistantPort implements AutoCloseable {
     /** Selects the requests that do not reach the node. */
     volatile Predicate<RaftNettyServerRequestProto> isLost = request -> false;
 
-    /** Makes all requests look like those of a leader that has seen the node catch up. */
-    volatile boolean claimsCaughtUp;
+    /** Changes heartbeats and requests with entries, so that they seem to come from another leader. */
+    volatile UnaryOperator<AppendEntriesRequestProto.Builder> rewrite = request -> request;
 
     private final RaftNodeConfig usual;
     private final int target = Ports.free();
@@ -113,10 +115,9 @@ final class DistantPort implements AutoCloseable {
             if (parsed.getAppendEntriesRequest().getEntriesCount() > 0) {
                 requests.incrementAndGet();
             }
-            if (claimsCaughtUp && parsed.hasAppendEntriesRequest()) {
+            if (parsed.hasAppendEntriesRequest()) {
                 request = parsed.toBuilder()
-                        .setAppendEntriesRequest(
-                                parsed.getAppendEntriesRequest().toBuilder().setInitializing(false))
+                        .setAppendEntriesRequest(rewrite.apply(parsed.getAppendEntriesRequest().toBuilder()))
                         .build()
                         .toByteArray();
             }

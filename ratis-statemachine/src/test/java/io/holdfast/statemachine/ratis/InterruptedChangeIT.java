@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.ratis.proto.netty.NettyProtos.RaftNettyServerRequestProto;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.util.LifeCycle;
@@ -143,7 +144,7 @@ class InterruptedChangeIT {
         pollUntil(() -> !replicas.get("n2").recorder().fatal.isEmpty());
         replicas.stop(replicas.get("n2"));
         replicas.wipe("n2");
-        port.claimsCaughtUp = true;
+        port.rewrite = request -> request.setInitializing(false);
         long removal = ratis("n1").getRaftConf().getLogEntryIndex();
         port.isLost = request -> request.getAppendEntriesRequest().getEntriesList().stream()
                 .anyMatch(entry -> entry.getIndex() == removal);
@@ -167,6 +168,24 @@ class InterruptedChangeIT {
         add(second);
         replicas.agreement();
         assertThat(replicas.get("n2").tokenOf("before")).isPresent();
+    }
+
+    @Test
+    void a_node_with_an_empty_log_does_not_follow_a_deposed_leader() throws Exception {
+        AtomicInteger heartbeats = new AtomicInteger();
+        port.rewrite = request -> {
+            heartbeats.incrementAndGet();
+            return request.setLeaderTerm(0).clearEntries();
+        };
+        pollUntil(() -> {
+            var unused = first.addMember(second, ELECTION_TIMEOUT);
+            return heartbeats.get() > 3;
+        });
+        assertThat(ratis("n2").getInfo().getLeaderId()).isNull();
+
+        port.rewrite = request -> request;
+        add(second);
+        replicas.agreement();
     }
 
     private static boolean setsMembers(RaftNettyServerRequestProto request, int count) {

@@ -23,8 +23,9 @@ public record PendingData(GroupFolder group, Path hidden) {
         move(group.root(), hidden);
     }
 
-    /** Moves hidden data back. Does nothing if there is none. */
+    /** Moves hidden data back, if there is any, and completes an interrupted deletion. */
     public void restore() throws IOException {
+        Folders.delete(discarded());
         if (Files.exists(hidden)) {
             Folders.delete(group.root());
             Folders.create(group.root().resolveSibling("."));
@@ -36,7 +37,13 @@ public record PendingData(GroupFolder group, Path hidden) {
      * Deletes hidden data. This is safe if this node is not a member, because the members have all committed entries.
      */
     public void delete() throws IOException {
-        Folders.delete(hidden);
+        // After a crash, half of the files would look like damaged data.
+        move(hidden, discarded());
+        Folders.delete(discarded());
+    }
+
+    private Path discarded() {
+        return hidden.resolveSibling("unsettled-discarded");
     }
 
     private static void move(Path from, Path to) throws IOException {

@@ -228,7 +228,7 @@ public final class Bootstrap implements AutoCloseable {
     private void openEmptyLog(ProbeRound round) throws IOException {
         join(round.clusterId());
         save(membership == SavedMembership.REJOINING ? SavedMembership.REJOINING : SavedMembership.WAITING);
-        copy.begin(round.newestMembersIndex());
+        copy.begin(round.goalOfCopy());
         if (hasUnconfirmedData) {
             LOG.info("Node {} did not become a member before it was stopped. Deleting its data", config.nodeId());
             PendingData.of(config).delete();

@@ -171,12 +171,16 @@ public final class PeerProbe implements AutoCloseable {
                 node.toString(),
                 members(members.getPeersList()),
                 members(members.getOldPeersList()),
-                Math.max(
-                        log.hasLastEntry() ? log.getLastEntry().getIndex() : -1,
-                        log.hasLastSnapshot() ? log.getLastSnapshot().getIndex() : -1),
+                endOf(log),
                 info.getRoleInfoProto().getRole() == RaftPeerRole.LEADER,
                 header.flatMap(PeerHeader::clusterId),
                 header.map(PeerHeader::membersIndex).orElse(OptionalLong.empty()));
+    }
+
+    private static TermIndex endOf(LogInfoProto log) {
+        TermIndex entry = log.hasLastEntry() ? TermIndex.valueOf(log.getLastEntry()) : TermIndex.INITIAL_VALUE;
+        TermIndex snapshot = log.hasLastSnapshot() ? TermIndex.valueOf(log.getLastSnapshot()) : entry;
+        return entry.compareTo(snapshot) >= 0 ? entry : snapshot;
     }
 
     private static List<RaftNodeConfig.Member> members(List<RaftPeerProto> peers) {

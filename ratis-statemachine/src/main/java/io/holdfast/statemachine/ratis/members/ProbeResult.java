@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
+import org.apache.ratis.server.protocol.TermIndex;
 
 /**
  * What another node answered when this node asked for its state in the cluster. The state can have changed since then.
@@ -28,7 +29,7 @@ sealed interface ProbeResult {
      * @param members the members in the newest configuration that the node knows, committed or not. Empty if the node
      *     waits to be added
      * @param formerMembers the previous members while the members are being changed; otherwise empty
-     * @param lastIndex index of its last log entry or of its snapshot; negative if it has neither
+     * @param last the end of its log or of its snapshot; the index is negative if it has neither
      * @param isLeader whether the node considers itself the leader
      * @param clusterId the id of its cluster, if it knows one
      * @param membersIndex log index of its list of members; empty if its version does not report it
@@ -37,7 +38,7 @@ sealed interface ProbeResult {
             String nodeId,
             List<RaftNodeConfig.Member> members,
             List<RaftNodeConfig.Member> formerMembers,
-            long lastIndex,
+            TermIndex last,
             boolean isLeader,
             Optional<ClusterId> clusterId,
             OptionalLong membersIndex)
@@ -50,7 +51,7 @@ sealed interface ProbeResult {
 
         /** Returns whether the node has a log entry or a snapshot. */
         boolean hasLog() {
-            return lastIndex >= 0;
+            return last.getIndex() >= 0;
         }
 
         /** Returns whether the node knows this id as a present or former member. */

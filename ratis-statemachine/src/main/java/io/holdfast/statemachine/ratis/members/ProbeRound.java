@@ -4,6 +4,7 @@ import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
 import io.holdfast.statemachine.ratis.identity.ClusterId;
 import io.holdfast.statemachine.ratis.members.ProbeResult.HasData;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -11,6 +12,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.ratis.server.protocol.TermIndex;
 
 /**
  * The answers of all other nodes to the same question, and what they say about the membership of this node.
@@ -79,14 +81,14 @@ record ProbeRound(String self, Map<String, ProbeResult> results) {
     }
 
     /**
-     * Returns the highest log index of a list of members. For a node of an old version, which does not report that
-     * index, the end of its log counts. At least one node must know the members.
+     * Returns the goal for a copy of the log: the last term of the newest log, and the index of its list of members. An
+     * old version does not report that index, so the end of its log counts. At least one node must know the members.
      */
-    long newestMembersIndex() {
-        return informed()
-                .mapToLong(node -> node.membersIndex().orElse(node.lastIndex()))
-                .max()
-                .orElseThrow();
+    TermIndex goalOfCopy() {
+        HasData newest = informed().max(Comparator.comparing(HasData::last)).orElseThrow();
+        long members = newest.membersIndex().orElse(Long.MAX_VALUE);
+        return TermIndex.valueOf(
+                newest.last().getTerm(), Math.min(members, newest.last().getIndex()));
     }
 
     /** Returns whether any node knows this node as a present or former member. */

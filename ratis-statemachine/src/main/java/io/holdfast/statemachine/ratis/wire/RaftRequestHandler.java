@@ -25,6 +25,7 @@ import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -166,6 +167,7 @@ final class RaftRequestHandler {
     }
 
     private AppendEntriesReplyProto append(AppendEntriesRequestProto received) throws IOException {
+        RaftServer.Division node = nodeForLeader(received.getLeaderTerm());
         // The flag "initializing" keeps this node out of elections. The leader may have cleared it because of an
         // earlier copy, which this node has deleted.
         AppendEntriesRequestProto request =
@@ -174,12 +176,12 @@ final class RaftRequestHandler {
         try {
             reply = RaftTrace.answering(server, request, replication.append(request));
         } finally {
-            examineMembers();
+            examineMembers(node);
         }
         if (copy.isPartial()
                 && request.getEntriesCount() > 0
                 && reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS) {
-            copy.reach(reply.getMatchIndex());
+            copy.reach(TermIndex.valueOf(request.getEntriesList().getLast()));
         }
         if (request.getEntriesCount() == 0 && reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS) {
             PeerHeader.forwardTripOf(request).ifPresent(forwardTripNanos::set);
@@ -192,21 +194,27 @@ final class RaftRequestHandler {
     }
 
     private InstallSnapshotReplyProto install(InstallSnapshotRequestProto request) throws IOException {
+        RaftServer.Division node = nodeForLeader(request.getLeaderTerm());
         try {
             InstallSnapshotReplyProto reply = RaftTrace.installing(request, () -> replication.install(request));
             if (request.getSnapshotChunk().getDone() && reply.getResult() == InstallSnapshotResult.SUCCESS) {
-                copy.reach(request.getSnapshotChunk().getTermIndex().getIndex());
+                copy.reach(TermIndex.valueOf(request.getSnapshotChunk().getTermIndex()));
             }
             return reply;
         } finally {
-            examineMembers();
+            examineMembers(node);
         }
+    }
+
+    private RaftServer.Division nodeForLeader(long term) throws IOException {
+        RaftServer.Division node = server.getDivision(groupId); // fails until the log is open, and has its goal
+        copy.checkLeader(term);
+        return node;
     }
 
     /** A request can change the members even if it fails. */
     @SuppressWarnings("ReferenceEquality") // each change creates a new object
-    private void examineMembers() throws IOException {
-        RaftServer.Division node = server.getDivision(groupId);
+    private void examineMembers(RaftServer.Division node) throws IOException {
         synchronized (node) {
             if (node.getRaftConf() != examinedMembers) {
                 examinedMembers = Candidacy.allowOnlyIfMember(node);

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.junit.jupiter.api.Test;
 
 /** The decisions of node n1 in a cluster of n1, n2 and n3. */
@@ -39,14 +40,13 @@ class JoinDecisionTest {
     }
 
     @Test
-    void a_copy_must_reach_the_end_of_the_log_of_a_node_that_does_not_report_the_index_of_its_members() {
-        HasData current =
-                new HasData("n2", members("n2", "n3"), List.of(), 30, true, Optional.empty(), OptionalLong.of(5));
-        HasData old =
-                new HasData("n3", members("n2", "n3"), List.of(), 20, false, Optional.empty(), OptionalLong.empty());
+    void the_goal_of_a_copy_is_the_list_of_members_in_the_newest_log() {
+        HasData current = withLog("n2", TermIndex.valueOf(2, 8), OptionalLong.of(5));
+        HasData deposed = withLog("n3", TermIndex.valueOf(1, 30), OptionalLong.of(30));
+        HasData oldVersion = withLog("n3", TermIndex.valueOf(2, 20), OptionalLong.empty());
 
-        assertThat(round(current, NO_ANSWER).newestMembersIndex()).isEqualTo(5);
-        assertThat(round(current, old).newestMembersIndex()).isEqualTo(20);
+        assertThat(round(current, deposed).goalOfCopy()).isEqualTo(TermIndex.valueOf(2, 5));
+        assertThat(round(current, oldVersion).goalOfCopy()).isEqualTo(TermIndex.valueOf(2, 20));
     }
 
     @Test
@@ -60,7 +60,14 @@ class JoinDecisionTest {
     void a_node_that_waits_to_be_added_prevents_a_new_cluster() {
         assertThat(withoutData(
                         NO_DATA,
-                        new HasData("n3", List.of(), List.of(), -1, false, Optional.empty(), OptionalLong.empty())))
+                        new HasData(
+                                "n3",
+                                List.of(),
+                                List.of(),
+                                TermIndex.INITIAL_VALUE,
+                                false,
+                                Optional.empty(),
+                                OptionalLong.empty())))
                 .isInstanceOf(Step.Wait.class);
         assertThat(new JoinDecision(config(), SavedMembership.WAITING).withoutData(round(NO_DATA, NO_DATA)))
                 .isInstanceOf(Step.Wait.class);
@@ -68,8 +75,14 @@ class JoinDecisionTest {
 
     @Test
     void a_node_that_starts_a_cluster_with_other_members_is_reported() {
-        HasData other =
-                new HasData("n2", members("n2", "n4"), List.of(), -1, false, Optional.empty(), OptionalLong.empty());
+        HasData other = new HasData(
+                "n2",
+                members("n2", "n4"),
+                List.of(),
+                TermIndex.INITIAL_VALUE,
+                false,
+                Optional.empty(),
+                OptionalLong.empty());
 
         assertThat(withoutData(other, NO_DATA))
                 .isInstanceOfSatisfying(
@@ -93,7 +106,13 @@ class JoinDecisionTest {
     @Test
     void an_empty_log_is_opened_only_when_the_removal_is_certain() {
         HasData leaving = new HasData(
-                "n3", members("n2", "n3"), members("n1", "n2", "n3"), 9, true, Optional.empty(), OptionalLong.empty());
+                "n3",
+                members("n2", "n3"),
+                members("n1", "n2", "n3"),
+                TermIndex.valueOf(1, 9),
+                true,
+                Optional.empty(),
+                OptionalLong.empty());
         HasData leader = leader("n3", "n2", "n3");
 
         assertThat(withoutData(follower("n2", "n1", "n2", "n3"), leaving)).isInstanceOf(Step.Wait.class);
@@ -132,7 +151,13 @@ class JoinDecisionTest {
     @Test
     void a_node_is_a_member_when_the_leader_says_so() {
         HasData adding = new HasData(
-                "n3", members("n1", "n2", "n3"), members("n2", "n3"), 9, true, Optional.empty(), OptionalLong.empty());
+                "n3",
+                members("n1", "n2", "n3"),
+                members("n2", "n3"),
+                TermIndex.valueOf(1, 9),
+                true,
+                Optional.empty(),
+                OptionalLong.empty());
         HasData leader = leader("n3", "n1", "n2", "n3");
 
         assertThat(decision.withOpenLog(SavedMembership.WAITING, round(NO_ANSWER, adding)))
@@ -159,15 +184,34 @@ class JoinDecisionTest {
     }
 
     private static HasData startedSameCluster(String id) {
-        return new HasData(id, members("n3", "n2", "n1"), List.of(), -1, false, Optional.empty(), OptionalLong.empty());
+        return new HasData(
+                id,
+                members("n3", "n2", "n1"),
+                List.of(),
+                TermIndex.INITIAL_VALUE,
+                false,
+                Optional.empty(),
+                OptionalLong.empty());
+    }
+
+    private static HasData withLog(String id, TermIndex last, OptionalLong membersIndex) {
+        return new HasData(id, members("n2", "n3"), List.of(), last, false, Optional.empty(), membersIndex);
     }
 
     private static HasData follower(String id, String... members) {
-        return new HasData(id, members(members), List.of(), 9, false, Optional.empty(), OptionalLong.empty());
+        return new HasData(
+                id,
+                members(members),
+                List.of(),
+                TermIndex.valueOf(1, 9),
+                false,
+                Optional.empty(),
+                OptionalLong.empty());
     }
 
     private static HasData leader(String id, String... members) {
-        return new HasData(id, members(members), List.of(), 9, true, Optional.empty(), OptionalLong.empty());
+        return new HasData(
+                id, members(members), List.of(), TermIndex.valueOf(1, 9), true, Optional.empty(), OptionalLong.empty());
     }
 
     private static List<RaftNodeConfig.Member> members(String... ids) {
