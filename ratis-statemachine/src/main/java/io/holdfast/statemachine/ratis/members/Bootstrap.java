@@ -160,7 +160,7 @@ public final class Bootstrap implements AutoCloseable {
         return round;
     }
 
-    private Step decide(ProbeRound round) {
+    private Step decide(ProbeRound round) throws IOException {
         if (isLogOpen) {
             Step next = isLeader() ? new Step.Finish() : decision.withOpenLog(membership, round);
             return next instanceof Step.Finish && copy.isPartial()
@@ -171,6 +171,13 @@ public final class Bootstrap implements AutoCloseable {
             return decision.withoutData(round);
         }
         Step step = decision.withUnconfirmedData(round);
+        // A leader can still add this node because of a confirmation from before the restart, and then needs its vote.
+        // But no leader adds a node whose data already lists it.
+        if (step instanceof Step.OpenEmptyLog
+                && copy.isComplete()
+                && !PendingData.of(config).lists(config.nodeId())) {
+            return new Step.OpenData();
+        }
         boolean isTimeout = System.nanoTime() - startNanos > UNCONFIRMED_DATA_TIMEOUT.toNanos();
         return step instanceof Step.Wait && isTimeout ? new Step.OpenData() : step;
     }

@@ -130,7 +130,7 @@ final class JoinDecision {
 
     /**
      * Decides for a node that was stopped while it waited to be added. It can have become a member in that moment, and
-     * then it needs its data. Otherwise the data must be deleted.
+     * then it needs its data. Otherwise the members have all that was committed.
      */
     Step withUnconfirmedData(ProbeRound round) {
         if (round.isListed()) {

@@ -75,9 +75,9 @@ record ProbeRound(String self, Map<String, ProbeResult> results) {
                 .orElse("it has data from before the restore");
     }
 
-    /** {@return a node that considers itself the leader} */
+    /** {@return of the nodes that consider themselves the leader, that with the newest log} */
     Optional<HasData> leader() {
-        return informed().filter(HasData::isLeader).findFirst();
+        return informed().filter(HasData::isLeader).max(Comparator.comparing(HasData::last));
     }
 
     /**
@@ -106,8 +106,8 @@ record ProbeRound(String self, Map<String, ProbeResult> results) {
      * committed yet, the change that leads to D is, because Raft proposes D only then. Since that commit the vote of
      * this node has no effect.
      *
-     * <p>The result stays valid: a leader only adds a node that accepts log entries, and this node accepts none until
-     * it has opened its data.
+     * <p>A leader only adds a node that has confirmed a complete copy of the log. So the result stays valid until this
+     * node opens its data, unless it had such a copy before its restart.
      */
     boolean isCertainlyNoMember() {
         return informed().findAny().isPresent()

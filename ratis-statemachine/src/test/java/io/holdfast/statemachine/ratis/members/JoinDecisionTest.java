@@ -40,13 +40,14 @@ class JoinDecisionTest {
     }
 
     @Test
-    void the_goal_of_a_copy_is_the_list_of_members_in_the_newest_log() {
+    void the_newest_log_decides_on_the_leader_and_on_the_goal_of_a_copy() {
         HasData current = withLog("n2", TermIndex.valueOf(2, 8), OptionalLong.of(5));
         HasData deposed = withLog("n3", TermIndex.valueOf(1, 30), OptionalLong.of(30));
         HasData oldVersion = withLog("n3", TermIndex.valueOf(2, 20), OptionalLong.empty());
 
         assertThat(round(current, deposed).goalOfCopy()).isEqualTo(TermIndex.valueOf(2, 5));
         assertThat(round(current, oldVersion).goalOfCopy()).isEqualTo(TermIndex.valueOf(2, 20));
+        assertThat(round(deposed, current).leader()).contains(current);
     }
 
     @Test
@@ -195,7 +196,7 @@ class JoinDecisionTest {
     }
 
     private static HasData withLog(String id, TermIndex last, OptionalLong membersIndex) {
-        return new HasData(id, members("n2", "n3"), List.of(), last, false, Optional.empty(), membersIndex);
+        return new HasData(id, members("n2", "n3"), List.of(), last, true, Optional.empty(), membersIndex);
     }
 
     private static HasData follower(String id, String... members) {
