@@ -8,7 +8,6 @@ import static org.awaitility.Awaitility.await;
 import io.holdfast.statemachine.ratis.Replicas.Replica;
 import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
 import io.holdfast.statemachine.ratis.config.RaftSettings;
-import io.holdfast.statemachine.ratis.folder.SavedMembership;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -200,7 +199,8 @@ class InterruptedChangeIT {
         port.isLost = RaftNettyServerRequestProto::hasAppendEntriesRequest;
 
         replicas.stop(replicas.get("n2"));
-        startSecondAsNonMember();
+        replicas.start(port.config(ELECTION_TIMEOUT), new Recorder());
+        replicas.awaitWaiting("n2", "it waits to be added");
 
         assertThat(ratis("n2").getRaftLog().getNextIndex()).isPositive();
         port.toLose.set(0);
@@ -208,31 +208,6 @@ class InterruptedChangeIT {
         port.reset();
         add(second);
         replicas.agreement();
-    }
-
-    @Test
-    void a_restart_deletes_a_copy_that_wrongly_lists_its_node() throws Exception {
-        add(replicas.startNew("n3"));
-        add(second);
-        replicas.agreement();
-        pollUntil(() -> replicas.get("n2").node().waiting().isEmpty());
-        replicas.stop(replicas.get("n2"));
-        // The state of a node that stopped before it noticed its addition.
-        SavedMembership.WAITING.write(replicas.config("n2").folder());
-        Files.write(replicas.config("n2").folder().resolve("copy-completed"), new byte[0]);
-        remove(second);
-        pollUntil(() -> ratis("n1").getRaftConf().getAllPeers().size() == 2
-                && ratis("n3").getRaftConf().getAllPeers().size() == 2);
-        replicas.commit(acquire("after", "a"));
-
-        startSecondAsNonMember();
-
-        assertThat(ratis("n2").getRaftLog().getNextIndex()).isZero();
-    }
-
-    private void startSecondAsNonMember() throws IOException {
-        replicas.start(port.config(ELECTION_TIMEOUT), new Recorder());
-        replicas.awaitWaiting("n2", "it waits to be added");
     }
 
     private static boolean setsMembers(RaftNettyServerRequestProto request, int count) {

@@ -12,7 +12,8 @@ import org.apache.ratis.server.protocol.TermIndex;
  * <p>A partial copy can end in an old list of members that contains this node, from before it lost its disk. With that
  * list, it could elect a second leader. The copy is complete when it reaches the list that the cluster had when the
  * copy began. The node saves this state before it confirms that entry. Until then, it neither votes nor reports
- * members, and a restart treats it like a node without data.
+ * members, and a restart treats it like a node without data. A complete copy is never deleted, because an election can
+ * depend on it.
  *
  * <p>The node has also lost its term, so it would confirm entries for a deposed leader that still counts it as a
  * member. The term of the goal replaces the lost one: no leader of an earlier term gets an answer.

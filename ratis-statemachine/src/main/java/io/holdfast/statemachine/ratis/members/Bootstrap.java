@@ -160,7 +160,7 @@ public final class Bootstrap implements AutoCloseable {
         return round;
     }
 
-    private Step decide(ProbeRound round) throws IOException {
+    private Step decide(ProbeRound round) {
         if (isLogOpen) {
             Step next = isLeader() ? new Step.Finish() : decision.withOpenLog(membership, round);
             return next instanceof Step.Finish && copy.isPartial()
@@ -170,14 +170,11 @@ public final class Bootstrap implements AutoCloseable {
         if (!hasUnconfirmedData || copy.isPartial()) {
             return decision.withoutData(round);
         }
-        Step step = decision.withUnconfirmedData(round);
-        // A leader can still add this node because of a confirmation from before the restart, and then needs its vote.
-        // But no leader adds a node whose data already lists it.
-        if (step instanceof Step.OpenEmptyLog
-                && copy.isComplete()
-                && !PendingData.of(config).lists(config.nodeId())) {
+        if (copy.isComplete()) {
+            // Whatever the others say: a node that has not answered, or a late confirmation, can still add this node.
             return new Step.OpenData();
         }
+        Step step = decision.withUnconfirmedData(round);
         boolean isTimeout = System.nanoTime() - startNanos > UNCONFIRMED_DATA_TIMEOUT.toNanos();
         return step instanceof Step.Wait && isTimeout ? new Step.OpenData() : step;
     }

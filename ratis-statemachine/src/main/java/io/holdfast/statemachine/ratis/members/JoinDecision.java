@@ -129,8 +129,8 @@ final class JoinDecision {
     }
 
     /**
-     * Decides for a node that was stopped while it waited to be added. It can have become a member in that moment, and
-     * then it needs its data. Otherwise the members have all that was committed.
+     * Decides for a node that was stopped while it waited to be added, with a version that did not mark its copy. It
+     * can have become a member in that moment, and then it needs its data. Otherwise the data must be deleted.
      */
     Step withUnconfirmedData(ProbeRound round) {
         if (round.isListed()) {

@@ -106,8 +106,8 @@ record ProbeRound(String self, Map<String, ProbeResult> results) {
      * committed yet, the change that leads to D is, because Raft proposes D only then. Since that commit the vote of
      * this node has no effect.
      *
-     * <p>A leader only adds a node that has confirmed a complete copy of the log. So the result stays valid until this
-     * node opens its data, unless it had such a copy before its restart.
+     * <p>The result stays valid while this node has no complete copy of the log, because a leader only adds a node that
+     * has confirmed one.
      */
     boolean isCertainlyNoMember() {
         return informed().findAny().isPresent()
