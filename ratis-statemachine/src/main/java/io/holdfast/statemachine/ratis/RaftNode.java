@@ -100,8 +100,10 @@ public final class RaftNode implements AutoCloseable {
         this.leaderWatch = new LeaderWatch(config, server, check);
         this.removal = new RemovalCheck(config, server, check, stateMachine::fail);
         this.catchUp = new CatchUp(server, groupId, this::clusterProgress);
-        stateMachine.explainClose(
-                () -> waiting().isPresent() ? "Ratis has closed the log of this node" : removal.whyClosed());
+        stateMachine.explainClose(() -> waiting().isPresent()
+                ? "Ratis has closed the log of this node while it was joining, probably because it was removed. "
+                        + RemovedException.NEXT_STEP
+                : removal.whyClosed());
     }
 
     /**

@@ -210,6 +210,35 @@ class InterruptedChangeIT {
         replicas.agreement();
     }
 
+    @Test
+    void a_node_learns_the_members_from_entries_that_replace_its_own() throws Exception {
+        add(second);
+        add(replicas.startNew("n3"));
+        replicas.agreement();
+        pollUntil(() -> {
+            makeFirstLead();
+            return replicas.get("n1").recorder().leads();
+        });
+        port.isLost = request -> true;
+        replicas.stop(replicas.get("n3"));
+        long lost = ratis("n1").getRaftLog().getNextIndex();
+        var unused = first.append(replicas.entry(acquire("lost", "a")));
+        pollUntil(() -> ratis("n1").getRaftLog().getFlushIndex() >= lost
+                || !ratis("n1").getInfo().isLeader());
+        replicas.stop(replicas.get("n1"));
+        port.reset();
+        port.isLost = request -> false;
+        replicas.start("n3");
+        replicas.commit(acquire("after", "a"));
+        // The first entry of each leader is a list of members.
+        long members = ratis(replicas.leader().id()).getRaftConf().getLogEntryIndex();
+
+        replicas.start("n1");
+        replicas.agreement();
+
+        assertThat(ratis("n1").getRaftConf().getLogEntryIndex()).isGreaterThanOrEqualTo(members);
+    }
+
     private static boolean setsMembers(RaftNettyServerRequestProto request, int count) {
         return request.getAppendEntriesRequest().getEntriesList().stream()
                 .anyMatch(entry -> entry.getConfigurationEntry().getPeersCount() == count);

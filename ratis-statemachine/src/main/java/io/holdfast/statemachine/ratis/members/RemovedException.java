@@ -5,7 +5,7 @@ import java.io.IOException;
 
 /** This node cannot start, because it was removed from the cluster. */
 public final class RemovedException extends IOException {
-    static final String NEXT_STEP = "To add it again, start it with --rejoin, and then run holdfast cluster add";
+    public static final String NEXT_STEP = "To add it again, start it with --rejoin, and then run holdfast cluster add";
 
     private static final long serialVersionUID = 1L;
 

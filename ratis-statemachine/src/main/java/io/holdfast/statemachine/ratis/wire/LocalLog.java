@@ -1,13 +1,17 @@
 package io.holdfast.statemachine.ratis.wire;
 
 import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.RaftServerAsynchronousProtocol;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.util.function.CheckedSupplier;
 
-/** Tells the {@link ReplicationGate} what Ratis knows about the term, log and members of this node. */
+/** Gives the {@link ReplicationGate} access to the term, log and members of this node in Ratis. */
 interface LocalLog {
     /**
      * Runs the work while the role of this node cannot change, nor its term unless it is a candidate. The work must not
@@ -29,6 +33,9 @@ interface LocalLog {
 
     /** {@return whether the entry at this log index is a list of members} */
     boolean hasMembersAt(long index) throws IOException;
+
+    /** Changes the log and the members in memory, on this thread. The reply waits for the disk. */
+    CompletableFuture<AppendEntriesReplyProto> beginAppend(AppendEntriesRequestProto request) throws IOException;
 
     /** {@return the state of a running Ratis. The methods fail while it has not opened its log} */
     static LocalLog of(RaftServer server, RaftGroupId groupId) {
@@ -72,6 +79,12 @@ interface LocalLog {
             public boolean hasMembersAt(long index) throws IOException {
                 LogEntryProto entry = server.getDivision(groupId).getRaftLog().get(index);
                 return entry != null && entry.hasConfigurationEntry();
+            }
+
+            @Override
+            public CompletableFuture<AppendEntriesReplyProto> beginAppend(AppendEntriesRequestProto request)
+                    throws IOException {
+                return ((RaftServerAsynchronousProtocol) server.getDivision(groupId)).appendEntriesAsync(request);
             }
         };
     }

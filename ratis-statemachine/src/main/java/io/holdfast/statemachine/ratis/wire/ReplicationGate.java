@@ -2,6 +2,8 @@ package io.holdfast.statemachine.ratis.wire;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
@@ -17,6 +19,8 @@ import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.server.protocol.RaftServerProtocol;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.util.IOUtils;
+import org.apache.ratis.util.JavaUtils;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,6 +45,8 @@ import org.slf4j.LoggerFactory;
  *       same.
  *   <li>Ratis forgets all lists of members from the first entry of a request on, even if the request is a late copy and
  *       the log keeps them. Therefore this class does not pass such entries on.
+ *   <li>If a request replaces entries of a former leader, Ratis also forgets the lists of members in the request
+ *       itself. Therefore this class passes it on a second time, before an election can use the old members.
  *   <li>If a request names no previous entry, Ratis assumes that entry 0 precedes it, and can commit an entry of a
  *       former leader ({@code ServerImplUtils.effectiveCommitIndex}). Therefore this class lowers the commit index of
  *       such a request to its last entry.
@@ -121,7 +127,7 @@ final class ReplicationGate {
     private AppendEntriesReplyProto store(AppendEntriesRequestProto request) throws IOException {
         LogEntryProto last = request.getEntries(request.getEntriesCount() - 1);
         if (local.membersIndex() <= last.getIndex() || local.termAt(last.getIndex()) != last.getTerm()) {
-            return ratis.appendEntries(request);
+            return membersIndexOf(request) < 0 ? ratis.appendEntries(request) : storeWithMembers(request);
         }
         // The log has all these entries, and later members. A heartbeat has the same effect but keeps the members.
         AppendEntriesReplyProto reply = ratis.appendEntries(request.toBuilder()
@@ -135,6 +141,40 @@ final class ReplicationGate {
                         .setNextIndex(last.getIndex() + 1)
                         .build()
                 : reply;
+    }
+
+    private AppendEntriesReplyProto storeWithMembers(AppendEntriesRequestProto request) throws IOException {
+        AppendEntriesRequestProto withoutCommit =
+                request.toBuilder().setLeaderCommit(RaftLog.INVALID_LOG_INDEX).build();
+        if (!local.isFollower()) {
+            // A heartbeat ends a leadership or an election, which waits for threads that need the lock below.
+            ratis.appendEntries(withoutCommit.toBuilder().clearEntries().build());
+        }
+        CompletableFuture<AppendEntriesReplyProto> reply = local.withFixedTerm(() -> {
+            if (!local.isFollower() && request.getLeaderTerm() >= local.term()) {
+                throw new BusyException();
+            }
+            CompletableFuture<AppendEntriesReplyProto> stored = local.beginAppend(request);
+            if (local.membersIndex() < membersIndexOf(request)) {
+                var unused = local.beginAppend(withoutCommit);
+            }
+            return stored;
+        });
+        try {
+            return reply.join();
+        } catch (CompletionException e) {
+            throw IOUtils.asIOException(JavaUtils.unwrapCompletionException(e));
+        }
+    }
+
+    /** {@return the log index of the last list of members in the request; negative if it has none} */
+    private static long membersIndexOf(AppendEntriesRequestProto request) {
+        for (int i = request.getEntriesCount() - 1; i >= 0; i--) {
+            if (request.getEntries(i).hasConfigurationEntry()) {
+                return request.getEntries(i).getIndex();
+            }
+        }
+        return RaftLog.INVALID_LOG_INDEX;
     }
 
     private static AppendEntriesReplyProto notLeader(AppendEntriesReplyProto reply, long term) {

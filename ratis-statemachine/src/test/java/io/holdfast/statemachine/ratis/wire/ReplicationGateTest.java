@@ -100,6 +100,11 @@ class ReplicationGateTest {
         }
 
         @Override
+        public CompletableFuture<AppendEntriesReplyProto> beginAppend(AppendEntriesRequestProto request) {
+            throw new AssertionError("no request of these tests has a list of members");
+        }
+
+        @Override
         public boolean hasMembersAt(long index) {
             return false;
         }
