@@ -48,6 +48,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Sends late and misdirected requests to the Raft port of a real follower. The test plays the other nodes. */
 @ResourceLock("injections into Ratis")
@@ -132,6 +134,26 @@ class LateRequestsIT {
 
         assertThat(memberIds()).containsExactly(ID, "n3", "n4");
         assertThat(indexOnDisk()).isEqualTo(20);
+    }
+
+    @Test
+    void entries_that_replace_those_of_a_former_leader_keep_their_members() throws IOException {
+        append("n1", 4, -1, members(4, 0, "n1", "n2"));
+
+        append("n2", 5, 1, members(5, 0, "n1", "n2"), members(5, 1, "n2", "n4"));
+
+        assertThat(memberIds()).containsExactly(ID, "n2", "n4");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"4, 1", "5, 3"})
+    void only_a_log_that_contradicts_a_snapshot_is_truncated(long term, long nextIndex) throws IOException {
+        append("n1", term, -1, members(term, 0, "n1", "n2"), members(term, 1, "n1", "n2"), members(term, 2, "n1"));
+
+        assertThat(install(piece("n2", 6, 1, members(0, 0, "n1", "n2")))).isEqualTo(InstallSnapshotResult.SUCCESS);
+
+        assertThat(ratis.getDivision(RaftSettings.groupId(config)).getRaftLog().getNextIndex())
+                .isEqualTo(nextIndex);
     }
 
     @Test

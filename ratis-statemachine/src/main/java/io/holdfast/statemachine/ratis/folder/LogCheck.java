@@ -87,7 +87,14 @@ public final class LogCheck {
                         "the file is still open, but " + files.get(i + 1).path() + " follows it");
             }
         }
-        return lastTerm == 0
+        if (lastIndex < snapshotIndex) {
+            // A crash has interrupted the installation of the snapshot. These entries need not agree with it.
+            for (SegmentFile file : files) {
+                LOG.info("Deleting {}: a snapshot has replaced the whole log", file.path());
+                Files.delete(file.path());
+            }
+        }
+        return lastTerm == 0 || lastIndex < snapshotIndex
                 ? new Extent(snapshotIndex + 1, -1, 0)
                 : new Extent(files.get(0).start(), lastIndex, lastTerm);
     }

@@ -1,6 +1,7 @@
 package io.holdfast.statemachine.ratis.wire;
 
 import java.io.IOException;
+import java.lang.reflect.Method;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -36,6 +37,12 @@ interface LocalLog {
 
     /** Changes the log and the members in memory, on this thread. The reply waits for the disk. */
     CompletableFuture<AppendEntriesReplyProto> beginAppend(AppendEntriesRequestProto request) throws IOException;
+
+    /** Makes Ratis use the list of members in this entry of its log. */
+    void useMembers(LogEntryProto entry) throws IOException;
+
+    /** Deletes the entries and lists of members from this index on. The result waits for the disk. */
+    CompletableFuture<?> truncate(long index) throws IOException;
 
     /** {@return the state of a running Ratis. The methods fail while it has not opened its log} */
     static LocalLog of(RaftServer server, RaftGroupId groupId) {
@@ -85,6 +92,31 @@ interface LocalLog {
             public CompletableFuture<AppendEntriesReplyProto> beginAppend(AppendEntriesRequestProto request)
                     throws IOException {
                 return ((RaftServerAsynchronousProtocol) server.getDivision(groupId)).appendEntriesAsync(request);
+            }
+
+            @Override
+            public void useMembers(LogEntryProto entry) throws IOException {
+                changeMembers("setRaftConf", LogEntryProto.class, entry);
+            }
+
+            @Override
+            public CompletableFuture<?> truncate(long index) throws IOException {
+                changeMembers("truncate", long.class, index);
+                return server.getDivision(groupId).getRaftLog().truncate(index);
+            }
+
+            /** Calls a method of the class {@code ServerState}, for which Ratis has no API. */
+            private void changeMembers(String name, Class<?> type, Object argument) throws IOException {
+                RaftServer.Division node = server.getDivision(groupId);
+                try {
+                    Method getState = node.getClass().getDeclaredMethod("getState");
+                    Method change = getState.getReturnType().getDeclaredMethod(name, type);
+                    getState.setAccessible(true);
+                    change.setAccessible(true);
+                    change.invoke(getState.invoke(node), argument);
+                } catch (ReflectiveOperationException e) {
+                    throw new IOException("Ratis did not change its list of members", e);
+                }
             }
         };
     }

@@ -4,7 +4,9 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.ReentrantLock;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
@@ -46,7 +48,10 @@ import org.slf4j.LoggerFactory;
  *   <li>Ratis forgets all lists of members from the first entry of a request on, even if the request is a late copy and
  *       the log keeps them. Therefore this class does not pass such entries on.
  *   <li>If a request replaces entries of a former leader, Ratis also forgets the lists of members in the request
- *       itself. Therefore this class passes it on a second time, before an election can use the old members.
+ *       itself. Therefore this class restores them before an election can use the old members.
+ *   <li>Ratis keeps a log that reaches beyond a new snapshot, even if it contradicts the snapshot. As the leader, this
+ *       node would send those entries to others. Therefore this class first truncates the log, and Ratis then deletes
+ *       the rest.
  *   <li>If a request names no previous entry, Ratis assumes that entry 0 precedes it, and can commit an entry of a
  *       former leader ({@code ServerImplUtils.effectiveCommitIndex}). Therefore this class lowers the commit index of
  *       such a request to its last entry.
@@ -69,6 +74,7 @@ final class ReplicationGate {
     private final ReentrantLock busy = new ReentrantLock(true);
     private String transfer = "";
     private int lastPiece = -1;
+    private CompletableFuture<?> truncation = CompletableFuture.completedFuture(0);
     private @Nullable InstallSnapshotReplyProto lastReply;
 
     // The log index of the last installed snapshot, and the last entry that was on the disk at that time.
@@ -127,7 +133,9 @@ final class ReplicationGate {
     private AppendEntriesReplyProto store(AppendEntriesRequestProto request) throws IOException {
         LogEntryProto last = request.getEntries(request.getEntriesCount() - 1);
         if (local.membersIndex() <= last.getIndex() || local.termAt(last.getIndex()) != last.getTerm()) {
-            return membersIndexOf(request) < 0 ? ratis.appendEntries(request) : storeWithMembers(request);
+            return request.getEntriesList().stream().noneMatch(LogEntryProto::hasConfigurationEntry)
+                    ? ratis.appendEntries(request)
+                    : storeWithMembers(request);
         }
         // The log has all these entries, and later members. A heartbeat has the same effect but keeps the members.
         AppendEntriesReplyProto reply = ratis.appendEntries(request.toBuilder()
@@ -144,19 +152,24 @@ final class ReplicationGate {
     }
 
     private AppendEntriesReplyProto storeWithMembers(AppendEntriesRequestProto request) throws IOException {
-        AppendEntriesRequestProto withoutCommit =
-                request.toBuilder().setLeaderCommit(RaftLog.INVALID_LOG_INDEX).build();
         if (!local.isFollower()) {
             // A heartbeat ends a leadership or an election, which waits for threads that need the lock below.
-            ratis.appendEntries(withoutCommit.toBuilder().clearEntries().build());
+            ratis.appendEntries(request.toBuilder()
+                    .setLeaderCommit(RaftLog.INVALID_LOG_INDEX)
+                    .clearEntries()
+                    .build());
         }
         CompletableFuture<AppendEntriesReplyProto> reply = local.withFixedTerm(() -> {
             if (!local.isFollower() && request.getLeaderTerm() >= local.term()) {
                 throw new BusyException();
             }
             CompletableFuture<AppendEntriesReplyProto> stored = local.beginAppend(request);
-            if (local.membersIndex() < membersIndexOf(request)) {
-                var unused = local.beginAppend(withoutCommit);
+            for (LogEntryProto entry : request.getEntriesList()) {
+                if (entry.hasConfigurationEntry()
+                        && entry.getIndex() > local.membersIndex()
+                        && local.termAt(entry.getIndex()) == entry.getTerm()) {
+                    local.useMembers(entry);
+                }
             }
             return stored;
         });
@@ -165,16 +178,6 @@ final class ReplicationGate {
         } catch (CompletionException e) {
             throw IOUtils.asIOException(JavaUtils.unwrapCompletionException(e));
         }
-    }
-
-    /** {@return the log index of the last list of members in the request; negative if it has none} */
-    private static long membersIndexOf(AppendEntriesRequestProto request) {
-        for (int i = request.getEntriesCount() - 1; i >= 0; i--) {
-            if (request.getEntries(i).hasConfigurationEntry()) {
-                return request.getEntries(i).getIndex();
-            }
-        }
-        return RaftLog.INVALID_LOG_INDEX;
     }
 
     private static AppendEntriesReplyProto notLeader(AppendEntriesReplyProto reply, long term) {
@@ -235,6 +238,7 @@ final class ReplicationGate {
             throw new IOException(
                     "piece " + piece.getRequestIndex() + " of the snapshot is not the next one that this node expects");
         }
+        truncateIfContradicted(TermIndex.valueOf(piece.getTermIndex()));
         forgetTransfer(); // until Ratis has stored it
         long stored = storedIndex();
         InstallSnapshotReplyProto reply = ratis.installSnapshot(withUsableMembers(request));
@@ -247,6 +251,24 @@ final class ReplicationGate {
         lastPiece = piece.getRequestIndex();
         lastReply = reply;
         return reply;
+    }
+
+    private void truncateIfContradicted(TermIndex snapshot) throws IOException {
+        long term = local.termAt(snapshot.getIndex());
+        if (term >= 0 && term != snapshot.getTerm() && snapshot.getIndex() > local.commitIndex()) {
+            truncation = local.truncate(snapshot.getIndex());
+        }
+        try {
+            // The installation would drop the truncation from the queue of Ratis.
+            truncation.get(MAX_WAIT.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (TimeoutException e) {
+            throw new BusyException();
+        } catch (ExecutionException e) {
+            throw IOUtils.toIOException(e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("the request was interrupted", e);
+        }
     }
 
     /** A piece contains the leader's newest members at the time of sending, not those at the index of the snapshot. */

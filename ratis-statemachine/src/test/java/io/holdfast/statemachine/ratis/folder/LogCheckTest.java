@@ -301,10 +301,21 @@ class LogCheckTest {
 
         assertThat(LogCheck.check(current, 9)).isEqualTo(new LogCheck.Extent(10, 11, 4));
         assertThat(LogCheck.check(current, 10)).isEqualTo(new LogCheck.Extent(10, 11, 4));
-        assertThat(LogCheck.check(current, 50)).isEqualTo(new LogCheck.Extent(10, 11, 4));
+        assertThat(LogCheck.check(current, 11)).isEqualTo(new LogCheck.Extent(10, 11, 4));
         assertThatThrownBy(() -> LogCheck.check(current, 8))
                 .hasMessageContaining(file.toString())
                 .hasMessageContaining("starts with entry 10 instead of entry 9");
+    }
+
+    @Test
+    void a_log_that_ends_before_the_snapshot_is_deleted() throws IOException {
+        Path closed = log.closed(0, 1, segment(1, 0, 10, 10).bytes());
+        Path open = log.open(2, segment(2, 2, 10).bytes());
+
+        assertThat(LogCheck.check(current, 3)).isEqualTo(new LogCheck.Extent(4, -1, 0));
+
+        assertThat(closed).doesNotExist();
+        assertThat(open).doesNotExist();
     }
 
     @Test

@@ -105,6 +105,16 @@ class ReplicationGateTest {
         }
 
         @Override
+        public void useMembers(LogEntryProto entry) {
+            throw new AssertionError("the log is empty");
+        }
+
+        @Override
+        public CompletableFuture<?> truncate(long index) {
+            throw new AssertionError("the log is empty");
+        }
+
+        @Override
         public boolean hasMembersAt(long index) {
             return false;
         }
