@@ -157,6 +157,17 @@ class LateRequestsIT {
     }
 
     @Test
+    void a_node_starts_after_a_piece_whose_members_contradict_its_log() throws IOException {
+        append("n1", 4, -1, members(4, 0, "n1", "n2"), members(4, 1, "n1"));
+        assertThat(install(piece("n2", 5, 20, members(0, 1, "n1", "n2")))).isEqualTo(InstallSnapshotResult.SUCCESS);
+
+        node.close();
+        startFollower();
+
+        assertThat(memberIds()).containsExactly(ID, "n1", "n2");
+    }
+
+    @Test
     void a_piece_that_arrives_during_an_election_does_not_block_the_node() throws IOException {
         append("n1", 5, -1, members(5, 0, "n1", "n2"));
         InstallSnapshotRequestProto piece = piece("n1", 7, 20, members(0, 0, "n1", "n2"));

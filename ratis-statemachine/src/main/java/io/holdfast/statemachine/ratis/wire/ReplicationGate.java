@@ -20,6 +20,7 @@ import org.apache.ratis.proto.RaftProtos.RaftRpcReplyProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.server.protocol.RaftServerProtocol;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.LogProtoUtils;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.util.IOUtils;
 import org.apache.ratis.util.JavaUtils;
@@ -238,7 +239,7 @@ final class ReplicationGate {
             throw new IOException(
                     "piece " + piece.getRequestIndex() + " of the snapshot is not the next one that this node expects");
         }
-        truncateIfContradicted(TermIndex.valueOf(piece.getTermIndex()));
+        truncateIfContradicted(request);
         forgetTransfer(); // until Ratis has stored it
         long stored = storedIndex();
         InstallSnapshotReplyProto reply = ratis.installSnapshot(withUsableMembers(request));
@@ -253,10 +254,26 @@ final class ReplicationGate {
         return reply;
     }
 
-    private void truncateIfContradicted(TermIndex snapshot) throws IOException {
+    /** {@return the lowest index at which a piece proves the log wrong; {@code Long.MAX_VALUE} if there is none} */
+    private long contradictedIndex(InstallSnapshotRequestProto request) throws IOException {
+        TermIndex snapshot = TermIndex.valueOf(request.getSnapshotChunk().getTermIndex());
         long term = local.termAt(snapshot.getIndex());
-        if (term >= 0 && term != snapshot.getTerm() && snapshot.getIndex() > local.commitIndex()) {
-            truncation = local.truncate(snapshot.getIndex());
+        long index = term >= 0 && term != snapshot.getTerm() ? snapshot.getIndex() : Long.MAX_VALUE;
+        // Ratis saves these members at once, and does not start if its log has others at their index. They have no
+        // term.
+        LogEntryProto members = request.getLastRaftConfigurationLogEntryProto();
+        boolean hasOthers = members.hasConfigurationEntry()
+                && members.getIndex() > local.commitIndex()
+                && local.membersAt(members.getIndex())
+                        .filter(own -> !own.equals(LogProtoUtils.toRaftConfiguration(members)))
+                        .isPresent();
+        return hasOthers ? Math.min(index, members.getIndex()) : index;
+    }
+
+    private void truncateIfContradicted(InstallSnapshotRequestProto request) throws IOException {
+        long index = contradictedIndex(request);
+        if (index != Long.MAX_VALUE && index > local.commitIndex()) {
+            truncation = local.truncate(index);
         }
         try {
             // The installation would drop the truncation from the queue of Ratis.
@@ -283,7 +300,7 @@ final class ReplicationGate {
                 || (own > members.getIndex() && local.termAt(own) == request.getLeaderTerm())) {
             return request.toBuilder().clearLastRaftConfigurationLogEntryProto().build();
         }
-        if (members.getIndex() > snapshotIndex && !local.hasMembersAt(snapshotIndex)) {
+        if (members.getIndex() > snapshotIndex && local.membersAt(snapshotIndex).isEmpty()) {
             // With their own index, Ratis would drop them when the entries after the snapshot arrive, and return to
             // the members from before the snapshot.
             return request.toBuilder()

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -20,6 +21,7 @@ import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionReplyProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
+import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.protocol.RaftServerProtocol;
 import org.apache.ratis.util.function.CheckedSupplier;
 import org.junit.jupiter.api.Test;
@@ -115,8 +117,8 @@ class ReplicationGateTest {
         }
 
         @Override
-        public boolean hasMembersAt(long index) {
-            return false;
+        public Optional<RaftConfiguration> membersAt(long index) {
+            return Optional.empty();
         }
     }
 
