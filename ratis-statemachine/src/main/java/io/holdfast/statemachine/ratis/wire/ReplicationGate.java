@@ -302,7 +302,8 @@ final class ReplicationGate {
         }
         if (members.getIndex() > snapshotIndex && local.membersAt(snapshotIndex).isEmpty()) {
             // With their own index, Ratis would drop them when the entries after the snapshot arrive, and return to
-            // the members from before the snapshot.
+            // the members from before the snapshot. No leader has other members at that index, because a snapshot
+            // always ends with an entry of commands.
             return request.toBuilder()
                     .setLastRaftConfigurationLogEntryProto(members.toBuilder().setIndex(snapshotIndex))
                     .build();

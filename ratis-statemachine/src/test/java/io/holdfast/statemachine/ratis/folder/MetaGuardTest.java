@@ -152,6 +152,18 @@ class MetaGuardTest {
         MetaGuard.check(folder, LOG);
     }
 
+    @Test
+    void older_members_may_replace_those_of_a_snapshot_that_was_not_installed() throws IOException {
+        writeConfiguration(configuration(15, "n1").toBuilder().setTerm(0).build());
+        note();
+        writeConfiguration(configuration(6, "n1", "n2"));
+
+        MetaGuard.check(folder, new LogCheck.Extent(0, 8, 3));
+
+        LogCheck.Extent afterInstallation = new LogCheck.Extent(16, -1, 0);
+        assertThatThrownBy(() -> MetaGuard.check(folder, afterInstallation)).isInstanceOf(DamagedDataException.class);
+    }
+
     /** A node that is killed soon after a start has such a file. */
     @Test
     void older_members_are_valid_if_the_log_contains_all_later_ones() throws IOException {
