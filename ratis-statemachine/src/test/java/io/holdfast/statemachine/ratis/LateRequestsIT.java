@@ -94,7 +94,7 @@ class LateRequestsIT {
     void a_piece_of_a_former_leader_does_not_change_the_members() throws IOException {
         append("n2", 6, 1, members(5, 0, "n1", "n2"), members(6, 1, "n2", "n4"));
         await().atMost(PATIENCE).until(() -> indexOnDisk() == 1);
-        InstallSnapshotRequestProto late = piece("n1", 5, 7, members(0, 0, "n1", "n2"));
+        InstallSnapshotRequestProto late = last(piece("n1", 5, 7, members(0, 0, "n1", "n2")));
 
         assertThat(install(late)).isEqualTo(InstallSnapshotResult.NOT_LEADER);
 
@@ -110,30 +110,21 @@ class LateRequestsIT {
         append("n1", 5, 1, members(5, 0, "n1", "n2"), members(5, 1, "n1", "n4"));
         append("n1", 5, 1, members(5, 2, "n1", "n3"));
 
-        assertThat(install(piece("n1", 5, 0, members(0, 0, "n1", "n2"))))
+        assertThat(install(last(piece("n1", 5, 0, members(0, 0, "n1", "n2")))))
                 .isEqualTo(InstallSnapshotResult.ALREADY_INSTALLED);
 
         assertThat(memberIds()).containsExactly(ID, "n1", "n3");
     }
 
     @Test
-    void a_late_piece_of_the_present_leader_does_not_change_members_that_are_not_committed_yet() throws IOException {
-        append("n1", 5, -1, members(5, 0, "n1", "n2"), members(5, 1, "n1", "n4"));
-
-        assertThat(install(piece("n1", 5, 0, members(0, 0, "n1", "n2")))).isEqualTo(InstallSnapshotResult.SUCCESS);
-
-        assertThat(memberIds()).containsExactly(ID, "n1", "n4");
-    }
-
-    @Test
-    void members_from_a_snapshot_get_its_index_so_that_the_entries_after_it_do_not_remove_them() throws IOException {
+    void an_unfinished_transfer_does_not_change_the_members() throws IOException {
         append("n1", 5, 0, members(5, 0, "n1", "n2"));
         await().atMost(PATIENCE).until(() -> indexOnDisk() == 0);
 
         assertThat(install(piece("n4", 6, 20, members(0, 30, "n3", "n4")))).isEqualTo(InstallSnapshotResult.SUCCESS);
 
-        assertThat(memberIds()).containsExactly(ID, "n3", "n4");
-        assertThat(indexOnDisk()).isEqualTo(20);
+        assertThat(memberIds()).containsExactly(ID, "n1", "n2");
+        assertThat(indexOnDisk()).isZero();
     }
 
     @Test
@@ -164,7 +155,7 @@ class LateRequestsIT {
         node.close();
         startFollower();
 
-        assertThat(memberIds()).containsExactly(ID, "n1", "n2");
+        assertThat(memberIds()).containsExactly(ID, "n1");
     }
 
     @Test
@@ -343,6 +334,12 @@ class LateRequestsIT {
                 .setSnapshotChunk(SnapshotChunkProto.newBuilder()
                         .setRequestId("transfer")
                         .setTermIndex(position(5, snapshotIndex)))
+                .build();
+    }
+
+    private static InstallSnapshotRequestProto last(InstallSnapshotRequestProto piece) {
+        return piece.toBuilder()
+                .setSnapshotChunk(piece.getSnapshotChunk().toBuilder().setDone(true))
                 .build();
     }
 

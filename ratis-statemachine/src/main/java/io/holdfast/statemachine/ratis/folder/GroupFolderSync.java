@@ -11,6 +11,7 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
 import java.util.List;
 import java.util.stream.Stream;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 
 /**
  * Syncs the names of files in the folder of Ratis to the disk. It skips the sync if the modification time of the folder
@@ -62,6 +63,11 @@ public final class GroupFolderSync implements FolderSync {
             Folders.force(storage.resolveSibling("."));
             areParentsSynced = true;
         }
+    }
+
+    @Override
+    public void saveMembers(long snapshotIndex, LogEntryProto members) throws IOException {
+        ReceivedMembers.save(folder, snapshotIndex, members);
     }
 
     @Override

@@ -25,8 +25,7 @@ import org.slf4j.LoggerFactory;
  * <ul>
  *   <li>A file with the saved size and time must have the saved content.
  *   <li>Otherwise the term must not be lower than the saved one, a vote in the same term must be the same, and the
- *       members must come from the same or a later log entry, unless the log contains the later ones, or they came with
- *       a snapshot that was not installed.
+ *       members must come from the same or a later log entry, unless the log contains the later ones.
  *   <li>Both files must have the format of Ratis, and the term must not be lower than that of the log.
  * </ul>
  *
@@ -195,10 +194,7 @@ public final class MetaGuard {
             // After a start Ratis applies the log again and writes each list of members in it once more, the oldest
             // first. A node that is killed then has an older list, but the log contains the later ones.
             boolean hasLaterInLog = log.firstIndex() <= index + 1 && saved.get().index() <= log.lastIndex();
-            // Ratis saves the members from the first piece of a snapshot, with term 0. The rest may never arrive.
-            boolean isFromOpenTransfer = saved.get().index() >= log.firstIndex()
-                    && ConfigurationFile.parse(file, saved.get().bytes()).getTerm() == 0;
-            if (index < saved.get().index() && !hasLaterInLog && !isFromOpenTransfer) {
+            if (index < saved.get().index() && !hasLaterInLog) {
                 throw new DamagedDataException(
                         file,
                         -1,

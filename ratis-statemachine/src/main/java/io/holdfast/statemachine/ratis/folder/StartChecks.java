@@ -68,6 +68,7 @@ public final class StartChecks {
             FileChannel lock = folder.lock();
             try {
                 long snapshotIndex = StateStore.check(folder.root(), config.cluster());
+                ReceivedMembers.recover(folder, snapshotIndex);
                 MetaGuard.check(folder, LogCheck.check(folder.current(), snapshotIndex));
             } finally {
                 lock.close();

@@ -1,6 +1,7 @@
 package io.holdfast.statemachine.ratis.wire;
 
 import java.io.IOException;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 
 /**
  * Syncs the names of Raft's files to the disk.
@@ -16,6 +17,9 @@ public interface FolderSync {
      * @throws IOException if the disk does not confirm
      */
     void forceLog() throws IOException;
+
+    /** Saves the members of a snapshot before Ratis installs it, so that a crash cannot separate the two. */
+    void saveMembers(long snapshotIndex, LogEntryProto members) throws IOException;
 
     /**
      * Syncs a snapshot that Ratis has just received, with all its files.

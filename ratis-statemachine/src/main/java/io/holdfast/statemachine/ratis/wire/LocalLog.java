@@ -2,17 +2,14 @@ package io.holdfast.statemachine.ratis.wire;
 
 import java.io.IOException;
 import java.lang.reflect.Method;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.RaftGroupId;
-import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.RaftServerAsynchronousProtocol;
 import org.apache.ratis.server.protocol.TermIndex;
-import org.apache.ratis.server.raftlog.LogProtoUtils;
 import org.apache.ratis.util.function.CheckedSupplier;
 
 /** Gives the {@link ReplicationGate} access to the term, log and members of this node in Ratis. */
@@ -35,8 +32,8 @@ interface LocalLog {
     /** {@return term of the entry at this log index; −1 if the log has none} */
     long termAt(long index) throws IOException;
 
-    /** {@return the entry at this log index, if it is a list of members} */
-    Optional<RaftConfiguration> membersAt(long index) throws IOException;
+    /** {@return whether the entry at this log index is a list of members} */
+    boolean hasMembersAt(long index) throws IOException;
 
     /** Changes the log and the members in memory, on this thread. The reply waits for the disk. */
     CompletableFuture<AppendEntriesReplyProto> beginAppend(AppendEntriesRequestProto request) throws IOException;
@@ -86,11 +83,9 @@ interface LocalLog {
             }
 
             @Override
-            public Optional<RaftConfiguration> membersAt(long index) throws IOException {
+            public boolean hasMembersAt(long index) throws IOException {
                 LogEntryProto entry = server.getDivision(groupId).getRaftLog().get(index);
-                return Optional.ofNullable(entry)
-                        .filter(LogEntryProto::hasConfigurationEntry)
-                        .map(LogProtoUtils::toRaftConfiguration);
+                return entry != null && entry.hasConfigurationEntry();
             }
 
             @Override

@@ -20,7 +20,6 @@ import org.apache.ratis.proto.RaftProtos.RaftRpcReplyProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.server.protocol.RaftServerProtocol;
 import org.apache.ratis.server.protocol.TermIndex;
-import org.apache.ratis.server.raftlog.LogProtoUtils;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.util.IOUtils;
 import org.apache.ratis.util.JavaUtils;
@@ -57,7 +56,9 @@ import org.slf4j.LoggerFactory;
  *       former leader ({@code ServerImplUtils.effectiveCommitIndex}). Therefore this class lowers the commit index of
  *       such a request to its last entry.
  *   <li>Ratis takes the members from every piece of a snapshot, even if it refuses the piece because of its term.
- *       Therefore this class checks the term itself, and removes members that are older than those of this node.
+ *       Therefore this class checks the term itself, and removes members that are older than those of this node. It
+ *       passes them on only with the last piece, because an unfinished transfer must not replace the members of the
+ *       present log.
  * </ul>
  */
 final class ReplicationGate {
@@ -239,10 +240,14 @@ final class ReplicationGate {
             throw new IOException(
                     "piece " + piece.getRequestIndex() + " of the snapshot is not the next one that this node expects");
         }
-        truncateIfContradicted(request);
+        truncateIfContradicted(TermIndex.valueOf(piece.getTermIndex()));
         forgetTransfer(); // until Ratis has stored it
         long stored = storedIndex();
-        InstallSnapshotReplyProto reply = ratis.installSnapshot(withUsableMembers(request));
+        InstallSnapshotRequestProto usable = withUsableMembers(request);
+        if (usable.hasLastRaftConfigurationLogEntryProto()) {
+            folders.saveMembers(piece.getTermIndex().getIndex(), usable.getLastRaftConfigurationLogEntryProto());
+        }
+        InstallSnapshotReplyProto reply = ratis.installSnapshot(usable);
         if (piece.getDone() && reply.getResult() == InstallSnapshotResult.SUCCESS) {
             installedIndex = piece.getTermIndex().getIndex();
             storedAtInstallation = stored;
@@ -254,26 +259,10 @@ final class ReplicationGate {
         return reply;
     }
 
-    /** {@return the lowest index at which a piece proves the log wrong; {@code Long.MAX_VALUE} if there is none} */
-    private long contradictedIndex(InstallSnapshotRequestProto request) throws IOException {
-        TermIndex snapshot = TermIndex.valueOf(request.getSnapshotChunk().getTermIndex());
+    private void truncateIfContradicted(TermIndex snapshot) throws IOException {
         long term = local.termAt(snapshot.getIndex());
-        long index = term >= 0 && term != snapshot.getTerm() ? snapshot.getIndex() : Long.MAX_VALUE;
-        // Ratis saves these members at once, and does not start if its log has others at their index. They have no
-        // term.
-        LogEntryProto members = request.getLastRaftConfigurationLogEntryProto();
-        boolean hasOthers = members.hasConfigurationEntry()
-                && members.getIndex() > local.commitIndex()
-                && local.membersAt(members.getIndex())
-                        .filter(own -> !own.equals(LogProtoUtils.toRaftConfiguration(members)))
-                        .isPresent();
-        return hasOthers ? Math.min(index, members.getIndex()) : index;
-    }
-
-    private void truncateIfContradicted(InstallSnapshotRequestProto request) throws IOException {
-        long index = contradictedIndex(request);
-        if (index != Long.MAX_VALUE && index > local.commitIndex()) {
-            truncation = local.truncate(index);
+        if (term >= 0 && term != snapshot.getTerm() && snapshot.getIndex() > local.commitIndex()) {
+            truncation = local.truncate(snapshot.getIndex());
         }
         try {
             // The installation would drop the truncation from the queue of Ratis.
@@ -296,11 +285,12 @@ final class ReplicationGate {
         LogEntryProto members = request.getLastRaftConfigurationLogEntryProto();
         long snapshotIndex = request.getSnapshotChunk().getTermIndex().getIndex();
         long own = local.membersIndex();
-        if (local.commitIndex() >= snapshotIndex
+        if (!request.getSnapshotChunk().getDone()
+                || local.commitIndex() >= snapshotIndex
                 || (own > members.getIndex() && local.termAt(own) == request.getLeaderTerm())) {
             return request.toBuilder().clearLastRaftConfigurationLogEntryProto().build();
         }
-        if (members.getIndex() > snapshotIndex && local.membersAt(snapshotIndex).isEmpty()) {
+        if (members.getIndex() > snapshotIndex && !local.hasMembersAt(snapshotIndex)) {
             // With their own index, Ratis would drop them when the entries after the snapshot arrive, and return to
             // the members from before the snapshot. No leader has other members at that index, because a snapshot
             // always ends with an entry of commands.

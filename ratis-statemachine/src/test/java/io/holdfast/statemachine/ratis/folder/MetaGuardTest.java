@@ -18,6 +18,8 @@ import org.assertj.core.api.AbstractThrowableAssert;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Checks changed files with term, vote and members. */
 class MetaGuardTest {
@@ -152,16 +154,17 @@ class MetaGuardTest {
         MetaGuard.check(folder, LOG);
     }
 
-    @Test
-    void older_members_may_replace_those_of_a_snapshot_that_was_not_installed() throws IOException {
-        writeConfiguration(configuration(15, "n1").toBuilder().setTerm(0).build());
+    @ParameterizedTest
+    @CsvSource({"20, 15, 15", "19, 15, 7", "20, 6, 7"})
+    void received_members_replace_older_ones_if_their_snapshot_was_installed(
+            long snapshot, long received, long expected) throws IOException {
         note();
-        writeConfiguration(configuration(6, "n1", "n2"));
+        ReceivedMembers.save(folder, 20, configuration(received, "n1"));
 
-        MetaGuard.check(folder, new LogCheck.Extent(0, 8, 3));
+        ReceivedMembers.recover(folder, snapshot);
 
-        LogCheck.Extent afterInstallation = new LogCheck.Extent(16, -1, 0);
-        assertThatThrownBy(() -> MetaGuard.check(folder, afterInstallation)).isInstanceOf(DamagedDataException.class);
+        MetaGuard.check(folder, LOG);
+        assertThat(ConfigurationFile.index(folder.configuration())).isEqualTo(expected);
     }
 
     /** A node that is killed soon after a start has such a file. */

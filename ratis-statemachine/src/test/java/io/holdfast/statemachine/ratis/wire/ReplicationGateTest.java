@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -21,7 +20,6 @@ import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionReplyProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
-import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.protocol.RaftServerProtocol;
 import org.apache.ratis.util.function.CheckedSupplier;
 import org.junit.jupiter.api.Test;
@@ -32,8 +30,9 @@ class ReplicationGateTest {
     private final CountDownLatch isWriting = new CountDownLatch(1);
     private final CountDownLatch disk = new CountDownLatch(1);
     private final ReplicationGate gate =
-            new ReplicationGate(new Ratis(), new EmptyLog(), new Forced(), () -> this.log.lastIndex());
+            new ReplicationGate(new Ratis(), new FakeLog(), new Forced(), () -> this.log.lastIndex());
     private StoredLog log = () -> Long.MAX_VALUE;
+    private long ownMembers = -1;
 
     private final class Ratis implements RaftServerProtocol {
         @Override
@@ -52,6 +51,10 @@ class ReplicationGateTest {
         public InstallSnapshotReplyProto installSnapshot(InstallSnapshotRequestProto request) {
             SnapshotChunkProto piece = request.getSnapshotChunk();
             calls.add(piece.getRequestId() + piece.getRequestIndex());
+            if (request.hasLastRaftConfigurationLogEntryProto()) {
+                calls.add("members "
+                        + request.getLastRaftConfigurationLogEntryProto().getIndex());
+            }
             return InstallSnapshotReplyProto.newBuilder()
                     .setRequestIndex(piece.getRequestIndex())
                     .setResult(InstallSnapshotResult.SUCCESS)
@@ -70,7 +73,7 @@ class ReplicationGateTest {
     }
 
     /** {@code LateRequestsIT} uses the real log. */
-    private static final class EmptyLog implements LocalLog {
+    private final class FakeLog implements LocalLog {
         @Override
         public <T> T withFixedTerm(CheckedSupplier<T, IOException> work) throws IOException {
             return work.get();
@@ -93,12 +96,12 @@ class ReplicationGateTest {
 
         @Override
         public long membersIndex() {
-            return -1;
+            return ownMembers;
         }
 
         @Override
         public long termAt(long index) {
-            return -1;
+            return index <= ownMembers ? 0 : -1;
         }
 
         @Override
@@ -108,17 +111,17 @@ class ReplicationGateTest {
 
         @Override
         public void useMembers(LogEntryProto entry) {
-            throw new AssertionError("the log is empty");
+            throw new AssertionError("no request of these tests contradicts the log");
         }
 
         @Override
         public CompletableFuture<?> truncate(long index) {
-            throw new AssertionError("the log is empty");
+            throw new AssertionError("no request of these tests contradicts the log");
         }
 
         @Override
-        public Optional<RaftConfiguration> membersAt(long index) {
-            return Optional.empty();
+        public boolean hasMembersAt(long index) {
+            return false;
         }
     }
 
@@ -126,6 +129,11 @@ class ReplicationGateTest {
         @Override
         public void forceLog() {
             calls.add("log forced");
+        }
+
+        @Override
+        public void saveMembers(long snapshotIndex, LogEntryProto members) {
+            calls.add("members " + members.getIndex() + " saved for " + snapshotIndex);
         }
 
         @Override
@@ -200,6 +208,30 @@ class ReplicationGateTest {
         gate.install(piece("b", 0, false));
 
         assertThat(calls).containsExactly("a0", "a1", "b0");
+    }
+
+    @Test
+    void members_are_saved_before_the_last_piece_and_get_at_most_the_index_of_the_snapshot() throws Exception {
+        gate.install(withMembers(piece("a", 0, false), 30));
+        gate.install(withMembers(piece("a", 1, true), 30));
+
+        assertThat(calls).containsExactly("a0", "members 0 saved for 0", "a1", "members 0", "snapshot forced");
+    }
+
+    @Test
+    void a_late_piece_of_the_present_leader_does_not_change_members_that_are_not_committed_yet() throws Exception {
+        ownMembers = 31;
+
+        gate.install(withMembers(piece("a", 0, true), 30));
+
+        assertThat(calls).containsExactly("a0", "snapshot forced");
+    }
+
+    private static InstallSnapshotRequestProto withMembers(InstallSnapshotRequestProto piece, long index) {
+        return piece.toBuilder()
+                .setLastRaftConfigurationLogEntryProto(
+                        LogEntryProto.newBuilder().setIndex(index))
+                .build();
     }
 
     private void append(int count) {
