@@ -11,6 +11,7 @@ import io.holdfast.statemachine.ratis.config.SnapshotPolicy;
 import io.holdfast.statemachine.ratis.config.SnapshotPolicy.ChangeCounts;
 import io.holdfast.statemachine.ratis.folder.GroupFolder;
 import io.holdfast.statemachine.ratis.folder.GroupFolderSync;
+import io.holdfast.statemachine.ratis.folder.ReceivedMembers;
 import io.holdfast.statemachine.ratis.folder.StartChecks;
 import io.holdfast.statemachine.ratis.identity.ClusterId;
 import io.holdfast.statemachine.ratis.identity.NodeIdentity;
@@ -212,6 +213,8 @@ public final class LockStateMachine extends BaseStateMachine {
             reloads.begin(getServer().join().getDivision(getGroupId()));
             opened.checkInstalled();
             loadTable(opened);
+            // This thread may have applied an older list of members after Ratis saved that of the snapshot.
+            ReceivedMembers.recover(GroupFolder.of(Objects.requireNonNull(config)), snapshots.index());
         } catch (IOException e) {
             throw stop("The snapshot from the leader cannot be used: " + e.getMessage(), e);
         }

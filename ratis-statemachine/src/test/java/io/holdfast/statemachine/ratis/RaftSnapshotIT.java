@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.holdfast.statemachine.disk.DamagedDataException;
 import io.holdfast.statemachine.ratis.config.SnapshotPolicy;
+import io.holdfast.statemachine.ratis.folder.ConfigurationFile;
 import io.holdfast.statemachine.ratis.folder.GroupFolder;
 import io.holdfast.statemachine.ratis.snapshot.SnapshotTaken;
 import io.holdfast.statemachine.snapshot.Checkpoint;
@@ -108,10 +109,19 @@ class RaftSnapshotIT {
         commit("missed", LOCKS);
         purge();
         commit("after", 5);
+        // The applying thread can spoil the members of the snapshot, because it also writes this file.
+        Path members = group(behind.id()).current().resolve(ConfigurationFile.FILE);
+        Recorder recorder = new Recorder();
+        recorder.replaced = table -> {
+            if (table.appliedIndex() > LOCKS) {
+                assertThat(members.toFile().delete()).isTrue();
+            }
+        };
 
-        replicas.start(behind.id());
+        replicas.start(replicas.config(behind.id()), recorder);
 
         String state = replicas.agreement();
+        assertThat(members).isNotEmptyFile();
         assertThat(state).isEqualTo(replicas.leader().state());
         assertThat(newest(behind.id()).index()).isPositive();
         // It continues as a normal member. Its next snapshot contains only later changes.

@@ -14,7 +14,7 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
  *
  * <p>The file has the log index of the snapshot in eight bytes, and then the content for the {@link ConfigurationFile}.
  */
-final class ReceivedMembers {
+public final class ReceivedMembers {
     private static final String FILE = "received-members";
 
     private ReceivedMembers() {}
@@ -29,8 +29,8 @@ final class ReceivedMembers {
                         .array());
     }
 
-    /** Replaces older members if the saved ones belong to this snapshot, which is the newest. Then deletes the file. */
-    static void recover(GroupFolder folder, long snapshotIndex) throws IOException {
+    /** Replaces older members if the saved ones belong to this snapshot, which is the newest. */
+    public static void recover(GroupFolder folder, long snapshotIndex) throws IOException {
         Path file = folder.root().resolve(FILE);
         if (Files.notExists(file)) {
             return;
@@ -38,13 +38,22 @@ final class ReceivedMembers {
         byte[] bytes = Files.readAllBytes(file);
         if (bytes.length > Long.BYTES && ByteBuffer.wrap(bytes).getLong() == snapshotIndex) {
             byte[] entry = Arrays.copyOfRange(bytes, Long.BYTES, bytes.length);
-            long received = ConfigurationFile.parse(file, entry).getIndex();
-            long present = ConfigurationFile.index(folder.configuration());
-            // MetaGuard repairs or refuses a file that cannot be read.
-            if (Files.notExists(folder.configuration()) || (present >= 0 && present < received)) {
+            if (needs(folder, ConfigurationFile.parse(file, entry).getIndex())) {
                 Folders.write(folder.configuration(), entry);
             }
         }
-        Files.delete(file);
+    }
+
+    private static boolean needs(GroupFolder folder, long receivedIndex) throws IOException {
+        Path file = folder.configuration();
+        if (Files.notExists(file) || Files.size(file) == 0) {
+            // A full disk leaves an empty file. MetaGuard repairs it if it has later members.
+            return MetaSeal.read(folder.root())
+                    .flatMap(MetaSeal::configuration)
+                    .filter(saved -> saved.index() > receivedIndex)
+                    .isEmpty();
+        }
+        long index = ConfigurationFile.index(file);
+        return index >= 0 && index < receivedIndex; // MetaGuard refuses a file that cannot be read
     }
 }

@@ -167,6 +167,16 @@ class MetaGuardTest {
         assertThat(ConfigurationFile.index(folder.configuration())).isEqualTo(expected);
     }
 
+    @Test
+    void received_members_replace_a_file_that_a_full_disk_has_emptied() throws IOException {
+        ReceivedMembers.save(folder, 20, configuration(15, "n1"));
+        Files.write(folder.configuration(), new byte[0]);
+
+        ReceivedMembers.recover(folder, 20);
+
+        assertThat(ConfigurationFile.index(folder.configuration())).isEqualTo(15);
+    }
+
     /** A node that is killed soon after a start has such a file. */
     @Test
     void older_members_are_valid_if_the_log_contains_all_later_ones() throws IOException {
