@@ -2,58 +2,56 @@ package io.holdfast.statemachine.ratis.folder;
 
 import io.holdfast.statemachine.disk.Folders;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 
 /**
- * The members that came with the last snapshot from a leader. Ratis installs a snapshot first, and saves its members
- * afterwards. After a crash in between, the next start takes them from this file.
- *
- * <p>The file has the log index of the snapshot in eight bytes, and then the content for the {@link ConfigurationFile}.
+ * The members that came with a snapshot from a leader, in one file for each snapshot. They repair the
+ * {@link ConfigurationFile}, which Ratis writes only after it has installed the snapshot, and which the applying thread
+ * can write at the same time.
  */
 public final class ReceivedMembers {
-    private static final String FILE = "received-members";
+    private static final String PREFIX = "received-members.";
+    private static final Pattern NAME = Pattern.compile(Pattern.quote(PREFIX) + "(\\d{1,18})");
 
     private ReceivedMembers() {}
 
     static void save(GroupFolder folder, long snapshotIndex, LogEntryProto members) throws IOException {
-        byte[] entry = members.toByteArray();
-        Folders.write(
-                folder.root().resolve(FILE),
-                ByteBuffer.allocate(Long.BYTES + entry.length)
-                        .putLong(snapshotIndex)
-                        .put(entry)
-                        .array());
+        Folders.write(folder.root().resolve(PREFIX + snapshotIndex), members.toByteArray());
     }
 
-    /** Replaces older members if the saved ones belong to this snapshot, which is the newest. */
+    /** Replaces older members by those of the newest snapshot, and deletes the files of earlier snapshots. */
     public static void recover(GroupFolder folder, long snapshotIndex) throws IOException {
-        Path file = folder.root().resolve(FILE);
-        if (Files.notExists(file)) {
-            return;
+        Path file = folder.root().resolve(PREFIX + snapshotIndex);
+        if (Files.exists(file)) {
+            byte[] members = Files.readAllBytes(file);
+            if (needs(folder, ConfigurationFile.parse(file, members).getIndex())) {
+                Folders.write(folder.configuration(), members);
+            }
         }
-        byte[] bytes = Files.readAllBytes(file);
-        if (bytes.length > Long.BYTES && ByteBuffer.wrap(bytes).getLong() == snapshotIndex) {
-            byte[] entry = Arrays.copyOfRange(bytes, Long.BYTES, bytes.length);
-            if (needs(folder, ConfigurationFile.parse(file, entry).getIndex())) {
-                Folders.write(folder.configuration(), entry);
+        try (Stream<Path> files = Files.list(folder.root())) {
+            for (Path other : files.toList()) {
+                Matcher name = NAME.matcher(other.getFileName().toString());
+                if (name.matches() && Long.parseLong(name.group(1)) < snapshotIndex) {
+                    Files.delete(other);
+                }
             }
         }
     }
 
     private static boolean needs(GroupFolder folder, long receivedIndex) throws IOException {
-        Path file = folder.configuration();
-        if (Files.notExists(file) || Files.size(file) == 0) {
-            // A full disk leaves an empty file. MetaGuard repairs it if it has later members.
-            return MetaSeal.read(folder.root())
-                    .flatMap(MetaSeal::configuration)
-                    .filter(saved -> saved.index() > receivedIndex)
-                    .isEmpty();
+        long index = ConfigurationFile.index(folder.configuration());
+        if (index >= 0) {
+            return index < receivedIndex;
         }
-        long index = ConfigurationFile.index(file);
-        return index >= 0 && index < receivedIndex; // MetaGuard refuses a file that cannot be read
+        // The file cannot be read. If it had later members, MetaGuard repairs or refuses it.
+        return MetaSeal.read(folder.root())
+                .flatMap(MetaSeal::configuration)
+                .filter(saved -> saved.index() > receivedIndex)
+                .isEmpty();
     }
 }

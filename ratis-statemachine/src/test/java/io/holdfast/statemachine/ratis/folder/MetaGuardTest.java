@@ -168,13 +168,17 @@ class MetaGuardTest {
     }
 
     @Test
-    void received_members_replace_a_file_that_a_full_disk_has_emptied() throws IOException {
+    void received_members_replace_an_unreadable_file_and_stay_until_a_later_snapshot_is_installed() throws IOException {
         ReceivedMembers.save(folder, 20, configuration(15, "n1"));
-        Files.write(folder.configuration(), new byte[0]);
+        ReceivedMembers.save(folder, 30, configuration(25, "n1"));
+        Files.writeString(folder.configuration(), "torn");
 
         ReceivedMembers.recover(folder, 20);
-
         assertThat(ConfigurationFile.index(folder.configuration())).isEqualTo(15);
+
+        ReceivedMembers.recover(folder, 30);
+        assertThat(ConfigurationFile.index(folder.configuration())).isEqualTo(25);
+        assertThat(folder.root().resolve("received-members.20")).doesNotExist();
     }
 
     /** A node that is killed soon after a start has such a file. */
