@@ -1,13 +1,19 @@
 package io.holdfast.statemachine.ratis.folder;
 
+import io.holdfast.statemachine.disk.DamagedDataException;
 import io.holdfast.statemachine.disk.Folders;
+import io.holdfast.statemachine.ratis.folder.MetaSeal.Fingerprint;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The members that came with a snapshot from a leader, in one file for each snapshot. They repair the
@@ -15,21 +21,40 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
  * can write at the same time.
  */
 public final class ReceivedMembers {
+    private static final Logger LOG = LoggerFactory.getLogger(ReceivedMembers.class);
+
     private static final String PREFIX = "received-members.";
     private static final Pattern NAME = Pattern.compile(Pattern.quote(PREFIX) + "(\\d{1,18})");
 
     private ReceivedMembers() {}
 
     static void save(GroupFolder folder, long snapshotIndex, LogEntryProto members) throws IOException {
-        Folders.write(folder.root().resolve(PREFIX + snapshotIndex), members.toByteArray());
+        Folders.write(folder.root().resolve(PREFIX + snapshotIndex), withChecksum(members.toByteArray()));
+    }
+
+    private static byte[] withChecksum(byte[] entry) {
+        return ByteBuffer.allocate(entry.length + Long.BYTES)
+                .put(entry)
+                .putLong(Fingerprint.checksum(entry))
+                .array();
+    }
+
+    private static byte[] read(Path file) throws IOException {
+        byte[] bytes = Files.readAllBytes(file);
+        byte[] entry = Arrays.copyOf(bytes, Math.max(0, bytes.length - Long.BYTES));
+        if (!Arrays.equals(bytes, withChecksum(entry))) {
+            throw new DamagedDataException(file, -1, "the content does not match its checksum");
+        }
+        return entry;
     }
 
     /** Replaces older members by those of the newest snapshot, and deletes the files of earlier snapshots. */
     public static void recover(GroupFolder folder, long snapshotIndex) throws IOException {
         Path file = folder.root().resolve(PREFIX + snapshotIndex);
         if (Files.exists(file)) {
-            byte[] members = Files.readAllBytes(file);
+            byte[] members = read(file);
             if (needs(folder, ConfigurationFile.parse(file, members).getIndex())) {
+                LOG.warn("{} is outdated or cannot be read. Replacing it by {}", folder.configuration(), file);
                 Folders.write(folder.configuration(), members);
             }
         }

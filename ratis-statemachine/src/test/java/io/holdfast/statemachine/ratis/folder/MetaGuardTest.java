@@ -181,6 +181,20 @@ class MetaGuardTest {
         assertThat(folder.root().resolve("received-members.20")).doesNotExist();
     }
 
+    @Test
+    void each_changed_byte_of_received_members_is_damage() throws IOException {
+        ReceivedMembers.save(folder, 20, configuration(6, "n1"));
+        Path file = folder.root().resolve("received-members.20");
+        byte[] saved = Files.readAllBytes(file);
+
+        for (int i = 0; i < saved.length; i++) {
+            byte[] damaged = saved.clone();
+            damaged[i] ^= 64;
+            Files.write(file, damaged);
+            assertThatThrownBy(() -> ReceivedMembers.recover(folder, 20)).isInstanceOf(DamagedDataException.class);
+        }
+    }
+
     /** A node that is killed soon after a start has such a file. */
     @Test
     void older_members_are_valid_if_the_log_contains_all_later_ones() throws IOException {
