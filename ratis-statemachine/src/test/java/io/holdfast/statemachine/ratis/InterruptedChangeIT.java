@@ -17,6 +17,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.ratis.proto.netty.NettyProtos.RaftNettyServerRequestProto;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.util.LifeCycle;
+import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -281,10 +282,20 @@ class InterruptedChangeIT {
     }
 
     private void pollUntil(Callable<Boolean> condition) {
-        await().atMost(PATIENCE).until(() -> {
-            replicas.all().stream().map(Replica::node).forEach(RaftNode::poll);
-            return condition.call();
-        });
+        try {
+            await().atMost(PATIENCE).until(() -> {
+                replicas.all().stream().map(Replica::node).forEach(RaftNode::poll);
+                return condition.call();
+            });
+        } catch (ConditionTimeoutException e) {
+            throw new AssertionError(
+                    replicas.all().stream()
+                            .map(it -> it.id() + " leads: " + it.recorder().leads() + ", "
+                                    + it.node().waiting() + ", " + it.recorder().fatal)
+                            .toList()
+                            .toString(),
+                    e);
+        }
     }
 
     private RaftServer.Division ratis(String id) throws IOException {
