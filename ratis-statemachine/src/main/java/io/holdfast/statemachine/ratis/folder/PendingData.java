@@ -37,7 +37,7 @@ public record PendingData(GroupFolder group, Path hidden) {
      * Deletes hidden data. This is safe if this node is not a member, because the members have all committed entries.
      */
     public void delete() throws IOException {
-        // After a crash, half of the files would look like damaged data.
+        // Rename the folder first, because a partly deleted one would look like damaged data after a crash.
         move(hidden, discarded());
         Folders.delete(discarded());
     }

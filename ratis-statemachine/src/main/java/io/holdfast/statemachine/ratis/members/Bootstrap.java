@@ -171,7 +171,7 @@ public final class Bootstrap implements AutoCloseable {
             return decision.withoutData(round);
         }
         if (copy.isComplete()) {
-            // Whatever the others say: a node that has not answered, or a late confirmation, can still add this node.
+            // A leader can still add this node because of this copy, even if no answer lists this node.
             return new Step.OpenData();
         }
         Step step = decision.withUnconfirmedData(round);

@@ -75,7 +75,7 @@ record ProbeRound(String self, Map<String, ProbeResult> results) {
                 .orElse("it has data from before the restore");
     }
 
-    /** {@return of the nodes that consider themselves the leader, that with the newest log} */
+    /** {@return a node that considers itself the leader. If several do, the newest log decides} */
     Optional<HasData> leader() {
         return informed().filter(HasData::isLeader).max(Comparator.comparing(HasData::last));
     }
