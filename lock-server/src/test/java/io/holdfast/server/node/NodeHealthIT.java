@@ -3,6 +3,7 @@ package io.holdfast.server.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.server.config.ConfigFile;
 import java.io.IOException;
 import java.net.URI;
@@ -131,6 +132,8 @@ class NodeHealthIT {
         Started started = new Started(
                 Node.start(ConfigFile.load(file), reason -> {}), HttpClient.newHttpClient(), "http://" + port);
         await().atMost(PATIENCE).until(() -> started.get("/readyz").contains("\"serving\":true"));
+        // A new cluster is ready a moment before its first command, without which it has no state to save.
+        await().atMost(PATIENCE).until(() -> started.metric("holdfast_feature_level") == FeatureLevel.NEWEST);
         return started;
     }
 
