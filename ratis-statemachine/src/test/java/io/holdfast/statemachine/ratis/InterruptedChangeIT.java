@@ -38,6 +38,7 @@ class InterruptedChangeIT {
     private RaftNode first;
     private RaftNodeConfig.Member second;
     private DistantPort port;
+    private volatile Object lastResult = "no change was requested";
 
     @BeforeEach
     void start() throws IOException {
@@ -153,7 +154,7 @@ class InterruptedChangeIT {
         replicas.start(port.config(ELECTION_TIMEOUT), new Recorder());
         replicas.awaitWaiting("n2", "it waits to be added");
         pollUntil(() -> {
-            var unused = first.addMember(second, ELECTION_TIMEOUT);
+            lastResult = first.addMember(second, ELECTION_TIMEOUT);
             return ratis("n2").getRaftConf().getCurrentPeers().size() == 2;
         });
         assertThat(ratis("n2").getInfo().getLifeCycleState()).isEqualTo(LifeCycle.State.STARTING);
@@ -180,7 +181,7 @@ class InterruptedChangeIT {
             return request.setLeaderTerm(0).clearEntries();
         };
         pollUntil(() -> {
-            var unused = first.addMember(second, ELECTION_TIMEOUT);
+            lastResult = first.addMember(second, ELECTION_TIMEOUT);
             return heartbeats.get() > 3;
         });
         assertThat(ratis("n2").getInfo().getLeaderId()).isNull();
@@ -194,7 +195,7 @@ class InterruptedChangeIT {
     void a_restart_keeps_a_copy_whose_confirmation_can_still_reach_the_leader() throws Exception {
         port.toLose.set(Integer.MAX_VALUE);
         pollUntil(() -> {
-            var unused = first.addMember(second, ELECTION_TIMEOUT);
+            lastResult = first.addMember(second, ELECTION_TIMEOUT);
             return Files.exists(replicas.config("n2").folder().resolve("copy-completed"));
         });
         port.isLost = RaftNettyServerRequestProto::hasAppendEntriesRequest;
@@ -248,7 +249,7 @@ class InterruptedChangeIT {
     private void add(RaftNodeConfig.Member member) {
         pollUntil(() -> {
             makeFirstLead();
-            var unused = first.addMember(member, ELECTION_TIMEOUT);
+            lastResult = first.addMember(member, ELECTION_TIMEOUT);
             return first.members().contains(member);
         });
     }
@@ -256,7 +257,7 @@ class InterruptedChangeIT {
     private void remove(RaftNodeConfig.Member member) {
         pollUntil(() -> {
             makeFirstLead();
-            var unused = first.removeMember(member.nodeId(), ELECTION_TIMEOUT);
+            lastResult = first.removeMember(member.nodeId(), ELECTION_TIMEOUT);
             return !first.members().contains(member);
         });
     }
@@ -290,10 +291,11 @@ class InterruptedChangeIT {
         } catch (ConditionTimeoutException e) {
             throw new AssertionError(
                     replicas.all().stream()
-                            .map(it -> it.id() + " leads: " + it.recorder().leads() + ", "
-                                    + it.node().waiting() + ", " + it.recorder().fatal)
-                            .toList()
-                            .toString(),
+                                    .map(it ->
+                                            it.id() + " leads: " + it.recorder().leads() + ", "
+                                                    + it.node().waiting() + ", " + it.recorder().fatal)
+                                    .toList()
+                            + "; " + lastResult,
                     e);
         }
     }
