@@ -220,7 +220,9 @@ final class ConsoleIT {
             browser.executeCdpCommand(
                     "Emulation.setEmulatedMedia",
                     Map.of("features", List.of(Map.of("name", "prefers-color-scheme", "value", scheme))));
-            for (View view : views) {
+            // The views share their colours, so only a nightly run checks each of them twice.
+            boolean checksAll = scheme.equals("dark") || Boolean.getBoolean("holdfast.nightly");
+            for (View view : checksAll ? views : views.subList(0, 2)) {
                 open("n1", view.address(), view.text());
                 screenshot(view.name() + "-" + scheme);
                 assertThat(violations()).as(view.name() + ", " + scheme).isEmpty();

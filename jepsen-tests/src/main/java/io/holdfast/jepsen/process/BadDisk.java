@@ -1,6 +1,7 @@
 package io.holdfast.jepsen.process;
 
 import static net.bytebuddy.matcher.ElementMatchers.named;
+import static net.bytebuddy.matcher.ElementMatchers.none;
 import static net.bytebuddy.matcher.ElementMatchers.takesArguments;
 
 import java.io.File;
@@ -80,6 +81,7 @@ public final class BadDisk {
     public static void premain(String arguments, Instrumentation instrumentation) {
         new AgentBuilder.Default(new ByteBuddy().with(TypeValidation.DISABLED))
                 .disableClassFormatChanges()
+                .ignore(none()) // the default filter would parse each class that the node loads
                 .with(AgentBuilder.Listener.StreamWriting.toSystemError().withErrorsOnly())
                 .type(named("org.apache.ratis.server.raftlog.segmented.BufferedWriteChannel"))
                 .transform((builder, type, loader, module, domain) ->

@@ -31,7 +31,6 @@ class FaultRunIT {
     @CsvSource({
         "LOCK, leader-kill partition-leader",
         "FENCED, client-pause lost-answers",
-        "SEMAPHORE, members snapshots client-kill",
         "HOLDERS, leader-kill client-cut",
         "ALL_PROTOCOLS, leader-kill partition-leader"
     })
@@ -44,6 +43,8 @@ class FaultRunIT {
     @ParameterizedTest
     @Tag("nightly")
     @CsvSource({
+        // OperatorProceduresIT, SnapshotCrashIT
+        "SEMAPHORE, members snapshots client-kill",
         // BadDiskIT, SimulationTest
         "LOCK, disk-stall peer-replies",
         "LOCK, disk-stall-kill",

@@ -2,6 +2,7 @@ package io.holdfast.jepsen.process;
 
 import static net.bytebuddy.matcher.ElementMatchers.named;
 import static net.bytebuddy.matcher.ElementMatchers.namedOneOf;
+import static net.bytebuddy.matcher.ElementMatchers.none;
 
 import java.lang.instrument.Instrumentation;
 import java.nio.file.Path;
@@ -65,6 +66,7 @@ public final class Pauses {
     public static void premain(String arguments, Instrumentation instrumentation) {
         AgentBuilder agent = new AgentBuilder.Default(new ByteBuddy().with(TypeValidation.DISABLED))
                 .disableClassFormatChanges()
+                .ignore(none()) // the default filter would parse each class that the node loads
                 .with(AgentBuilder.Listener.StreamWriting.toSystemError().withTransformationsOnly())
                 .with(AgentBuilder.Listener.StreamWriting.toSystemError().withErrorsOnly());
         for (Map.Entry<String, String[]> step : STEPS.entrySet()) {

@@ -115,20 +115,25 @@ class TraceCheckIT {
         assertThat(verdict.problems()).singleElement().asString().contains("elect", "n1");
     }
 
-    /** At the end of the trace, n3 is in term 3 and has applied entry 100. */
+    /** When it gets the piece, n2 is in term 3 and has applied entry 1. */
     @ParameterizedTest
-    @CsvSource({"1, 9999, false", "3, 100, false", "3, 9999, true"})
+    @CsvSource({"1, 9, false", "3, 1, false", "3, 9, true"})
     void members_are_taken_only_from_a_piece_of_the_present_leader_with_a_newer_state(
-            long term, long index, boolean isAllowed, @TempDir Path folder) throws IOException, InterruptedException {
-        Map<String, Path> traces = changed(folder, "", "", "");
-        Files.writeString(
-                traces.get("n3"),
-                "{\"at\":" + Long.MAX_VALUE + ",\"event\":\"take\",\"term\":" + term + ",\"entry\":["
-                        + (index == 100 ? 1 : 3) + "," + index
-                        + "],\"origin\":0,\"members\":[\"n1\",\"n2\"],\"previous\":[]}\n",
-                StandardOpenOption.APPEND);
+            String term, String index, boolean isAllowed, @TempDir Path folder)
+            throws IOException, InterruptedException {
+        String events = """
+                n2 {"at":1,"event":"vote","for":"n1","term":1,"entry":[0,-1],"own":[0,-1]}
+                n1 {"at":2,"event":"send","to":"n2","term":1,"log":[[0,-1],[1,0]]}
+                n2 {"at":3,"event":"vote","for":"n1","term":3,"entry":[1,0],"own":[0,-1]}
+                n1 {"at":4,"event":"send","to":"n2","term":3,"log":[[0,-1],[1,0],[3,1]]}
+                n2 {"at":5,"event":"confirm","term":3,"entry":[3,1],"disk":[3,1]}
+                n1 {"at":6,"event":"members","entry":[1,0],"members":["n1","n2"],"previous":[]}
+                n1 {"at":7,"event":"apply","entry":[3,1],"leaseTime":1,"holds":[]}
+                n2 {"at":8,"event":"apply","entry":[3,1],"leaseTime":1,"holds":[]}
+                n2 {"at":9,"event":"take","term":TERM,"entry":[3,INDEX],"origin":0,"members":["n1","n2"],"previous":[]}
+                """.replace("TERM", term).replace("INDEX", index);
 
-        assertThat(check.check(traces).problems())
+        assertThat(problems(events, folder))
                 .hasSize(isAllowed ? 0 : 1)
                 .allMatch(problem -> problem.contains("\"take\""));
     }

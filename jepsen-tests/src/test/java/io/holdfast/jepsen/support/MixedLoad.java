@@ -21,6 +21,9 @@ import java.util.stream.IntStream;
 
 /** A test load that uses all lock operations. */
 public final class MixedLoad {
+    /** Without a pause, the load takes all processor time, and a node needs much longer to start. */
+    private static final Duration THINK_TIME = Duration.ofMillis(Boolean.getBoolean("holdfast.nightly") ? 0 : 400);
+
     private MixedLoad() {}
 
     /** {@return a plan whose clients compete for four locks under short leases; prints its seed} */
@@ -37,7 +40,7 @@ public final class MixedLoad {
                 Duration.ofSeconds(1),
                 false,
                 Duration.ZERO,
-                Duration.ZERO);
+                THINK_TIME);
     }
 
     /** Half of the clients use the library, half use the protocol directly. */
