@@ -51,7 +51,7 @@ public final class Folders {
     /**
      * Replaces a file and syncs it to the disk. After a failure the file has either the old or the new content.
      *
-     * @param file the file, which need not exist
+     * @param file the file, which need not exist; no other thread may write it meanwhile
      * @param bytes its new content
      * @throws IOException if writing fails
      */

@@ -38,8 +38,11 @@ public enum SavedMembership {
                         () -> new DamagedDataException(file, -1, "the content is not one of " + List.of(values()))));
     }
 
+    /** Saves this value. Thread safe, because two threads can learn of a removal at once. */
     public void write(Path dataFolder) throws IOException {
-        Folders.write(file(dataFolder), (name() + "\n").getBytes(StandardCharsets.US_ASCII));
+        synchronized (SavedMembership.class) {
+            Folders.write(file(dataFolder), (name() + "\n").getBytes(StandardCharsets.US_ASCII));
+        }
     }
 
     private static Path file(Path dataFolder) {
