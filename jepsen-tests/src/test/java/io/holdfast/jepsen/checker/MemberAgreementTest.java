@@ -38,7 +38,7 @@ class MemberAgreementTest {
 
         assertThat(problems())
                 .containsExactly("n1 had the members [n1, n2, n3] and n2 had [n1, n2] while both applied the log"
-                        + " entries 100 to 149");
+                        + " entries 150 to 199");
     }
 
     @Test
@@ -46,6 +46,34 @@ class MemberAgreementTest {
         round(100, NEW, 20, OLD);
         round(150, NEW, 90, OLD);
         round(200, NEW, 200, NEW);
+
+        assertThat(problems()).isEmpty();
+    }
+
+    @Test
+    void a_late_answer_can_have_members_from_after_the_other_answers() {
+        round(100, OLD, 20, NEW);
+        round(150, OLD, 90, NEW);
+        round(150, OLD, 200, NEW);
+
+        assertThat(problems()).isEmpty();
+    }
+
+    @Test
+    void two_nodes_that_are_behind_can_differ_until_they_reach_the_change() {
+        round(10, NEW, 10, OLD);
+        round(50, NEW, 50, OLD);
+        round(150, NEW, 150, OLD);
+        seen.add(new SeenMembers(1, "n3", 200, NEW));
+
+        assertThat(problems()).isEmpty();
+    }
+
+    @Test
+    void a_change_can_follow_all_entries_that_are_in_flight() {
+        round(100, NEW, 100, OLD);
+        round(100, NEW, 100, OLD);
+        round(116, NEW, 116, OLD);
 
         assertThat(problems()).isEmpty();
     }
