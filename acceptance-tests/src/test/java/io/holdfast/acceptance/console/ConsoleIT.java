@@ -23,6 +23,7 @@ import io.holdfast.jepsen.process.RealCluster;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URLEncoder;
@@ -241,8 +242,13 @@ final class ConsoleIT {
         try {
             for (int i = 0; i < 5_000; i++) {
                 String[] address = ports.get(i % ports.size()).split(":", -1);
-                Socket socket = new Socket(address[0], Integer.parseInt(address[1]));
+                Socket socket = new Socket();
                 sockets.add(socket);
+                if (i == 7) {
+                    // Otherwise a connection to another node can get the holder's port, and shows its lock too.
+                    socket.bind(null);
+                }
+                socket.connect(new InetSocketAddress(address[0], Integer.parseInt(address[1])));
                 send(socket, "CLIENT SETNAME " + (i == 7 ? "<img/src=x><i>cart</i>" : "cart-" + i));
             }
             send(sockets.get(7), "SET carts/7 a PX 600000");
