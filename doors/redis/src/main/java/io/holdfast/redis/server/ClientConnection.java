@@ -131,7 +131,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
             int maxRequestBytes, CommandSubmitter commands, Subscriptions subscriptions, ConnectionLimits limits) {
         this.limits = limits;
         this.id = limits.activity().id().orElseGet(LAST_ID::incrementAndGet);
-        this.replies = new ReplyQueue(limits);
+        this.replies = new ReplyQueue(limits, this::advance);
         this.pushes = new PushQueue(limits, this::advance);
         this.commands = commands;
         this.subscriptions = subscriptions;
@@ -205,7 +205,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
         isAdvanceDue = false;
         do {
             runInbox();
-            sendReplies();
+            replies.send(context(), version);
         } while (canRun());
         // Reported once for each round, because the count is shared with other connections.
         long heldBytes = commandBytes + transaction.bytes() + channels.bytes() + name.length();
@@ -274,7 +274,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
         } else if (decision == Delivery.SEND && !closing) {
             replies.push(message);
             if (replies.isWorthSending()) {
-                sendReplies();
+                replies.sendChunk(context(), version);
             }
         }
     }
@@ -317,10 +317,6 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
         replies.addLast(reply);
         closing = true;
         context().channel().config().setAutoRead(false);
-    }
-
-    private void sendReplies() {
-        replies.send(context(), version);
     }
 
     void close() {

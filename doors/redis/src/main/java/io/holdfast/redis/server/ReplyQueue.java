@@ -38,10 +38,12 @@ final class ReplyQueue {
     private static final int COLLECTED_BYTES = 2 << 10;
 
     private final ConnectionLimits limits;
+    private final Runnable onSlice;
     private final Deque<PendingReply> pending = new ArrayDeque<>();
     private int window = FIRST_WINDOW;
     private int unknown;
     private long knownBytes;
+    private boolean isSliceDue;
 
     /** A reply that may not be known yet. */
     final class PendingReply {
@@ -72,8 +74,10 @@ final class ReplyQueue {
         }
     }
 
-    ReplyQueue(ConnectionLimits limits) {
+    /** Creates an empty queue. It runs {@code onSlice} when {@link #send} can continue. */
+    ReplyQueue(ConnectionLimits limits, Runnable onSlice) {
         this.limits = limits;
+        this.onSlice = onSlice;
     }
 
     int size() {
@@ -121,36 +125,51 @@ final class ReplyQueue {
         pending.getLast().closesConnection = true;
     }
 
-    /** Sends the replies that are known, up to the first that is not, as fast as the client reads them. */
+    /**
+     * Sends the replies that are known, up to the first that is not, with one chunk in each time slice. If a client
+     * reads as fast as TLS encrypts, a full socket never interrupts this work, and renewals would wait (invariant I11).
+     */
     void send(ChannelHandlerContext context, int version) {
-        boolean written = false;
-        while (isNextKnown() && context.channel().isWritable()) {
-            ByteBuf output = context.alloc().buffer();
-            boolean close = false;
-            long freed = 0;
-            while (!close && isNextKnown() && output.readableBytes() < OUTPUT_CHUNK) {
-                PendingReply next = pending.remove();
-                RedisReply reply = Objects.requireNonNull(next.reply);
-                if (next.isPush && reply instanceof RedisReply.Array array) {
-                    ReplyWriter.writePush(output, array.items(), version);
-                } else {
-                    ReplyWriter.write(output, reply, version);
-                }
-                freed += next.bytes;
-                close = next.closesConnection;
-            }
-            knownBytes -= freed;
-            long unsent = output.capacity();
-            limits.add(unsent - freed);
-            ChannelFuture sent = context.write(output).addListener(done -> limits.add(-unsent));
-            written = true;
-            if (close) {
-                sent.addListener(ChannelFutureListener.CLOSE);
-            }
+        if (!isSliceDue) {
+            sendChunk(context, version);
         }
-        if (written) {
-            context.flush();
+    }
+
+    /** Sends the next chunk if the client has room for it, also if a time slice is due. */
+    void sendChunk(ChannelHandlerContext context, int version) {
+        if (!isNextKnown() || !context.channel().isWritable()) {
+            return;
         }
+        ByteBuf output = context.alloc().buffer();
+        boolean close = false;
+        long freed = 0;
+        while (!close && isNextKnown() && output.readableBytes() < OUTPUT_CHUNK) {
+            PendingReply next = pending.remove();
+            RedisReply reply = Objects.requireNonNull(next.reply);
+            if (next.isPush && reply instanceof RedisReply.Array array) {
+                ReplyWriter.writePush(output, array.items(), version);
+            } else {
+                ReplyWriter.write(output, reply, version);
+            }
+            freed += next.bytes;
+            close = next.closesConnection;
+        }
+        knownBytes -= freed;
+        long unsent = output.capacity();
+        limits.add(unsent - freed);
+        // Before the write, because Netty can report new room, and so call send, from within it.
+        if (isNextKnown() && !isSliceDue) {
+            isSliceDue = true;
+            limits.inTimeSlice(context.executor(), () -> {
+                isSliceDue = false;
+                onSlice.run();
+            });
+        }
+        ChannelFuture sent = context.write(output).addListener(done -> limits.add(-unsent));
+        if (close) {
+            sent.addListener(ChannelFutureListener.CLOSE);
+        }
+        context.flush();
     }
 
     private boolean isNextKnown() {

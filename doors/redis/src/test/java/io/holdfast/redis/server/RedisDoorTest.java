@@ -3,6 +3,7 @@ package io.holdfast.redis.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.holdfast.door.ConnectionLimits;
 import io.holdfast.door.NodeMemory;
 import io.holdfast.redis.RespConnection;
 import io.holdfast.redis.value.RedisReply;
@@ -12,11 +13,14 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -184,6 +188,44 @@ class RedisDoorTest {
         assertThat(waiter.<ByteBuf>readOutbound().toString(StandardCharsets.US_ASCII))
                 .isEqualTo(":2\r\n");
         assertThat(subscriptions.hasLockWaits()).isFalse();
+    }
+
+    @Test
+    void large_replies_for_a_fast_reader_are_sent_in_time_slices() {
+        Queue<Runnable> slices = new ArrayDeque<>();
+        NodeMemory.Account account = TestServer.unlimited().buffers();
+        ConnectionLimits limits = new ConnectionLimits() {
+            @Override
+            public NodeMemory.Account buffers() {
+                return account;
+            }
+
+            @Override
+            public void inTimeSlice(Executor thread, Runnable task) {
+                slices.add(task);
+            }
+        };
+        String value = "x".repeat(60_000);
+        InMemoryCommands commands = new InMemoryCommands(subscriptions);
+        commands.submit(List.of("SET", "large", value));
+        EmbeddedChannel reader = new EmbeddedChannel();
+        RedisConnections.addHandlers(reader, 1 << 20, limits, commands, subscriptions);
+        slices.add(() -> reader.writeInbound(
+                Unpooled.copiedBuffer("GET large\r\n".repeat(100) + "QUIT\r\n", StandardCharsets.US_ASCII)));
+
+        StringBuilder received = new StringBuilder();
+        while (!slices.isEmpty()) {
+            int before = received.length();
+            slices.remove().run();
+            reader.runPendingTasks();
+            reader.outboundMessages()
+                    .forEach(it -> received.append(((ByteBuf) it).toString(StandardCharsets.US_ASCII)));
+            reader.releaseOutbound();
+            assertThat(received.length() - before).as("bytes in one slice").isLessThan(256 << 10);
+        }
+
+        assertThat(received.toString().replace(value, "x")).isEqualTo("$60000\r\nx\r\n".repeat(100) + "+OK\r\n");
+        assertThat(reader.isOpen()).isFalse();
     }
 
     @Test
