@@ -22,6 +22,8 @@ import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
+import org.junit.jupiter.api.parallel.Resources;
 
 /** The packages, unpacked and used outside the checkout. */
 class PackagesIT {
@@ -116,6 +118,7 @@ class PackagesIT {
 
     @Test
     @Tag("nightly") // trains for a minute
+    @ResourceLock(Resources.GLOBAL) // the training has the lowest priority, so other tests would starve it
     void the_image_creates_its_aot_cache() throws Exception {
         assumeTrue(Runtime.version().feature() >= 25, "needs JDK 25");
 
