@@ -49,6 +49,7 @@ final class ReplyQueue {
     final class PendingReply {
         private @Nullable RedisReply reply;
         private long bytes;
+        private boolean wasSubmitted;
         private boolean isPush;
         private boolean closesConnection;
 
@@ -56,6 +57,7 @@ final class ReplyQueue {
         void set(RedisReply result) {
             // Only a full window has shown that the client needs a larger one.
             int wanted = pending.size() >= window / 2 ? window + 1 : window;
+            wasSubmitted = true;
             unknown--;
             limits.add(-UNDER_WAY_BYTES);
             keep(result);
@@ -128,20 +130,24 @@ final class ReplyQueue {
     /**
      * Sends the replies that are known, up to the first that is not, with one chunk in each time slice. If a client
      * reads as fast as TLS encrypts, a full socket never interrupts this work, and renewals would wait (invariant I11).
+     *
+     * <p>Only replies to submitted commands start such a pause. Thousands of waiting confirmations would make a
+     * subscriber look slow.
      */
     void send(ChannelHandlerContext context, int version) {
-        if (!isSliceDue) {
+        while (!isSliceDue && canSend(context)) {
             sendChunk(context, version);
         }
     }
 
     /** Sends the next chunk if the client has room for it, also if a time slice is due. */
     void sendChunk(ChannelHandlerContext context, int version) {
-        if (!isNextKnown() || !context.channel().isWritable()) {
+        if (!canSend(context)) {
             return;
         }
         ByteBuf output = context.alloc().buffer();
         boolean close = false;
+        boolean hasData = false;
         long freed = 0;
         while (!close && isNextKnown() && output.readableBytes() < OUTPUT_CHUNK) {
             PendingReply next = pending.remove();
@@ -152,13 +158,14 @@ final class ReplyQueue {
                 ReplyWriter.write(output, reply, version);
             }
             freed += next.bytes;
+            hasData |= next.wasSubmitted;
             close = next.closesConnection;
         }
         knownBytes -= freed;
         long unsent = output.capacity();
         limits.add(unsent - freed);
         // Before the write, because Netty can report new room, and so call send, from within it.
-        if (isNextKnown() && !isSliceDue) {
+        if (isNextKnown() && hasData && !isSliceDue) {
             isSliceDue = true;
             limits.inTimeSlice(context.executor(), () -> {
                 isSliceDue = false;
@@ -170,6 +177,10 @@ final class ReplyQueue {
             sent.addListener(ChannelFutureListener.CLOSE);
         }
         context.flush();
+    }
+
+    private boolean canSend(ChannelHandlerContext context) {
+        return isNextKnown() && context.channel().isWritable();
     }
 
     private boolean isNextKnown() {

@@ -23,6 +23,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -193,23 +194,11 @@ class RedisDoorTest {
     @Test
     void large_replies_for_a_fast_reader_are_sent_in_time_slices() {
         Queue<Runnable> slices = new ArrayDeque<>();
-        NodeMemory.Account account = TestServer.unlimited().buffers();
-        ConnectionLimits limits = new ConnectionLimits() {
-            @Override
-            public NodeMemory.Account buffers() {
-                return account;
-            }
-
-            @Override
-            public void inTimeSlice(Executor thread, Runnable task) {
-                slices.add(task);
-            }
-        };
         String value = "x".repeat(60_000);
         InMemoryCommands commands = new InMemoryCommands(subscriptions);
         commands.submit(List.of("SET", "large", value));
         EmbeddedChannel reader = new EmbeddedChannel();
-        RedisConnections.addHandlers(reader, 1 << 20, limits, commands, subscriptions);
+        RedisConnections.addHandlers(reader, 1 << 20, collecting(slices), commands, subscriptions);
         slices.add(() -> reader.writeInbound(
                 Unpooled.copiedBuffer("GET large\r\n".repeat(100) + "QUIT\r\n", StandardCharsets.US_ASCII)));
 
@@ -226,6 +215,41 @@ class RedisDoorTest {
 
         assertThat(received.toString().replace(value, "x")).isEqualTo("$60000\r\nx\r\n".repeat(100) + "+OK\r\n");
         assertThat(reader.isOpen()).isFalse();
+    }
+
+    @Test
+    void confirmations_wait_for_no_time_slice() {
+        EmbeddedChannel subscriber = new EmbeddedChannel();
+        RedisConnections.addHandlers(
+                subscriber,
+                1 << 20,
+                collecting(new ArrayDeque<>()),
+                new InMemoryCommands(subscriptions),
+                subscriptions);
+        String names = IntStream.range(0, 4_500).mapToObj(i -> " c" + i).collect(Collectors.joining());
+
+        subscriber.writeInbound(Unpooled.copiedBuffer("SUBSCRIBE" + names + "\r\n", StandardCharsets.US_ASCII));
+
+        assertThat(subscriber.outboundMessages().stream().map(it -> ((ByteBuf) it).toString(StandardCharsets.US_ASCII)))
+                .last()
+                .asString()
+                .endsWith("c4499\r\n:4500\r\n");
+        subscriber.finishAndReleaseAll();
+    }
+
+    private static ConnectionLimits collecting(Queue<Runnable> slices) {
+        NodeMemory.Account account = TestServer.unlimited().buffers();
+        return new ConnectionLimits() {
+            @Override
+            public NodeMemory.Account buffers() {
+                return account;
+            }
+
+            @Override
+            public void inTimeSlice(Executor thread, Runnable task) {
+                slices.add(task);
+            }
+        };
     }
 
     @Test
