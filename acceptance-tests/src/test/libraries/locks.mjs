@@ -28,7 +28,9 @@ const cases = {
   async bottleneck() {
     const options = { id: name, maxConcurrent: 1, reservoir: 100, datastore: "ioredis", Redis, timeout: 600000 };
     const limiters = nodes.map((clientOptions) => new Bottleneck({ ...options, clientOptions }));
-    limiters.forEach((limiter) => limiter.on("error", assert.ifError));
+    // Bottleneck passes an exception of this listener to the listener again, without end.
+    const fail = (error) => process.nextTick(assert.ifError, error);
+    limiters.forEach((limiter) => limiter.on("error", fail));
     await Promise.all(limiters.map((limiter) => limiter.ready()));
 
     assert.equal(await mostAtOnce(limiters, (limiter, job) => limiter.schedule({ expiration: 600000 }, job)), 1);
