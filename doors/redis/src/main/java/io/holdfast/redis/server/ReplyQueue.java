@@ -131,8 +131,8 @@ final class ReplyQueue {
      * Sends the replies that are known, up to the first that is not, with one chunk in each time slice. If a client
      * reads as fast as TLS encrypts, a full socket never interrupts this work, and renewals would wait (invariant I11).
      *
-     * <p>Only replies to submitted commands start such a pause. Thousands of waiting confirmations would make a
-     * subscriber look slow.
+     * <p>Only replies to commands on data need time slices. Thousands of waiting confirmations would make a subscriber
+     * look slow.
      */
     void send(ChannelHandlerContext context, int version) {
         while (!isSliceDue && canSend(context)) {
