@@ -244,7 +244,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
     }
 
     private boolean canRun() {
-        return !blocked && !closing && !inbox.isEmpty() && replies.hasRoom();
+        return !blocked && !closing && !inbox.isEmpty() && replies.hasRoom(context());
     }
 
     // ---- replies ----
@@ -267,7 +267,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
 
     private void send(RedisReply message, Supplier<Delivery> delivery) {
         // A subscriber that falls behind is closed: after a skipped message it could wait for ever.
-        boolean isReading = context().channel().isWritable() && replies.size() <= 2 * ReplyQueue.MAX_PENDING;
+        boolean isReading = replies.hasRoomForMessage(context());
         Delivery decision = commands.isAuthenticated() ? delivery.get() : Delivery.CLOSE;
         if (decision == Delivery.CLOSE || (decision == Delivery.SEND && !isReading)) {
             close();

@@ -31,6 +31,9 @@ final class ReplyQueue {
     /** No further command runs while the known replies have this many bytes. */
     private static final long MAX_KNOWN_BYTES = 4L << 20;
 
+    /** The expected size of the replies to all commands under way. They can arrive before the next time slice. */
+    private static final long WINDOW_BYTES = 1L << 20;
+
     /** Bytes after which a buffer with replies is sent. */
     private static final int OUTPUT_CHUNK = 64 << 10;
 
@@ -61,7 +64,7 @@ final class ReplyQueue {
             unknown--;
             limits.add(-UNDER_WAY_BYTES);
             keep(result);
-            window = Math.clamp(MAX_KNOWN_BYTES / bytes, 1, Math.min(wanted, MAX_PENDING));
+            window = Math.clamp(WINDOW_BYTES / bytes, 1, Math.min(wanted, MAX_PENDING));
         }
 
         private void keep(RedisReply result) {
@@ -87,10 +90,18 @@ final class ReplyQueue {
     }
 
     /** {@return whether another command can run} */
-    boolean hasRoom() {
-        return pending.size() < MAX_PENDING
+    boolean hasRoom(ChannelHandlerContext context) {
+        // Replies that wait only for the node must not grow until the limit of memory closes the connection.
+        boolean isNodeBehind = knownBytes >= OUTPUT_CHUNK && canSend(context);
+        return !isNodeBehind
+                && pending.size() < MAX_PENDING
                 && unknown < (limits.exceedsFairShare() ? 1 : window)
                 && knownBytes < MAX_KNOWN_BYTES;
+    }
+
+    /** {@return whether a message can be added} Replies that wait only for a time slice do not prevent that. */
+    boolean hasRoomForMessage(ChannelHandlerContext context) {
+        return context.channel().isWritable() && (pending.size() <= 2 * MAX_PENDING || isNextKnown());
     }
 
     /** {@return whether the known replies should not wait for further ones} */
@@ -131,8 +142,8 @@ final class ReplyQueue {
      * Sends the replies that are known, up to the first that is not, with one chunk in each time slice. If a client
      * reads as fast as TLS encrypts, a full socket never interrupts this work, and renewals would wait (invariant I11).
      *
-     * <p>Only replies to commands on data need time slices. Thousands of waiting confirmations would make a subscriber
-     * look slow.
+     * <p>Only replies to commands on data need time slices. The others are sent at once, so that a client which closes
+     * its sending side still gets them.
      */
     void send(ChannelHandlerContext context, int version) {
         while (!isSliceDue && canSend(context)) {
@@ -165,7 +176,7 @@ final class ReplyQueue {
         long unsent = output.capacity();
         limits.add(unsent - freed);
         // Before the write, because Netty can report new room, and so call send, from within it.
-        if (isNextKnown() && hasData && !isSliceDue) {
+        if (hasData && output.readableBytes() >= OUTPUT_CHUNK && !isSliceDue) {
             isSliceDue = true;
             limits.inTimeSlice(context.executor(), () -> {
                 isSliceDue = false;

@@ -237,6 +237,59 @@ class RedisDoorTest {
         subscriber.finishAndReleaseAll();
     }
 
+    @Test
+    void replies_that_wait_for_time_slices_need_little_memory() {
+        Queue<Runnable> slices = new ArrayDeque<>();
+        Queue<CompletableFuture<RedisReply>> underWay = new ArrayDeque<>();
+        CommandSubmitter commands = command -> {
+            CompletableFuture<RedisReply> reply = new CompletableFuture<>();
+            underWay.add(reply);
+            return reply;
+        };
+        ConnectionLimits limits = collecting(slices);
+        EmbeddedChannel reader = new EmbeddedChannel();
+        RedisConnections.addHandlers(reader, 1 << 20, limits, commands, subscriptions);
+        reader.writeInbound(Unpooled.copiedBuffer("GET large\r\n".repeat(300) + "QUIT\r\n", StandardCharsets.US_ASCII));
+
+        // The cluster answers faster than the connection gets time slices.
+        while (!underWay.isEmpty() || !slices.isEmpty()) {
+            if (underWay.isEmpty()) {
+                slices.remove().run();
+            } else {
+                underWay.remove().complete(new RedisReply.Bulk("x".repeat(60_000)));
+            }
+            reader.runPendingTasks();
+            reader.releaseOutbound();
+            assertThat(limits.buffers().held()).isLessThan(1_500_000);
+        }
+
+        assertThat(reader.isOpen()).as("open after QUIT").isFalse();
+    }
+
+    @Test
+    void a_subscriber_whose_replies_wait_for_a_time_slice_stays_open() {
+        Queue<Runnable> slices = new ArrayDeque<>();
+        CompletableFuture<RedisReply> value = new CompletableFuture<>();
+        EmbeddedChannel subscriber = new EmbeddedChannel();
+        RedisConnections.addHandlers(subscriber, 1 << 20, collecting(slices), command -> value, subscriptions);
+        String names = IntStream.range(0, 3_000).mapToObj(i -> " c" + i).collect(Collectors.joining());
+        subscriber.writeInbound(
+                Unpooled.copiedBuffer("GET large\r\nSUBSCRIBE" + names + "\r\n", StandardCharsets.US_ASCII));
+
+        value.complete(new RedisReply.Bulk("x".repeat(100_000)));
+        subscriptions.publish("c0", "news");
+        while (!slices.isEmpty()) {
+            slices.remove().run();
+        }
+
+        assertThat(subscriber.isOpen()).isTrue();
+        assertThat(subscriber.outboundMessages().stream().map(it -> ((ByteBuf) it).toString(StandardCharsets.US_ASCII)))
+                .last()
+                .asString()
+                .endsWith("news\r\n");
+        subscriber.finishAndReleaseAll();
+    }
+
     private static ConnectionLimits collecting(Queue<Runnable> slices) {
         NodeMemory.Account account = TestServer.unlimited().buffers();
         return new ConnectionLimits() {
