@@ -49,6 +49,9 @@ public final class LongRun implements AutoCloseable {
     /** Whether n3 is being restarted, or n1 has not taken over from it yet. The threads of the clients read this. */
     private volatile boolean isRestarting;
 
+    /** Later errors come from stopping the clients. They must not follow the result, which is the last line. */
+    private volatile boolean hasEnded;
+
     /**
      * What a run has measured.
      *
@@ -113,6 +116,7 @@ public final class LongRun implements AutoCloseable {
             lead(leader);
             isRestarting = false;
         }
+        hasEnded = true;
         problems.addAll(cluster.complaints());
         return result();
     }
@@ -120,7 +124,7 @@ public final class LongRun implements AutoCloseable {
     private void countError(String error) {
         if (isRestarting) {
             failedInRestarts.incrementAndGet();
-        } else {
+        } else if (!hasEnded) {
             failedOtherwise.incrementAndGet();
             progress.accept("error of " + error);
         }
