@@ -13,6 +13,7 @@ import io.holdfast.statemachine.ratis.folder.GroupFolder;
 import io.holdfast.statemachine.ratis.folder.GroupFolderSync;
 import io.holdfast.statemachine.ratis.folder.ReceivedMembers;
 import io.holdfast.statemachine.ratis.folder.StartChecks;
+import io.holdfast.statemachine.ratis.folder.Truncation;
 import io.holdfast.statemachine.ratis.identity.ClusterId;
 import io.holdfast.statemachine.ratis.identity.NodeIdentity;
 import io.holdfast.statemachine.ratis.snapshot.RatisSnapshots;
@@ -374,6 +375,11 @@ public final class LockStateMachine extends BaseStateMachine {
                 throw new UncheckedIOException(e);
             }
         }
+    }
+
+    @Override
+    public CompletableFuture<@Nullable Void> truncate(long logIndex) {
+        return new Truncation(GroupFolder.of(Objects.requireNonNull(config)).current(), logIndex).begin();
     }
 
     @Override

@@ -10,6 +10,7 @@ import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
 import io.holdfast.statemachine.ratis.config.RaftSettings;
 import io.holdfast.statemachine.ratis.folder.ConfigurationFile;
 import io.holdfast.statemachine.ratis.folder.GroupFolder;
+import io.holdfast.statemachine.ratis.folder.StartChecks;
 import io.holdfast.statemachine.ratis.wire.PeerConnection;
 import io.holdfast.statemachine.ratis.wire.PeerTls;
 import io.holdfast.statemachine.ratis.wire.RefusedException;
@@ -134,6 +135,34 @@ class LateRequestsIT {
         append("n2", 5, 1, members(5, 0, "n1", "n2"), members(5, 1, "n2", "n4"));
 
         assertThat(memberIds()).containsExactly(ID, "n2", "n4");
+    }
+
+    @Test
+    void the_mark_of_a_truncation_is_gone_when_new_entries_are_confirmed() throws IOException {
+        append("n1", 4, -1, members(4, 0, "n1", "n2"));
+
+        assertThat(append("n2", 5, -1, members(5, 0, "n1", "n2")).getResult()).isEqualTo(AppendResult.SUCCESS);
+
+        assertThat(GroupFolder.of(config).current()).isDirectoryNotContaining("glob:**/truncating.*");
+    }
+
+    @Test
+    void a_node_starts_after_an_interrupted_truncation() throws IOException {
+        Path current = GroupFolder.of(config).current();
+        append("n1", 4, -1, members(3, 0, "n1", "n2"), members(3, 1, "n1"), members(4, 2, "n1"));
+        long size = Files.size(current.resolve("log_0-1"));
+        // Ratis shortens the file, and then stops because its new name is in use.
+        Path obstacle = Files.createFile(current.resolve("log_0-0"));
+        assertThatThrownBy(() -> install(piece("n2", 6, 1, members(0, 0, "n1", "n2"))))
+                .isInstanceOf(IOException.class);
+        await().atMost(PATIENCE).until(() -> Files.size(current.resolve("log_0-1")) < size);
+        node.close();
+        Files.delete(obstacle);
+
+        StartChecks.check(config);
+        startFollower();
+
+        assertThat(memberIds()).containsExactly(ID, "n1", "n2");
     }
 
     @ParameterizedTest

@@ -20,8 +20,8 @@ import org.slf4j.LoggerFactory;
  * would refuse files that a crash can leave behind.
  *
  * <p>Each record must match its checksum, and the log indexes must be consecutive in all files. An incomplete record at
- * the end of the log is removed: a crash interrupted its writing, and it was never confirmed. Everything else is
- * reported as damage.
+ * the end of the log is removed: a crash interrupted its writing, and it was never confirmed. An interrupted
+ * {@link Truncation} is finished. Everything else is reported as damage.
  *
  * <p>One kind of damage cannot be detected: records that are missing at the end of the log without a trace, because the
  * last file was cut between two records or deleted.
@@ -61,7 +61,24 @@ public final class LogCheck {
      * @throws IOException if a file cannot be read or written
      */
     public static Extent check(Path current, long snapshotIndex) throws IOException {
-        return new LogCheck(current, snapshotIndex).check();
+        List<Truncation> interrupted = Truncation.in(current);
+        Extent extent;
+        try {
+            // A valid log stays as it is, because an older version ignores the marks and can have added entries.
+            extent = new LogCheck(current, snapshotIndex).check();
+        } catch (DamagedDataException damage) {
+            // Confirmed entries can also follow a snapshot that has replaced the marked entry.
+            interrupted.stream()
+                    .filter(it -> it.index() > snapshotIndex)
+                    .findFirst()
+                    .orElseThrow(() -> damage)
+                    .finish();
+            extent = new LogCheck(current, snapshotIndex).check();
+        }
+        for (Truncation truncation : interrupted) {
+            truncation.end();
+        }
+        return extent;
     }
 
     private Extent check() throws IOException {

@@ -25,6 +25,11 @@ public record SegmentFile(Path path, long start, long end) {
         return end < 0;
     }
 
+    /** {@return the path that this file has when it is closed, and ends with this log index} */
+    Path closedAt(long lastIndex) {
+        return path.resolveSibling("log_" + start + "-" + lastIndex);
+    }
+
     /**
      * Lists the log files.
      *
