@@ -72,13 +72,14 @@ class LateRequestsIT {
     Path folder;
 
     private RaftNodeConfig config;
+    private Recorder recorder;
     private RaftNode node;
     private RaftServer ratis;
 
     @BeforeEach
     void startFollower() throws IOException {
         config = Replicas.withLongElectionTimeout(Replicas.config("test", ID, nodes, folder));
-        Recorder recorder = new Recorder();
+        recorder = new Recorder();
         LockStateMachine machine = new LockStateMachine(recorder, recorder);
         node = RaftNode.startUnchecked(config, machine, RaftSettings.group(config));
         ratis = machine.getServer().join();
@@ -163,6 +164,20 @@ class LateRequestsIT {
         startFollower();
 
         assertThat(memberIds()).containsExactly(ID, "n1", "n2");
+    }
+
+    @Test
+    void a_node_stops_if_a_truncation_fails() throws IOException {
+        append("n1", 4, -1, members(3, 0, "n1", "n2"), members(3, 1, "n1"), members(4, 2, "n1"));
+        Path file = GroupFolder.of(config).current().resolve("log_0-1");
+        Files.delete(file);
+        Files.createDirectory(file);
+
+        assertThatThrownBy(() -> install(piece("n2", 6, 1, members(0, 0, "n1", "n2"))))
+                .isInstanceOf(IOException.class);
+
+        await().atMost(PATIENCE).until(() -> !recorder.fatal.isEmpty());
+        assertThat(recorder.fatal.getFirst()).endsWith("removing the entries from 1 on failed");
     }
 
     @ParameterizedTest

@@ -25,13 +25,14 @@ import org.slf4j.LoggerFactory;
  * start can finish them after a crash.
  *
  * @param current the folder with the log
+ * @param term the term of the node at that time. The entries of former leaders have lower terms
  * @param index log index of the first entry to remove
  */
-public record Truncation(Path current, long index) {
+public record Truncation(Path current, long term, long index) {
     private static final Logger LOG = LoggerFactory.getLogger(Truncation.class);
 
     private static final String PREFIX = "truncating.";
-    private static final Pattern NAME = Pattern.compile(Pattern.quote(PREFIX) + "(\\d{1,18})");
+    private static final Pattern NAME = Pattern.compile(Pattern.quote(PREFIX) + "(\\d{1,18})_(\\d{1,18})");
 
     /**
      * Creates the mark before Ratis changes a file.
@@ -45,13 +46,13 @@ public record Truncation(Path current, long index) {
             Folders.force(current);
         } catch (IOException e) {
             // Ratis has already removed the entries from its memory, so it must also remove them from the files.
-            LOG.warn("Cannot create {}, so a crash at this moment would damage the log: {}", mark(), e.toString());
+            LOG.warn("Cannot save {}, so a crash at this moment would damage the log: {}", mark(), e.toString());
         }
         CompletableFuture<@Nullable Void> afterSteps = new CompletableFuture<>() {
             @Override
             public @Nullable Void get() throws ExecutionException {
                 try {
-                    end();
+                    deleteMark();
                     return null;
                 } catch (IOException e) {
                     throw new ExecutionException(e);
@@ -70,14 +71,20 @@ public record Truncation(Path current, long index) {
         try (Stream<Path> paths = Files.list(current)) {
             return paths.map(path -> NAME.matcher(path.getFileName().toString()))
                     .filter(Matcher::matches)
-                    .map(name -> new Truncation(current, Long.parseLong(name.group(1))))
+                    .map(name -> new Truncation(current, Long.parseLong(name.group(1)), Long.parseLong(name.group(2))))
                     .sorted(Comparator.comparingLong(Truncation::index))
                     .toList();
         }
     }
 
-    /** Does the remaining steps. It can be repeated, and does nothing if the last entry to keep cannot be read. */
+    /**
+     * Does the remaining steps, and can be repeated. It does nothing if the log may have new entries, or lacks the last
+     * entry to keep.
+     */
     void finish() throws IOException {
+        if (mayHaveNewEntries()) {
+            return;
+        }
         Optional<SegmentFile> last = lastFileToKeep();
         if (last.isPresent() && !shorten(last.get())) {
             return;
@@ -88,6 +95,25 @@ public record Truncation(Path current, long index) {
             }
         }
         LOG.info("Removed the entries of a former leader from log index {} on: a crash had interrupted this", index);
+    }
+
+    /**
+     * An older version ignores the mark, so it can have confirmed entries since. A leader commits those only together
+     * with an entry of its own term, which is at least that of the mark. Bytes that are no record can be such an entry.
+     */
+    private boolean mayHaveNewEntries() throws IOException {
+        for (SegmentFile file : SegmentFile.in(current)) {
+            SegmentBytes bytes = LogCheck.read(file);
+            int position = SegmentBytes.headerLength();
+            while (position < bytes.written()) {
+                Optional<LogRecord> next = bytes.recordAt(position);
+                if (next.isEmpty() || next.get().term() >= term) {
+                    return true;
+                }
+                position = next.get().end();
+            }
+        }
+        return false;
     }
 
     /** {@return whether the file contains the last entry to keep, and now ends with it} */
@@ -108,7 +134,7 @@ public record Truncation(Path current, long index) {
     }
 
     /** Syncs the result of the steps, and deletes the mark. Only then may the log get new entries. */
-    void end() throws IOException {
+    void deleteMark() throws IOException {
         Optional<SegmentFile> last = lastFileToKeep();
         if (last.isPresent()) {
             try (FileChannel channel = FileChannel.open(last.get().path(), StandardOpenOption.WRITE)) {
@@ -127,6 +153,6 @@ public record Truncation(Path current, long index) {
     }
 
     private Path mark() {
-        return current.resolve(PREFIX + index);
+        return current.resolve(PREFIX + term + "_" + index);
     }
 }

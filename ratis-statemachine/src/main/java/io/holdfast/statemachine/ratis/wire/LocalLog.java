@@ -41,7 +41,10 @@ interface LocalLog {
     /** Makes Ratis use the list of members in this entry of its log. */
     void useMembers(LogEntryProto entry) throws IOException;
 
-    /** Deletes the entries and lists of members from this index on. The result waits for the disk. */
+    /**
+     * Deletes the entries and lists of members from this index on. The result waits for the disk. A failure stops the
+     * node.
+     */
     CompletableFuture<?> truncate(long index) throws IOException;
 
     /** {@return the state of a running Ratis. The methods fail while it has not opened its log} */
@@ -102,7 +105,14 @@ interface LocalLog {
             @Override
             public CompletableFuture<?> truncate(long index) throws IOException {
                 changeMembers("truncate", long.class, index);
-                return server.getDivision(groupId).getRaftLog().truncate(index);
+                RaftServer.Division node = server.getDivision(groupId);
+                return node.getRaftLog().truncate(index).whenComplete((last, failure) -> {
+                    // Ratis ignores most errors of a truncation. Only a successful one lowers the flush index.
+                    if (failure != null || node.getRaftLog().getFlushIndex() >= index) {
+                        Throwable cause = new IOException("removing the entries from " + index + " on failed", failure);
+                        node.getStateMachine().event().notifyLogFailed(cause, null);
+                    }
+                });
             }
 
             /** Calls a method of the class {@code ServerState}, for which Ratis has no API. */

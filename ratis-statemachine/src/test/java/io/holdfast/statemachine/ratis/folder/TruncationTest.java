@@ -32,7 +32,10 @@ class TruncationTest {
         open = log.open(5, segment(1, 5, 10).bytes());
     }
 
-    /** Each bit is a step, because a power failure can keep a later step and lose an earlier one. */
+    /**
+     * Each bit is a step, because a power failure can keep a later step and lose an earlier one. The values 0, 2 and 3
+     * leave a valid log.
+     */
     @ParameterizedTest
     @ValueSource(ints = {1, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15})
     void the_start_does_the_remaining_steps(int steps) throws IOException {
@@ -73,7 +76,7 @@ class TruncationTest {
         assertThat(LogCheck.check(current, -1).lastIndex()).isEqualTo(5);
 
         Files.delete(middle);
-        assertRefused(-1);
+        assertRefused();
     }
 
     @Test
@@ -81,23 +84,34 @@ class TruncationTest {
         begin(2);
         Files.write(first, segment(1, 0, 10).bytes());
 
-        assertRefused(-1);
+        assertRefused();
     }
 
     @Test
-    void a_mark_from_before_the_snapshot_removes_nothing() throws IOException {
+    void entries_that_an_older_version_has_added_are_not_removed() throws IOException {
         begin(2);
+        Files.write(open, segment(2, 5, 10).bytes());
         Files.delete(middle);
 
-        assertRefused(2);
+        assertRefused();
+    }
+
+    @Test
+    void a_damaged_record_is_not_removed() throws IOException {
+        begin(2);
+        byte[] bytes = Files.readAllBytes(open);
+        bytes[bytes.length - 1] ^= 1;
+        Files.write(open, bytes);
+
+        assertRefused();
     }
 
     private void begin(long index) {
-        assertThat(new Truncation(current, index).begin()).isDone();
+        assertThat(new Truncation(current, 2, index).begin()).isDone();
     }
 
-    private void assertRefused(long snapshotIndex) {
-        assertThatThrownBy(() -> LogCheck.check(current, snapshotIndex)).isInstanceOf(DamagedDataException.class);
+    private void assertRefused() {
+        assertThatThrownBy(() -> LogCheck.check(current, -1)).isInstanceOf(DamagedDataException.class);
         assertThat(open).exists();
     }
 }
