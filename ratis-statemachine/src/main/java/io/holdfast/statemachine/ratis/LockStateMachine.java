@@ -379,12 +379,7 @@ public final class LockStateMachine extends BaseStateMachine {
 
     @Override
     public CompletableFuture<@Nullable Void> truncate(long logIndex) {
-        try {
-            long term = getServer().join().getDivision(getGroupId()).getInfo().getCurrentTerm();
-            return new Truncation(GroupFolder.of(Objects.requireNonNull(config)).current(), term, logIndex).begin();
-        } catch (IOException e) {
-            return CompletableFuture.failedFuture(e);
-        }
+        return new Truncation(GroupFolder.of(Objects.requireNonNull(config)).current(), logIndex).begin();
     }
 
     @Override

@@ -144,7 +144,7 @@ class LateRequestsIT {
 
         assertThat(append("n2", 5, -1, members(5, 0, "n1", "n2")).getResult()).isEqualTo(AppendResult.SUCCESS);
 
-        assertThat(GroupFolder.of(config).current()).isDirectoryNotContaining("glob:**/truncating.*");
+        assertThat(GroupFolder.of(config).current()).isDirectoryNotContaining("glob:**/log_truncating_*");
     }
 
     @Test
@@ -177,7 +177,7 @@ class LateRequestsIT {
                 .isInstanceOf(IOException.class);
 
         await().atMost(PATIENCE).until(() -> !recorder.fatal.isEmpty());
-        assertThat(recorder.fatal.getFirst()).endsWith("removing the entries from 1 on failed");
+        assertThat(recorder.fatal.getFirst()).endsWith("truncation at log index 1 failed");
     }
 
     @ParameterizedTest

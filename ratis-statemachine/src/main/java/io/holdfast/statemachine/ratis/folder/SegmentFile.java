@@ -45,7 +45,7 @@ public record SegmentFile(Path path, long start, long end) {
         try (Stream<Path> paths = Files.list(current)) {
             for (Path path : (Iterable<Path>) paths::iterator) {
                 String name = path.getFileName().toString();
-                if (name.startsWith("log_")) {
+                if (name.startsWith("log_") && !Truncation.isMark(name)) {
                     files.add(of(path, name));
                 }
             }

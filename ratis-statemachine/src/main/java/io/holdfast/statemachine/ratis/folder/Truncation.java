@@ -24,15 +24,17 @@ import org.slf4j.LoggerFactory;
  * and between these steps the log looks damaged. An empty file, the mark, exists during the steps, so that the next
  * start can finish them after a crash.
  *
+ * <p>No entry may be confirmed while the mark exists, because a later start could remove it. So its name begins like
+ * that of a log file: older versions refuse such a name, and would ignore any other.
+ *
  * @param current the folder with the log
- * @param term the term of the node at that time. The entries of former leaders have lower terms
  * @param index log index of the first entry to remove
  */
-public record Truncation(Path current, long term, long index) {
+public record Truncation(Path current, long index) {
     private static final Logger LOG = LoggerFactory.getLogger(Truncation.class);
 
-    private static final String PREFIX = "truncating.";
-    private static final Pattern NAME = Pattern.compile(Pattern.quote(PREFIX) + "(\\d{1,18})_(\\d{1,18})");
+    private static final String PREFIX = "log_truncating_";
+    private static final Pattern NAME = Pattern.compile(Pattern.quote(PREFIX) + "(\\d{1,18})");
 
     /**
      * Creates the mark before Ratis changes a file.
@@ -63,6 +65,10 @@ public record Truncation(Path current, long term, long index) {
         return afterSteps;
     }
 
+    static boolean isMark(String fileName) {
+        return NAME.matcher(fileName).matches();
+    }
+
     /** {@return the truncations whose marks exist, with the lowest log index first} */
     static List<Truncation> in(Path current) throws IOException {
         if (Files.notExists(current)) {
@@ -71,20 +77,14 @@ public record Truncation(Path current, long term, long index) {
         try (Stream<Path> paths = Files.list(current)) {
             return paths.map(path -> NAME.matcher(path.getFileName().toString()))
                     .filter(Matcher::matches)
-                    .map(name -> new Truncation(current, Long.parseLong(name.group(1)), Long.parseLong(name.group(2))))
+                    .map(name -> new Truncation(current, Long.parseLong(name.group(1))))
                     .sorted(Comparator.comparingLong(Truncation::index))
                     .toList();
         }
     }
 
-    /**
-     * Does the remaining steps, and can be repeated. It does nothing if the log may have new entries, or lacks the last
-     * entry to keep.
-     */
+    /** Does the remaining steps. It can be repeated, and does nothing if the last entry to keep cannot be read. */
     void finish() throws IOException {
-        if (mayHaveNewEntries()) {
-            return;
-        }
         Optional<SegmentFile> last = lastFileToKeep();
         if (last.isPresent() && !shorten(last.get())) {
             return;
@@ -95,25 +95,6 @@ public record Truncation(Path current, long term, long index) {
             }
         }
         LOG.info("Removed the entries of a former leader from log index {} on: a crash had interrupted this", index);
-    }
-
-    /**
-     * An older version ignores the mark, so it can have confirmed entries since. A leader commits those only together
-     * with an entry of its own term, which is at least that of the mark. Bytes that are no record can be such an entry.
-     */
-    private boolean mayHaveNewEntries() throws IOException {
-        for (SegmentFile file : SegmentFile.in(current)) {
-            SegmentBytes bytes = LogCheck.read(file);
-            int position = SegmentBytes.headerLength();
-            while (position < bytes.written()) {
-                Optional<LogRecord> next = bytes.recordAt(position);
-                if (next.isEmpty() || next.get().term() >= term) {
-                    return true;
-                }
-                position = next.get().end();
-            }
-        }
-        return false;
     }
 
     /** {@return whether the file contains the last entry to keep, and now ends with it} */
@@ -153,6 +134,6 @@ public record Truncation(Path current, long term, long index) {
     }
 
     private Path mark() {
-        return current.resolve(PREFIX + term + "_" + index);
+        return current.resolve(PREFIX + index);
     }
 }

@@ -109,7 +109,7 @@ interface LocalLog {
                 return node.getRaftLog().truncate(index).whenComplete((last, failure) -> {
                     // Ratis ignores most errors of a truncation. Only a successful one lowers the flush index.
                     if (failure != null || node.getRaftLog().getFlushIndex() >= index) {
-                        Throwable cause = new IOException("removing the entries from " + index + " on failed", failure);
+                        Throwable cause = new IOException("truncation at log index " + index + " failed", failure);
                         node.getStateMachine().event().notifyLogFailed(cause, null);
                     }
                 });

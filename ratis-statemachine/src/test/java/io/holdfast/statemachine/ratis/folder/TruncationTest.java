@@ -88,26 +88,14 @@ class TruncationTest {
     }
 
     @Test
-    void entries_that_an_older_version_has_added_are_not_removed() throws IOException {
+    void the_mark_has_a_name_that_older_versions_refuse() {
         begin(2);
-        Files.write(open, segment(2, 5, 10).bytes());
-        Files.delete(middle);
 
-        assertRefused();
-    }
-
-    @Test
-    void a_damaged_record_is_not_removed() throws IOException {
-        begin(2);
-        byte[] bytes = Files.readAllBytes(open);
-        bytes[bytes.length - 1] ^= 1;
-        Files.write(open, bytes);
-
-        assertRefused();
+        assertThat(current.resolve("log_truncating_2")).exists();
     }
 
     private void begin(long index) {
-        assertThat(new Truncation(current, 2, index).begin()).isDone();
+        assertThat(new Truncation(current, index).begin()).isDone();
     }
 
     private void assertRefused() {
