@@ -378,6 +378,7 @@ public final class LockStateMachine extends BaseStateMachine {
     }
 
     @Override
+    @SuppressWarnings("NullAway") // Ratis does not declare that a Void is null
     public CompletableFuture<@Nullable Void> truncate(long logIndex) {
         return new Truncation(GroupFolder.of(Objects.requireNonNull(config)).current(), logIndex).begin();
     }
