@@ -22,6 +22,7 @@ import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
@@ -300,6 +301,27 @@ class LateRequestsIT {
 
         assertThat(reply.getResult()).isEqualTo(AppendResult.NOT_LEADER);
         assertThat(reply.getTerm()).isEqualTo(6);
+    }
+
+    @Test
+    void a_node_asks_for_no_vote_while_a_request_changes_its_log() throws IOException {
+        RequestVoteRequestProto vote = RequestVoteRequestProto.newBuilder()
+                .setServerRequest(head(ID, "n2"))
+                .build();
+        CompletableFuture<Throwable> refusal = new CompletableFuture<>();
+        CodeInjectionForTesting.put(AFTER_TERM_CHECK, (id, remote, arguments) -> {
+            if (ID.equals(String.valueOf(id))) {
+                refusal.completeAsync(
+                                () -> catchThrowable(() -> ratis.getServerRpc().requestVote(vote)),
+                                Thread::startVirtualThread)
+                        .join();
+            }
+            return true;
+        });
+
+        append("n1", 5, -1, members(5, 0, "n1", "n2"));
+
+        assertThat(refusal.getNow(null).getClass().getSimpleName()).isEqualTo("BusyException");
     }
 
     @Test

@@ -39,6 +39,7 @@ final class PeerPort implements RaftServerRpc {
 
     private final PeerRpc.Settings settings;
     private final PeerCheck check;
+    private final ReplicationGate replication;
     private final RaftPortListener listener;
     private final PeerConnections connections;
     private final Duration timeout;
@@ -49,11 +50,10 @@ final class PeerPort implements RaftServerRpc {
     PeerPort(RaftServer server, PeerRpc.Settings settings) {
         this.settings = settings;
         this.check = new PeerCheck(server, settings.groupId(), settings.identity(), settings.refusals());
-        this.listener = new RaftPortListener(
-                new RaftRequestHandler(server, settings, check)::answer,
-                settings.clientAddress(),
-                settings.tls(),
-                settings.counts());
+        RaftRequestHandler handler = new RaftRequestHandler(server, settings, check);
+        this.replication = handler.replication();
+        this.listener =
+                new RaftPortListener(handler::answer, settings.clientAddress(), settings.tls(), settings.counts());
         this.connections = new PeerConnections(settings.tls(), CONNECT_TIMEOUT);
         this.timeout = Duration.ofMillis(
                 RaftServerConfigKeys.Rpc.requestTimeout(server.getProperties()).toLong(TimeUnit.MILLISECONDS));
@@ -91,6 +91,7 @@ final class PeerPort implements RaftServerRpc {
 
     @Override
     public RequestVoteReplyProto requestVote(RequestVoteRequestProto request) throws IOException {
+        replication.awaitSettledLog();
         if (!request.getPreVote()) {
             settings.folders().forceLog(); // this node has just voted for itself
         }

@@ -79,6 +79,10 @@ final class RaftRequestHandler {
         this.replication = new ReplicationGate(server, local, folders, settings.log());
     }
 
+    ReplicationGate replication() {
+        return replication;
+    }
+
     /** {@return the reply, or a refusal if Ratis fails. Everything that the reply confirms is on the disk} */
     RaftNettyServerReplyProto answer(RaftNettyServerRequestProto request) {
         RaftNettyServerReplyProto.Builder reply;

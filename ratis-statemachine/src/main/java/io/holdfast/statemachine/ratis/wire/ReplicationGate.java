@@ -52,6 +52,9 @@ import org.slf4j.LoggerFactory;
  *   <li>Ratis keeps a log that reaches beyond a new snapshot, even if it contradicts the snapshot. As the leader, this
  *       node would send those entries to others. Therefore this class first truncates the log, and Ratis then deletes
  *       the rest.
+ *   <li>Until a truncation has ended, Ratis counts the removed entries as stored. As the leader, this node would count
+ *       itself for new entries with their indexes, which it has only in memory. Therefore a candidate asks for votes
+ *       only after this class has finished all earlier requests.
  *   <li>If a request names no previous entry, Ratis assumes that entry 0 precedes it, and can commit an entry of a
  *       former leader ({@code ServerImplUtils.effectiveCommitIndex}). Therefore this class lowers the commit index of
  *       such a request to its last entry.
@@ -66,6 +69,9 @@ final class ReplicationGate {
 
     /** This is shorter than the timeout of a leader, so that threads do not accumulate while a disk stalls. */
     private static final Duration MAX_WAIT = Duration.ofSeconds(2);
+
+    /** This is short, because a request of a new leader can hold the lock while it waits for the election to end. */
+    private static final Duration MAX_WAIT_OF_CANDIDATE = Duration.ofMillis(500);
 
     private final RaftServerProtocol ratis;
     private final LocalLog local;
@@ -103,7 +109,7 @@ final class ReplicationGate {
             // It must not wait: without heartbeats there is an election.
             return ratis.appendEntries(withSafeCommitIndex(request));
         }
-        enter();
+        enter(MAX_WAIT);
         try {
             AppendEntriesReplyProto reply = store(withSafeCommitIndex(request));
             boolean isStored = reply.getResult() == AppendResult.SUCCESS;
@@ -208,7 +214,7 @@ final class ReplicationGate {
      * @throws IOException if it is not the next piece, Ratis refuses, or the disk fails
      */
     InstallSnapshotReplyProto install(InstallSnapshotRequestProto request) throws IOException {
-        enter();
+        enter(MAX_WAIT);
         try {
             InstallSnapshotReplyProto reply = local.withFixedTerm(() -> installInThisTerm(request));
             if (request.getSnapshotChunk().getDone() && !isSnapshotForced) {
@@ -319,15 +325,34 @@ final class ReplicationGate {
                 .build();
     }
 
+    /**
+     * Waits until no request changes the log. Must be called before each request for a vote. The candidate has raised
+     * its term by then, so a later request is either refused or ends the election.
+     *
+     * @throws BusyException if the log is still being changed
+     * @throws IOException if the log cannot be written
+     */
+    void awaitSettledLog() throws IOException {
+        enter(MAX_WAIT_OF_CANDIDATE);
+        try {
+            if (!truncation.isDone()) {
+                throw new BusyException();
+            }
+            var unused = log.lastIndex(); // throws after a failed write
+        } finally {
+            busy.unlock();
+        }
+    }
+
     private void forgetTransfer() {
         transfer = "";
         lastPiece = -1;
         lastReply = null;
     }
 
-    private void enter() throws IOException {
+    private void enter(Duration timeout) throws IOException {
         try {
-            if (!busy.tryLock(MAX_WAIT.toMillis(), TimeUnit.MILLISECONDS)) {
+            if (!busy.tryLock(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
                 throw new BusyException();
             }
         } catch (InterruptedException e) {

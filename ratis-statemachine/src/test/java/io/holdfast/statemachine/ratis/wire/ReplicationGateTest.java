@@ -31,6 +31,7 @@ class ReplicationGateTest {
     private final CountDownLatch disk = new CountDownLatch(1);
     private final ReplicationGate gate =
             new ReplicationGate(new Ratis(), new FakeLog(), new Forced(), () -> this.log.lastIndex());
+    private final CompletableFuture<Long> truncation = new CompletableFuture<>();
     private StoredLog log = () -> Long.MAX_VALUE;
     private long ownMembers = -1;
 
@@ -116,7 +117,7 @@ class ReplicationGateTest {
 
         @Override
         public CompletableFuture<?> truncate(long index) {
-            throw new AssertionError("no request of these tests contradicts the log");
+            return truncation;
         }
 
         @Override
@@ -187,6 +188,19 @@ class ReplicationGateTest {
         assertThatThrownBy(() -> gate.append(entries(6))).isInstanceOf(ReplicationGate.BusyException.class);
         log = () -> 3; // a new leader has replaced them
         assertThatThrownBy(() -> gate.append(entries(5))).isInstanceOf(ReplicationGate.BusyException.class);
+    }
+
+    @Test
+    void a_candidate_waits_for_a_truncation_that_has_outlasted_its_request() throws Exception {
+        ownMembers = 3;
+        InstallSnapshotRequestProto.Builder contradicting = piece("a", 0, false).toBuilder();
+        contradicting.getSnapshotChunkBuilder().getTermIndexBuilder().setTerm(1);
+        assertThatThrownBy(() -> gate.install(contradicting.build())).isInstanceOf(ReplicationGate.BusyException.class);
+
+        assertThatThrownBy(gate::awaitSettledLog).isInstanceOf(ReplicationGate.BusyException.class);
+
+        truncation.complete(0L);
+        gate.awaitSettledLog();
     }
 
     @Test
