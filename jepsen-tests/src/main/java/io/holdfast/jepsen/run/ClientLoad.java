@@ -22,6 +22,9 @@ final class ClientLoad implements AutoCloseable {
     /** A call takes at most its wait and the time in which a client looks for a leader. */
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(60);
 
+    /** On a busy machine, a process with the clients of all ports needs more than a minute to start. */
+    private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
+
     private static final Duration POLL = Duration.ofMillis(20);
 
     private final Path folder;
@@ -84,7 +87,7 @@ final class ClientLoad implements AutoCloseable {
     void awaitCalls() {
         Awaitility.await("the first calls of all clients")
                 .pollInterval(POLL)
-                .atMost(STOP_TIMEOUT)
+                .atMost(START_TIMEOUT)
                 .until(() -> processes.stream()
                         .allMatch(it -> journal(it.name() + "-1").toFile().length() > 0));
     }
