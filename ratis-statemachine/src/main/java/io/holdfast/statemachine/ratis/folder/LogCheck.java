@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Each record must match its checksum, and the log indexes must be consecutive in all files. An incomplete record at
  * the end of the log is removed: a crash interrupted its writing, and it was never confirmed. An interrupted
- * {@link Truncation} is finished if it has left an invalid log. Everything else is reported as damage.
+ * {@link Truncation} is finished. Everything else is reported as damage.
  *
  * <p>One kind of damage cannot be detected: records that are missing at the end of the log without a trace, because the
  * last file was cut between two records or deleted.
@@ -62,18 +62,10 @@ public final class LogCheck {
      */
     public static Extent check(Path current, long snapshotIndex) throws IOException {
         List<Truncation> interrupted = Truncation.in(current);
-        Extent extent;
-        try {
-            extent = new LogCheck(current, snapshotIndex).check();
-        } catch (DamagedDataException damage) {
-            if (interrupted.isEmpty()) {
-                throw damage;
-            }
-            for (Truncation truncation : interrupted) {
-                truncation.finish();
-            }
-            extent = new LogCheck(current, snapshotIndex).check();
+        for (Truncation truncation : interrupted) {
+            truncation.finish();
         }
+        Extent extent = new LogCheck(current, snapshotIndex).check();
         for (Truncation truncation : interrupted) {
             truncation.deleteMark();
         }

@@ -52,9 +52,9 @@ import org.slf4j.LoggerFactory;
  *   <li>Ratis keeps a log that reaches beyond a new snapshot, even if it contradicts the snapshot. As the leader, this
  *       node would send those entries to others. Therefore this class first truncates the log, and Ratis then deletes
  *       the rest.
- *   <li>Until a truncation has ended, Ratis counts the removed entries as stored. As the leader, this node would count
- *       itself for new entries with their indexes, which it has only in memory. Therefore a candidate asks for votes
- *       only after this class has finished all earlier requests.
+ *   <li>Until a truncation has ended, Ratis counts the removed entries as stored. It would commit new entries with
+ *       their indexes, which it has only in memory. Therefore heartbeats commit nothing meanwhile, and a candidate asks
+ *       for votes only after this class has finished all earlier requests.
  *   <li>If a request names no previous entry, Ratis assumes that entry 0 precedes it, and can commit an entry of a
  *       former leader ({@code ServerImplUtils.effectiveCommitIndex}). Therefore this class lowers the commit index of
  *       such a request to its last entry.
@@ -82,8 +82,12 @@ final class ReplicationGate {
     private final ReentrantLock busy = new ReentrantLock(true);
     private String transfer = "";
     private int lastPiece = -1;
-    private CompletableFuture<?> truncation = CompletableFuture.completedFuture(0);
     private @Nullable InstallSnapshotReplyProto lastReply;
+
+    // Heartbeats read these without the lock: the last truncation for a snapshot, and whether entries may cause one
+    // now.
+    private volatile CompletableFuture<?> truncation = CompletableFuture.completedFuture(0);
+    private volatile boolean mayReplaceEntries;
 
     // The log index of the last installed snapshot, and the last entry that was on the disk at that time.
     private long installedIndex = -1;
@@ -107,10 +111,17 @@ final class ReplicationGate {
     AppendEntriesReplyProto append(AppendEntriesRequestProto request) throws IOException {
         if (request.getEntriesCount() == 0) {
             // It must not wait: without heartbeats there is an election.
-            return ratis.appendEntries(withSafeCommitIndex(request));
+            return ratis.appendEntries(
+                    canCommit(request)
+                            ? request
+                            : request.toBuilder()
+                                    .setLeaderCommit(RaftLog.INVALID_LOG_INDEX)
+                                    .build());
         }
         enter(MAX_WAIT);
         try {
+            // A leader can still add entries that the request contradicts.
+            mayReplaceEntries = !local.isFollower() || contradictsLog(request);
             AppendEntriesReplyProto reply = store(withSafeCommitIndex(request));
             boolean isStored = reply.getResult() == AppendResult.SUCCESS;
             if (isStored && storedIndex() < reply.getMatchIndex()) {
@@ -120,8 +131,31 @@ final class ReplicationGate {
             long term = local.withFixedTerm(local::term);
             return isStored && term > request.getLeaderTerm() ? notLeader(reply, term) : reply;
         } finally {
+            mayReplaceEntries = false;
             busy.unlock();
         }
+    }
+
+    /**
+     * A heartbeat commits at most up to its previous entry. That entry is checked first: if the log has it, and no
+     * truncation runs afterwards, the files no longer have another entry in its place.
+     */
+    private boolean canCommit(AppendEntriesRequestProto heartbeat) throws IOException {
+        return heartbeat.hasPreviousLog()
+                && local.termAt(heartbeat.getPreviousLog().getIndex())
+                        == heartbeat.getPreviousLog().getTerm()
+                && !mayReplaceEntries
+                && truncation.isDone();
+    }
+
+    private boolean contradictsLog(AppendEntriesRequestProto request) throws IOException {
+        for (LogEntryProto entry : request.getEntriesList()) {
+            long term = local.termAt(entry.getIndex());
+            if (term >= 0 && term != entry.getTerm()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Without a previous entry, only the entries of the request itself are known to be those of the leader. */
@@ -129,10 +163,7 @@ final class ReplicationGate {
         if (request.hasPreviousLog()) {
             return request;
         }
-        int count = request.getEntriesCount();
-        long last = count == 0
-                ? RaftLog.INVALID_LOG_INDEX
-                : request.getEntries(count - 1).getIndex();
+        long last = request.getEntries(request.getEntriesCount() - 1).getIndex();
         return request.toBuilder()
                 .setLeaderCommit(Math.min(request.getLeaderCommit(), last))
                 .build();
@@ -326,8 +357,8 @@ final class ReplicationGate {
     }
 
     /**
-     * Waits until no request changes the log. Must be called before each request for a vote. The candidate has raised
-     * its term by then, so a later request is either refused or ends the election.
+     * Waits until no request changes the log. Must be called before each request for a vote. After the pre-vote, the
+     * candidate has raised its term, so a later request is either refused or ends the election.
      *
      * @throws BusyException if the log is still being changed
      * @throws IOException if the log cannot be written

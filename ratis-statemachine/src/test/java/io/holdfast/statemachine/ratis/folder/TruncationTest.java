@@ -32,12 +32,9 @@ class TruncationTest {
         open = log.open(5, segment(1, 5, 10).bytes());
     }
 
-    /**
-     * Each bit is a step, because a power failure can keep a later step and lose an earlier one. The values 0, 2 and 3
-     * leave a valid log.
-     */
+    /** Each bit is a step, because a power failure can keep a later step and lose an earlier one. */
     @ParameterizedTest
-    @ValueSource(ints = {1, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15})
+    @ValueSource(ints = {0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15})
     void the_start_does_the_remaining_steps(int steps) throws IOException {
         byte[] kept = segment(1, 0, 10, 10).bytes();
         begin(2);
@@ -67,16 +64,6 @@ class TruncationTest {
         Files.delete(middle);
 
         assertThat(LogCheck.check(current, -1).lastIndex()).isEqualTo(index - 1);
-    }
-
-    @Test
-    void a_valid_log_keeps_its_entries_and_loses_the_mark() throws IOException {
-        begin(2);
-
-        assertThat(LogCheck.check(current, -1).lastIndex()).isEqualTo(5);
-
-        Files.delete(middle);
-        assertRefused();
     }
 
     @Test

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -45,6 +46,7 @@ class ReplicationGateTest {
             calls.add(request.getEntriesCount() + " entries");
             return AppendEntriesReplyProto.newBuilder()
                     .setMatchIndex(request.getEntriesCount())
+                    .setFollowerCommit(request.getLeaderCommit())
                     .build();
         }
 
@@ -191,7 +193,7 @@ class ReplicationGateTest {
     }
 
     @Test
-    void a_candidate_waits_for_a_truncation_that_has_outlasted_its_request() throws Exception {
+    void votes_and_commits_wait_for_a_truncation_that_has_outlasted_its_request() throws Exception {
         ownMembers = 3;
         InstallSnapshotRequestProto.Builder contradicting = piece("a", 0, false).toBuilder();
         contradicting.getSnapshotChunkBuilder().getTermIndexBuilder().setTerm(1);
@@ -199,8 +201,34 @@ class ReplicationGateTest {
 
         assertThatThrownBy(gate::awaitSettledLog).isInstanceOf(ReplicationGate.BusyException.class);
 
+        assertThat(commitOfHeartbeat()).isNegative();
+
         truncation.complete(0L);
+        assertThat(commitOfHeartbeat()).isEqualTo(1);
         gate.awaitSettledLog();
+    }
+
+    @Test
+    void a_heartbeat_commits_nothing_while_entries_are_replaced() throws Exception {
+        assertThat(commitOfHeartbeat()).as("before its previous entry arrives").isNegative();
+        ownMembers = 1;
+        AppendEntriesRequestProto.Builder contradicting = entries(2).toBuilder();
+        contradicting.getEntriesBuilder(1).setTerm(1);
+        FutureTask<?> replacing = new FutureTask<>(() -> gate.append(contradicting.build()));
+        Thread.startVirtualThread(replacing);
+        assertThat(isWriting.await(30, TimeUnit.SECONDS)).isTrue();
+
+        assertThat(commitOfHeartbeat()).isNegative();
+
+        disk.countDown();
+        replacing.get(30, TimeUnit.SECONDS);
+        assertThat(commitOfHeartbeat()).isEqualTo(1);
+    }
+
+    private long commitOfHeartbeat() throws IOException {
+        AppendEntriesRequestProto.Builder heartbeat = entries(0).toBuilder().setLeaderCommit(1);
+        heartbeat.getPreviousLogBuilder().setIndex(1);
+        return gate.append(heartbeat.build()).getFollowerCommit();
     }
 
     @Test
