@@ -84,9 +84,10 @@ final class ReplicationGate {
     private int lastPiece = -1;
     private @Nullable InstallSnapshotReplyProto lastReply;
 
-    // Heartbeats read these without the lock: the last truncation for a snapshot, and whether entries may cause one
-    // now.
+    // The last truncation for a snapshot. Heartbeats read this field and the next without the lock.
     private volatile CompletableFuture<?> truncation = CompletableFuture.completedFuture(0);
+
+    // Whether Ratis works on entries that can cause a truncation.
     private volatile boolean mayReplaceEntries;
 
     // The log index of the last installed snapshot, and the last entry that was on the disk at that time.
@@ -120,7 +121,7 @@ final class ReplicationGate {
         }
         enter(MAX_WAIT);
         try {
-            // A leader can still add entries that the request contradicts.
+            // If this node is still the leader, it can add entries that the request contradicts.
             mayReplaceEntries = !local.isFollower() || contradictsLog(request);
             AppendEntriesReplyProto reply = store(withSafeCommitIndex(request));
             boolean isStored = reply.getResult() == AppendResult.SUCCESS;
@@ -137,8 +138,9 @@ final class ReplicationGate {
     }
 
     /**
-     * A heartbeat commits at most up to its previous entry. That entry is checked first: if the log has it, and no
-     * truncation runs afterwards, the files no longer have another entry in its place.
+     * Returns whether a heartbeat may commit entries. It commits at most up to its previous entry. That entry is
+     * checked first: if the log has it, and no truncation runs afterwards, the files no longer have another entry in
+     * its place.
      */
     private boolean canCommit(AppendEntriesRequestProto heartbeat) throws IOException {
         return heartbeat.hasPreviousLog()
