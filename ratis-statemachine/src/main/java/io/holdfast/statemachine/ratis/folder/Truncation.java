@@ -24,8 +24,8 @@ import org.slf4j.LoggerFactory;
  * and between these steps the log looks damaged. An empty file, the mark, exists during the steps, so that the next
  * start can finish them after a crash.
  *
- * <p>No entry may be confirmed while the mark exists, because a later start could remove it. So its name begins like
- * that of a log file: older versions refuse such a name, and would ignore any other.
+ * <p>No entry may be confirmed while the mark exists, because a later start could remove that entry. So the name of the
+ * mark begins like that of a log file: older versions refuse such a name, and would ignore any other.
  *
  * @param current the folder with the log
  * @param index log index of the first entry to remove
@@ -94,7 +94,7 @@ public record Truncation(Path current, long index) {
                 Files.delete(file.path());
             }
         }
-        LOG.info("Removed the entries of a former leader from log index {} on: a crash had interrupted this", index);
+        LOG.info("Finished an interrupted truncation of the log at index {}", index);
     }
 
     /** {@return whether the file contains the last entry to keep, and now ends with it} */

@@ -139,8 +139,8 @@ final class ReplicationGate {
 
     /**
      * Returns whether a heartbeat may commit entries. It commits at most up to its previous entry. That entry is
-     * checked first: if the log has it, and no truncation runs afterwards, the files no longer have another entry in
-     * its place.
+     * checked first: if the log has it, and no truncation is running after that check, the files no longer have another
+     * entry in its place.
      */
     private boolean canCommit(AppendEntriesRequestProto heartbeat) throws IOException {
         return heartbeat.hasPreviousLog()
