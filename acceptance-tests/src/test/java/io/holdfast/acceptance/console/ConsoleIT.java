@@ -266,17 +266,22 @@ final class ConsoleIT {
                         Map.of("width", width, "height", 800, "deviceScaleFactor", 1, "mobile", false));
                 open("n2", "#/clients?by=LOCKS", "Redis: 5,000");
                 screenshot("many-clients-" + width);
-                assertThat(browser.findElements(By.cssSelector("tbody tr"))).hasSize(100);
+                whenShown(() -> assertThat(browser.findElements(By.cssSelector("tbody tr")))
+                        .hasSize(100));
                 assertThat(browser.executeScript(
                                 "const it = document.querySelector('main'); return it.scrollWidth <= innerWidth"))
                         .isEqualTo(true);
                 assertThat(violations()).isEmpty();
-                browser.findElement(By.name("contains")).sendKeys("cart-4999", Keys.ENTER);
+                whenShown(() -> {
+                    browser.findElement(By.name("contains")).sendKeys("cart-4999", Keys.ENTER);
+                    assertThat(browser.getCurrentUrl()).contains("contains=cart-4999");
+                });
                 awaitText("Redis: 1 with");
 
                 open("n2", lockPage("carts/7"), "over redis, <img/src=x><i>cart</i>");
                 screenshot("origin-" + width);
-                browser.findElement(By.partialLinkText("connected now")).click();
+                whenShown(() ->
+                        browser.findElement(By.partialLinkText("connected now")).click());
                 awaitText("Redis: 1 with");
                 assertThat(text()).contains("<img/src=x><i>cart</i>");
                 assertThat(browser.findElements(By.cssSelector("main img, main i")))
@@ -611,6 +616,11 @@ final class ConsoleIT {
                 .pollInterval(Duration.ofMillis(20))
                 .ignoreExceptions() // the page can replace its elements meanwhile
                 .until(() -> text().contains(text));
+    }
+
+    /** Repeats a step until it succeeds. If a refresh takes too long, an error replaces the view until the next one. */
+    private static void whenShown(Runnable step) {
+        await().atMost(PATIENCE).ignoreExceptions().untilAsserted(step::run);
     }
 
     private static String text() {
