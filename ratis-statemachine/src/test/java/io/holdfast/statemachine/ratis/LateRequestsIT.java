@@ -42,6 +42,8 @@ import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 import org.apache.ratis.proto.netty.NettyProtos.RaftNettyServerReplyProto;
 import org.apache.ratis.proto.netty.NettyProtos.RaftNettyServerRequestProto;
+import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.protocol.GroupManagementRequest;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.util.CodeInjectionForTesting;
@@ -52,6 +54,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.platform.commons.support.ReflectionSupport;
 
 /** Sends late and misdirected requests to the Raft port of a real follower. The test plays the other nodes. */
 @ResourceLock("injections into Ratis")
@@ -63,6 +66,9 @@ class LateRequestsIT {
 
     /** Where Ratis 3.3.0 has received a piece, and has changed nothing yet. */
     private static final String BEFORE_PIECE = "RaftServerImpl.installSnapshot";
+
+    /** Where Ratis 3.3.0 is already a follower, but has not finished its start. */
+    private static final String DURING_START = "RaftServerImpl.startComplete";
 
     private final List<RaftNodeConfig.Member> nodes = Stream.concat(
                     Replicas.members(4).stream(),
@@ -90,6 +96,7 @@ class LateRequestsIT {
     void stop() throws IOException {
         CodeInjectionForTesting.remove(AFTER_TERM_CHECK);
         CodeInjectionForTesting.remove(BEFORE_PIECE);
+        CodeInjectionForTesting.remove(DURING_START);
         node.close();
     }
 
@@ -117,6 +124,28 @@ class LateRequestsIT {
                 .isEqualTo(InstallSnapshotResult.ALREADY_INSTALLED);
 
         assertThat(memberIds()).containsExactly(ID, "n1", "n3");
+    }
+
+    @Test
+    void a_joining_node_refuses_a_piece_until_it_has_started(@TempDir Path empty) throws Exception {
+        node.close();
+        config = Replicas.withLongElectionTimeout(Replicas.config("test", ID, nodes, empty));
+        node = RaftNode.startUnchecked(config, new LockStateMachine(recorder, recorder), null);
+        ratis = (RaftServer) ReflectionSupport.tryToReadFieldValue(RaftNode.class.getDeclaredField("server"), node)
+                .get();
+        InstallSnapshotRequestProto piece = piece("n1", 5, 7, members(0, 0, "n1", "n2"));
+        CompletableFuture<Throwable> refusal = new CompletableFuture<>();
+        CodeInjectionForTesting.put(
+                DURING_START,
+                (id, remote, arguments) ->
+                        ID.equals(String.valueOf(id)) && refusal.complete(catchThrowable(() -> install(piece))));
+
+        ratis.groupManagement(GroupManagementRequest.newAdd(
+                ClientId.randomId(), ratis.getId(), 1, RaftSettings.groupWithoutMembers(config), false));
+
+        assertThat(refusal).isDone();
+        assertThat(refusal.join()).isInstanceOf(RefusedException.class).hasMessageStartingWith("busy");
+        assertThat(install(piece)).isEqualTo(InstallSnapshotResult.SUCCESS);
     }
 
     @Test

@@ -83,6 +83,11 @@ class ReplicationGateTest {
         }
 
         @Override
+        public boolean hasStarted() {
+            return true;
+        }
+
+        @Override
         public long term() {
             return 0;
         }
