@@ -47,6 +47,7 @@ import org.apache.ratis.protocol.GroupManagementRequest;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.util.CodeInjectionForTesting;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -126,19 +127,22 @@ class LateRequestsIT {
         assertThat(memberIds()).containsExactly(ID, "n1", "n3");
     }
 
-    @Test
-    void a_joining_node_refuses_a_piece_until_it_has_started(@TempDir Path empty) throws Exception {
+    @ParameterizedTest
+    @CsvSource({"true", "false"})
+    void a_joining_node_refuses_pieces_and_entries_until_it_has_started(boolean isPiece, @TempDir Path empty)
+            throws Exception {
         node.close();
         config = Replicas.withLongElectionTimeout(Replicas.config("test", ID, nodes, empty));
         node = RaftNode.startUnchecked(config, new LockStateMachine(recorder, recorder), null);
         ratis = (RaftServer) ReflectionSupport.tryToReadFieldValue(RaftNode.class.getDeclaredField("server"), node)
                 .get();
         InstallSnapshotRequestProto piece = piece("n1", 5, 7, members(0, 0, "n1", "n2"));
+        ThrowingCallable request =
+                isPiece ? () -> install(piece) : () -> append("n1", 5, -1, members(5, 0, "n1", "n2"));
         CompletableFuture<Throwable> refusal = new CompletableFuture<>();
         CodeInjectionForTesting.put(
                 DURING_START,
-                (id, remote, arguments) ->
-                        ID.equals(String.valueOf(id)) && refusal.complete(catchThrowable(() -> install(piece))));
+                (id, remote, arguments) -> ID.equals(String.valueOf(id)) && refusal.complete(catchThrowable(request)));
 
         ratis.groupManagement(GroupManagementRequest.newAdd(
                 ClientId.randomId(), ratis.getId(), 1, RaftSettings.groupWithoutMembers(config), false));

@@ -63,14 +63,22 @@ public final class Candidacy {
         synchronized (node) {
             try {
                 // Until its start is complete, Ratis can still make the node a follower by itself.
-                if (flag(node, "startComplete").get()
-                        && node.getInfo().getLifeCycleState() == LifeCycle.State.STARTING) {
+                if (hasStarted(node) && node.getInfo().getLifeCycleState() == LifeCycle.State.STARTING) {
                     var unused = allowOnlyIfMember(node);
                     method(node, "startAsPeer", RaftPeerRole.class).invoke(node, RaftPeerRole.FOLLOWER);
                 }
             } catch (ReflectiveOperationException e) {
                 throw new IOException("Ratis did not make this node a follower", e);
             }
+        }
+    }
+
+    /** {@return whether Ratis has finished its start. The life cycle of a node that is no member remains STARTING} */
+    public static boolean hasStarted(RaftServer.Division node) throws IOException {
+        try {
+            return flag(node, "startComplete").get();
+        } catch (ReflectiveOperationException e) {
+            throw new IOException("Ratis does not show whether it has started", e);
         }
     }
 

@@ -1,10 +1,8 @@
 package io.holdfast.statemachine.ratis.wire;
 
 import java.io.IOException;
-import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -21,9 +19,6 @@ interface LocalLog {
      * wait for other threads.
      */
     <T> T withFixedTerm(CheckedSupplier<T, IOException> work) throws IOException;
-
-    /** {@return whether Ratis has finished its start, and applies entries} */
-    boolean hasStarted() throws IOException;
 
     long term() throws IOException;
 
@@ -61,19 +56,6 @@ interface LocalLog {
                 // election raises the term without it.
                 synchronized (server.getDivision(groupId)) {
                     return work.get();
-                }
-            }
-
-            @Override
-            public boolean hasStarted() throws IOException {
-                // The life cycle does not show this: it remains STARTING in a node that is not a member yet.
-                RaftServer.Division node = server.getDivision(groupId);
-                try {
-                    Field startComplete = node.getClass().getDeclaredField("startComplete");
-                    startComplete.setAccessible(true);
-                    return ((AtomicBoolean) startComplete.get(node)).get();
-                } catch (ReflectiveOperationException e) {
-                    throw new IOException("Ratis does not show whether it has started", e);
                 }
             }
 

@@ -5,8 +5,8 @@ import java.io.IOException;
 /** Another node has refused a request. */
 public final class RefusedException extends IOException {
     /**
-     * With this text a node says that it still works on an earlier request. Other versions compare it, so it must not
-     * change.
+     * With this text a node says that it still works on its start or on an earlier request. Other versions compare it,
+     * so it must not change.
      */
     static final String BUSY = "busy: an earlier request is still being written to the disk";
 

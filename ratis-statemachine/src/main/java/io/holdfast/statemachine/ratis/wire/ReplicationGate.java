@@ -62,8 +62,6 @@ import org.slf4j.LoggerFactory;
  *       Therefore this class checks the term itself, and removes members that are older than those of this node. It
  *       passes them on only with the last piece, because an unfinished transfer must not replace the members of the
  *       present log.
- *   <li>Ratis accepts a snapshot while it is still starting. It then stores the snapshot, but fails to load it.
- *       Therefore this class refuses pieces until the start is complete.
  * </ul>
  */
 final class ReplicationGate {
@@ -245,13 +243,10 @@ final class ReplicationGate {
      * Stores a piece of a snapshot.
      *
      * @return the reply; for a repeated piece the same as before
-     * @throws BusyException if Ratis is still starting, or earlier entries or pieces are still being written
+     * @throws BusyException if earlier entries or pieces are still being written
      * @throws IOException if it is not the next piece, Ratis refuses, or the disk fails
      */
     InstallSnapshotReplyProto install(InstallSnapshotRequestProto request) throws IOException {
-        if (!local.hasStarted()) {
-            throw new BusyException();
-        }
         enter(MAX_WAIT);
         try {
             InstallSnapshotReplyProto reply = local.withFixedTerm(() -> installInThisTerm(request));
@@ -399,7 +394,7 @@ final class ReplicationGate {
         }
     }
 
-    /** This node has not finished its start or an earlier request: the same request may be sent again. */
+    /** This node has not finished an earlier request: the same request may be sent again. */
     static final class BusyException extends IOException {
         private static final long serialVersionUID = 1L;
 

@@ -83,11 +83,6 @@ class ReplicationGateTest {
         }
 
         @Override
-        public boolean hasStarted() {
-            return true;
-        }
-
-        @Override
         public long term() {
             return 0;
         }
