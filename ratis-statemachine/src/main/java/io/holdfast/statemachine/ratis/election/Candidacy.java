@@ -78,7 +78,7 @@ public final class Candidacy {
         try {
             return flag(node, "startComplete").get();
         } catch (ReflectiveOperationException e) {
-            throw new IOException("Ratis does not show whether it has started", e);
+            throw new IOException("could not read whether Ratis has started", e);
         }
     }
 

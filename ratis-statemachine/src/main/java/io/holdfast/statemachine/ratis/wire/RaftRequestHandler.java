@@ -211,7 +211,7 @@ final class RaftRequestHandler {
     }
 
     private RaftServer.Division nodeForLeader(long term) throws IOException {
-        RaftServer.Division node = server.getDivision(groupId); // fails until the copy has its goal
+        RaftServer.Division node = server.getDivision(groupId); // fails until this node begins to open its log
         if (!Candidacy.hasStarted(node)) {
             // Ratis would store a snapshot without loading it. It may not have read its members either, so
             // examineMembers would pause the elections of a member.
