@@ -2,6 +2,7 @@ package io.holdfast.jepsen.checker;
 
 import static java.util.stream.Collectors.groupingBy;
 
+import io.holdfast.client.LockEvent;
 import io.holdfast.jepsen.evidence.Evidence;
 import io.holdfast.jepsen.history.Action;
 import io.holdfast.jepsen.history.Operation;
@@ -9,7 +10,9 @@ import io.holdfast.jepsen.load.Duplicates;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.ToLongFunction;
 
 /**
@@ -54,7 +57,10 @@ final class TimelyExpiry implements Checker {
                 if (ranOut(gone) && next.invokedNanos() < end(gone) && isCalm(evidence, gone, next)) {
                     judged++;
                     long late = next.completedNanos() - latestEnd(gone);
-                    if (late > LATEST.toNanos() + COMMITS * longestGap(evidence, end(gone), next.completedNanos())) {
+                    long allowed = LATEST.toNanos()
+                            + COMMITS * longestGap(evidence, end(gone), next.completedNanos())
+                            + nanosWithoutWaiter(evidence, gone);
+                    if (late > allowed) {
                         problems.add("granted to the next client " + late / 1_000_000 + " ms after its lease: "
                                 + gone.grant().brief() + " to " + next.brief());
                     }
@@ -62,6 +68,32 @@ final class TimelyExpiry implements Checker {
             }
         }
         return new Verdict(name(), judged, problems);
+    }
+
+    /**
+     * {@return how long the lock was free after this hold expired, with nobody in its queue}
+     *
+     * <p>A client that has begun its acquire may not wait yet: a ZooKeeper client first connects and opens a session.
+     */
+    private static long nanosWithoutWaiter(Evidence evidence, RecordedHold gone) {
+        List<LockEvent> events = evidence.log().stream()
+                .filter(event -> event.name().equals(gone.lock()))
+                .toList();
+        Set<String> waiters = new HashSet<>();
+        for (int i = 0; i + 1 < events.size(); i++) {
+            LockEvent event = events.get(i);
+            switch (event.kind()) {
+                case QUEUED -> waiters.add(event.owner());
+                case LEFT_QUEUE, ACQUIRED -> waiters.remove(event.owner());
+                case EXPIRED -> {
+                    if (event.token() == gone.token() && waiters.isEmpty()) {
+                        return events.get(i + 1).leaseTimeNanos() - event.leaseTimeNanos();
+                    }
+                }
+                default -> {} // the queue stays the same
+            }
+        }
+        return 0;
     }
 
     private static boolean ranOut(RecordedHold holding) {

@@ -1,7 +1,12 @@
 package io.holdfast.jepsen.checker;
 
+import static io.holdfast.client.LockEvent.Kind.ACQUIRED;
+import static io.holdfast.client.LockEvent.Kind.EXPIRED;
+import static io.holdfast.client.LockEvent.Kind.LEFT_QUEUE;
+import static io.holdfast.client.LockEvent.Kind.QUEUED;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.client.LockEvent;
 import io.holdfast.jepsen.evidence.Evidence;
 import io.holdfast.jepsen.evidence.FinalState;
 import io.holdfast.jepsen.evidence.Served;
@@ -9,6 +14,7 @@ import io.holdfast.jepsen.nemesis.InjectedFault;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
@@ -34,12 +40,72 @@ class TimelyExpiryTest {
     }
 
     private static Verdict judge(Story grant, long lateMillis, List<InjectedFault> faults, long... servedAt) {
+        return judge(grant, lateMillis, faults, List.of(), servedAt);
+    }
+
+    private static Verdict judge(
+            Story grant, long lateMillis, List<InjectedFault> faults, List<LockEvent> log, long... servedAt) {
         var history = grant.grantedAfterWaiting("B", 20, 6_100, 6_900, 6_000 + TTL + lateMillis)
                 .end();
         List<Served> served = Arrays.stream(servedAt)
                 .mapToObj(at -> new Served(at * MS, at * MS))
                 .toList();
-        return new TimelyExpiry().check(new Evidence(history, Map.of(), faults, served, FinalState.UNKNOWN));
+        return new TimelyExpiry()
+                .check(new Evidence(history, Map.of(Evidence.OBSERVER, log), faults, served, FinalState.UNKNOWN));
+    }
+
+    /** The lease of A ends at 7,000 ms, and B receives its grant at 12,000 ms. */
+    private static List<String> problemsWithLog(LockEvent... log) {
+        return judge(story(), 5_000, List.of(), List.of(log), ALWAYS).problems();
+    }
+
+    private static LockEvent event(long atMillis, LockEvent.Kind kind, String owner, long token) {
+        return new LockEvent(
+                atMillis,
+                0,
+                atMillis * MS,
+                kind,
+                Story.LOCK,
+                owner,
+                false,
+                "",
+                token,
+                0,
+                "",
+                "",
+                0,
+                0,
+                "",
+                "",
+                "",
+                "",
+                Optional.empty());
+    }
+
+    @Test
+    void the_time_until_a_request_reaches_a_free_lock_does_not_count() {
+        assertThat(problemsWithLog(
+                        event(6_200, QUEUED, "C", 0),
+                        event(6_500, LEFT_QUEUE, "C", 0),
+                        event(7_050, EXPIRED, "A", 10),
+                        event(11_900, ACQUIRED, "B", 20)))
+                .isEmpty();
+    }
+
+    @Test
+    void a_lock_that_stays_free_while_a_client_is_in_its_queue_is_wrong() {
+        assertThat(problemsWithLog(
+                        event(6_200, QUEUED, "B", 0), event(7_050, EXPIRED, "A", 10), event(11_900, ACQUIRED, "B", 20)))
+                .hasSize(1);
+        assertThat(problemsWithLog(
+                        event(7_050, EXPIRED, "A", 10), event(7_100, QUEUED, "B", 0), event(11_900, ACQUIRED, "B", 20)))
+                .hasSize(1);
+    }
+
+    @Test
+    void a_late_expiry_is_also_wrong_for_a_client_that_polls() {
+        assertThat(problemsWithLog(event(11_800, EXPIRED, "A", 10), event(11_900, ACQUIRED, "B", 20)))
+                .hasSize(1);
     }
 
     @Test
