@@ -52,6 +52,7 @@ class InMemoryHoldfastTest {
 
     @Test
     @Tag("slow")
+    @Timeout(180) // computes each renewal of a day, which has taken over 30 s on a busy machine
     void a_lock_is_renewed_for_days_of_virtual_time() throws InterruptedException {
         try (HeldLock held = hold(worker)) {
             holdfast.clock().advance(ofDays(1));
