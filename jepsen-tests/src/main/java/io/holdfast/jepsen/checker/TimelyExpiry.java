@@ -73,7 +73,7 @@ final class TimelyExpiry implements Checker {
     /**
      * {@return how long the lock was free after this hold expired, with nobody in its queue}
      *
-     * <p>A client that has begun its acquire may not wait yet: a ZooKeeper client first connects and opens a session.
+     * <p>An acquire can take a while to reach the queue: a ZooKeeper client first connects and opens a session.
      */
     private static long nanosWithoutWaiter(Evidence evidence, RecordedHold gone) {
         List<LockEvent> events = evidence.log().stream()
