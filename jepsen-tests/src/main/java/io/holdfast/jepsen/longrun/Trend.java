@@ -18,14 +18,27 @@ public record Trend(String node, NodeResource resource, List<Long> samples) {
 
     /** {@return the median of a third of the samples, counted from 0} */
     public long medianOfThird(int third) {
-        List<Long> sorted = samples.subList(third * samples.size() / 3, (third + 1) * samples.size() / 3).stream()
-                .sorted()
-                .toList();
+        List<Long> sorted = sortedThird(third);
         return sorted.get(sorted.size() / 2);
     }
 
-    /** {@return whether the last third exceeds the middle third by no more than the tolerance of the resource} */
+    /**
+     * {@return whether the last third exceeds the middle third by no more than the tolerance of the resource}
+     *
+     * <p>The heap grows only if its lowest value does too. Ratis caches the newest log entries, so the median also
+     * rises when a node commits more entries per second. A leak raises both values.
+     */
     public boolean levelsOff() {
-        return medianOfThird(2) - medianOfThird(1) <= resource.tolerance();
+        long growth = medianOfThird(2) - medianOfThird(1);
+        if (resource == NodeResource.HEAP) {
+            growth = Math.min(growth, sortedThird(2).getFirst() - sortedThird(1).getFirst());
+        }
+        return growth <= resource.tolerance();
+    }
+
+    private List<Long> sortedThird(int third) {
+        return samples.subList(third * samples.size() / 3, (third + 1) * samples.size() / 3).stream()
+                .sorted()
+                .toList();
     }
 }

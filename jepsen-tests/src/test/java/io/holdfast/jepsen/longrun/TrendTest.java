@@ -55,6 +55,12 @@ class TrendTest {
     }
 
     @Test
+    void a_heap_that_fills_faster_but_returns_to_the_same_value_levels_off() {
+        assertThat(levelsOff(NodeResource.HEAP, minute -> 60 + (minute < 40 ? 1 : 8) * (minute % 5)))
+                .isTrue();
+    }
+
+    @Test
     void a_peak_at_the_end_is_no_growth() {
         assertThat(levelsOff(NodeResource.OPEN_FILES, minute -> minute == 59 ? 5_000 : 100))
                 .isTrue();
