@@ -31,7 +31,6 @@ class FaultRunIT {
     @CsvSource({
         "LOCK, leader-kill partition-leader",
         "FENCED, client-pause lost-answers",
-        "HOLDERS, leader-kill client-cut",
         "ALL_PROTOCOLS, leader-kill partition-leader"
     })
     void every_rule_is_kept_and_every_fault_takes_effect(Workload workload, String nemeses)
@@ -43,12 +42,14 @@ class FaultRunIT {
     @ParameterizedTest
     @Tag("nightly")
     @CsvSource({
-        // OperatorProceduresIT, SnapshotCrashIT
+        // ProductionSetupIT, SnapshotCrashIT
         "SEMAPHORE, members snapshots client-kill",
         // BadDiskIT, SimulationTest
         "LOCK, disk-stall peer-replies",
         "LOCK, disk-stall-kill",
-        // BackupIT
+        // ClientScenariosIT
+        "HOLDERS, leader-kill client-cut",
+        // OperatorsIT
         "HOLDERS, restore",
         // SnapshotCrashIT
         "READ_WRITE, snapshot-replies",

@@ -37,6 +37,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -44,6 +45,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The HTTP port of a node with {@code tls.client-ca}. */
 @SuppressWarnings("NullAway.Init") // each test calls open
+@Tag("slow") // each certificate needs a keytool process
 class HttpCertificatesTest {
     private static final String TOKEN = "operator-0123456789012345";
     private static final Trouble TROUBLE =

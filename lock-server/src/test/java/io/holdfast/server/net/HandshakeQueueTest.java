@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.Queue;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,19 +25,26 @@ import org.junit.jupiter.api.io.TempDir;
 class HandshakeQueueTest {
     private static final int CLIENTS = 3 * HandshakeQueue.PLACES;
 
+    private static Path certificate;
+    private static Path key;
+
     private final Queue<Runnable> acceptThread = new ArrayDeque<>();
     private final Queue<Runnable> handshakeThread = new ArrayDeque<>();
     private final List<EmbeddedChannel> connections = new ArrayList<>();
     private final List<Integer> started = new ArrayList<>();
 
-    @BeforeEach
-    void connectAll(@TempDir Path folder) throws Exception {
-        Path certificate = folder.resolve("node.pem");
-        Path key = folder.resolve("node.key");
+    @BeforeAll
+    static void makeCertificate(@TempDir Path folder) throws Exception {
+        certificate = folder.resolve("node.pem");
+        key = folder.resolve("node.key");
         try (CertificateAuthority authority =
                 CertificateAuthority.create(folder.resolve("ca.pem"), folder.resolve("ca.key"))) {
             authority.issue("node", List.of("localhost"), certificate, key);
         }
+    }
+
+    @BeforeEach
+    void connectAll() throws Exception {
         HandshakeQueue queue = new HandshakeQueue(
                 acceptThread::add,
                 handshakeThread::add,

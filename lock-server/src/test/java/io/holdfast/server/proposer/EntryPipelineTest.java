@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The proposer with a round trip to its followers, so that several entries and barriers are in flight. */
@@ -209,6 +210,7 @@ class EntryPipelineTest {
     }
 
     @Test
+    @Tag("slow")
     void commands_that_move_to_later_entries_run_once_and_in_their_order() {
         var unused = send("SET", "big", "x".repeat(900_000));
         commitAll();
