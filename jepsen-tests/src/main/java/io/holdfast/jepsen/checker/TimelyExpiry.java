@@ -7,6 +7,7 @@ import io.holdfast.jepsen.evidence.Evidence;
 import io.holdfast.jepsen.history.Action;
 import io.holdfast.jepsen.history.Operation;
 import io.holdfast.jepsen.load.Duplicates;
+import io.holdfast.jepsen.load.LockCaller;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -59,7 +60,7 @@ final class TimelyExpiry implements Checker {
                     long late = next.completedNanos() - latestEnd(gone);
                     long allowed = LATEST.toNanos()
                             + COMMITS * longestGap(evidence, end(gone), next.completedNanos())
-                            + nanosWithoutWaiter(evidence, gone);
+                            + (next.note().equals(LockCaller.NEVER_WAITED) ? nanosWithoutWaiter(evidence, gone) : 0);
                     if (late > allowed) {
                         problems.add("granted to the next client " + late / 1_000_000 + " ms after its lease: "
                                 + gone.grant().brief() + " to " + next.brief());
@@ -73,7 +74,8 @@ final class TimelyExpiry implements Checker {
     /**
      * {@return how long the lock was free after this hold expired, with nobody in its queue}
      *
-     * <p>An acquire can take a while to reach the queue: a ZooKeeper client first connects and opens a session.
+     * <p>A ZooKeeper client first opens a session and creates the parents of its node, which can take ten requests.
+     * Each of them has its own timeout.
      */
     private static long nanosWithoutWaiter(Evidence evidence, RecordedHold gone) {
         List<LockEvent> events = evidence.log().stream()

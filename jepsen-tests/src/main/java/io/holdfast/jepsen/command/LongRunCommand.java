@@ -82,6 +82,11 @@ final class LongRunCommand implements Callable<ExitCode> {
         Printer.result("| node | resource | first | middle third | last third | last | verdict |");
         Printer.result("|---".repeat(7) + "|");
         result.trends().forEach(trend -> Printer.result(row(trend)));
+        result.trends().stream()
+                .filter(trend -> trend.resource() == NodeResource.HEAP)
+                .forEach(trend -> Printer.result("The lowest heap of " + trend.node() + " was "
+                        + trend.lowAtEndOfThird(1) + " MiB late in the middle third, and " + trend.lowAtEndOfThird(2)
+                        + " MiB late in the last"));
         result.problems().forEach(Printer::result);
         long growing = result.trends().stream().filter(it -> !it.levelsOff()).count();
         Printer.result(String.format(

@@ -9,6 +9,9 @@ import java.util.Optional;
 
 /** The calls of a lock client that a load needs. Each is retried where that is allowed. Used by one thread. */
 public interface LockCaller {
+    /** The note of a grant whose acquire needed several requests to reach the lock, and then found it free. */
+    String NEVER_WAITED = "never waited";
+
     /**
      * How a call ended.
      *

@@ -62,14 +62,17 @@ final class ZooKeeperCaller implements LockCaller {
     }
 
     private Result waitInQueue(String lock, long deadline) throws IOException, KeeperException {
-        while (true) {
+        for (boolean hasWaited = false; ; hasWaited = true) {
             List<String> queue = session.children(lock).stream()
                     .sorted(Comparator.comparing(name -> name.substring(name.lastIndexOf("lock-"))))
                     .map(name -> lock + "/" + name)
                     .toList();
             int place = queue.indexOf(node);
             if (place <= 0) {
-                return leaseOrRefusal("EXPIRED");
+                Result result = leaseOrRefusal("EXPIRED");
+                return hasWaited || result.answer() != Answer.YES
+                        ? result
+                        : new Result(Answer.YES, result.lease(), NEVER_WAITED);
             }
             if (!session.awaitDeletion(queue.get(place - 1), deadline)) {
                 session.close(); // the lock can have been granted just before

@@ -44,6 +44,21 @@ final class Story {
         return add(client, Action.ACQUIRE, from, to, Answer.YES, lease(token, sent), 0);
     }
 
+    /** Sets the note of the last operation. */
+    Story noted(String note) {
+        Operation last = operations.removeLast();
+        operations.add(new Operation(
+                last.id(),
+                last.call(),
+                last.invokedNanos(),
+                last.completedNanos(),
+                last.answer(),
+                last.lease(),
+                last.seen(),
+                note));
+        return this;
+    }
+
     /** An acquire ends without a grant. */
     Story acquire(String client, long from, long to, Answer answer) {
         return add(client, Action.ACQUIRE, from, to, answer, Optional.empty(), 0);

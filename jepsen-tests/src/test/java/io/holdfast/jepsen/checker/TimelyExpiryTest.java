@@ -4,6 +4,7 @@ import static io.holdfast.client.LockEvent.Kind.ACQUIRED;
 import static io.holdfast.client.LockEvent.Kind.EXPIRED;
 import static io.holdfast.client.LockEvent.Kind.LEFT_QUEUE;
 import static io.holdfast.client.LockEvent.Kind.QUEUED;
+import static io.holdfast.jepsen.load.LockCaller.NEVER_WAITED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.client.LockEvent;
@@ -40,12 +41,18 @@ class TimelyExpiryTest {
     }
 
     private static Verdict judge(Story grant, long lateMillis, List<InjectedFault> faults, long... servedAt) {
-        return judge(grant, lateMillis, faults, List.of(), servedAt);
+        return judge(grant, lateMillis, faults, List.of(), "", servedAt);
     }
 
     private static Verdict judge(
-            Story grant, long lateMillis, List<InjectedFault> faults, List<LockEvent> log, long... servedAt) {
+            Story grant,
+            long lateMillis,
+            List<InjectedFault> faults,
+            List<LockEvent> log,
+            String note,
+            long... servedAt) {
         var history = grant.grantedAfterWaiting("B", 20, 6_100, 6_900, 6_000 + TTL + lateMillis)
+                .noted(note)
                 .end();
         List<Served> served = Arrays.stream(servedAt)
                 .mapToObj(at -> new Served(at * MS, at * MS))
@@ -55,8 +62,8 @@ class TimelyExpiryTest {
     }
 
     /** The lease of A ends at 7,000 ms, and B receives its grant at 12,000 ms. */
-    private static List<String> problemsWithLog(LockEvent... log) {
-        return judge(story(), 5_000, List.of(), List.of(log), ALWAYS).problems();
+    private static List<String> problemsWithLog(String note, LockEvent... log) {
+        return judge(story(), 5_000, List.of(), List.of(log), note, ALWAYS).problems();
     }
 
     private static LockEvent event(long atMillis, LockEvent.Kind kind, String owner, long token) {
@@ -85,6 +92,7 @@ class TimelyExpiryTest {
     @Test
     void the_time_until_a_request_reaches_a_free_lock_does_not_count() {
         assertThat(problemsWithLog(
+                        NEVER_WAITED,
                         event(6_200, QUEUED, "C", 0),
                         event(6_500, LEFT_QUEUE, "C", 0),
                         event(7_050, EXPIRED, "A", 10),
@@ -95,16 +103,39 @@ class TimelyExpiryTest {
     @Test
     void a_lock_that_stays_free_while_a_client_is_in_its_queue_is_wrong() {
         assertThat(problemsWithLog(
-                        event(6_200, QUEUED, "B", 0), event(7_050, EXPIRED, "A", 10), event(11_900, ACQUIRED, "B", 20)))
+                        NEVER_WAITED,
+                        event(6_200, QUEUED, "B", 0),
+                        event(7_050, EXPIRED, "A", 10),
+                        event(11_900, ACQUIRED, "B", 20)))
                 .hasSize(1);
         assertThat(problemsWithLog(
-                        event(7_050, EXPIRED, "A", 10), event(7_100, QUEUED, "B", 0), event(11_900, ACQUIRED, "B", 20)))
+                        NEVER_WAITED,
+                        event(7_050, EXPIRED, "A", 10),
+                        event(7_100, QUEUED, "B", 0),
+                        event(11_900, ACQUIRED, "B", 20)))
                 .hasSize(1);
     }
 
     @Test
-    void a_late_expiry_is_also_wrong_for_a_client_that_polls() {
-        assertThat(problemsWithLog(event(11_800, EXPIRED, "A", 10), event(11_900, ACQUIRED, "B", 20)))
+    void a_lock_that_stays_free_while_a_client_polls_is_wrong() {
+        assertThat(problemsWithLog("", event(7_050, EXPIRED, "A", 10), event(11_900, ACQUIRED, "B", 20)))
+                .hasSize(1);
+    }
+
+    @Test
+    void a_lock_that_stays_free_because_its_waiter_was_dropped_is_wrong() {
+        assertThat(problemsWithLog(
+                        "",
+                        event(6_200, QUEUED, "B", 0),
+                        event(6_500, LEFT_QUEUE, "B", 0),
+                        event(7_050, EXPIRED, "A", 10),
+                        event(11_900, ACQUIRED, "B", 20)))
+                .hasSize(1);
+    }
+
+    @Test
+    void a_late_expiry_is_also_wrong_for_a_client_that_never_waited() {
+        assertThat(problemsWithLog(NEVER_WAITED, event(11_800, EXPIRED, "A", 10), event(11_900, ACQUIRED, "B", 20)))
                 .hasSize(1);
     }
 

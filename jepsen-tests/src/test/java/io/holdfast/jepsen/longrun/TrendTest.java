@@ -30,10 +30,10 @@ class TrendTest {
                 .isFalse();
     }
 
-    @Test
-    void growth_that_begins_in_the_last_third_fails() {
-        assertThat(levelsOff(NodeResource.THREADS, minute -> Math.max(40, minute)))
-                .isFalse();
+    @ParameterizedTest
+    @EnumSource(names = {"HEAP", "THREADS"})
+    void growth_that_begins_in_the_last_third_fails(NodeResource resource) {
+        assertThat(levelsOff(resource, minute -> Math.max(40, minute))).isFalse();
     }
 
     @Test
