@@ -141,7 +141,7 @@ class GuardCommandIT {
     }
 
     @Test
-    @Tag("nightly") // each run plays the demo without a database
+    @Tag("nightly") // CI runs the demo without a database
     void the_demo_can_use_a_real_database() throws Exception {
         CommandLineRun demo = CommandLineRun.of(
                 "demo",

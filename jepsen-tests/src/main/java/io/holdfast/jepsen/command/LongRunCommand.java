@@ -85,8 +85,9 @@ final class LongRunCommand implements Callable<ExitCode> {
         result.trends().stream()
                 .filter(trend -> trend.resource() == NodeResource.HEAP)
                 .forEach(trend -> Printer.result("The lowest heap of " + trend.node() + " was "
-                        + trend.lowAtEndOfThird(1) + " MiB late in the middle third, and " + trend.lowAtEndOfThird(2)
-                        + " MiB late in the last"));
+                        + trend.lowAtEndOfThird(1) + " MiB near the end of the middle third, and "
+                        + trend.lowAtEndOfThird(2)
+                        + " MiB near the end of the run"));
         result.problems().forEach(Printer::result);
         long growing = result.trends().stream().filter(it -> !it.levelsOff()).count();
         Printer.result(String.format(

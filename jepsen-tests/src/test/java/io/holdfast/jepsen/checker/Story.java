@@ -89,17 +89,7 @@ final class Story {
 
     /** A request of the last operation arrived a second time. */
     Story sentTwice() {
-        Operation last = operations.removeLast();
-        operations.add(new Operation(
-                last.id(),
-                last.call(),
-                last.invokedNanos(),
-                last.completedNanos(),
-                last.answer(),
-                last.lease(),
-                last.seen(),
-                Duplicates.SENT_TWICE));
-        return this;
+        return noted(Duplicates.SENT_TWICE);
     }
 
     Story renewed(String client, long token, long from, long to) {

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Restores a new cluster from the backup of a lost cluster. */
-@Tag("nightly") // in each run, OperatorsIT and ProductionSetupIT restore a backup without load
+@Tag("nightly") // in CI, OperatorsIT and ProductionSetupIT restore a backup without load
 class BackupIT {
     private static final int NODES = 3;
     private static final int CLIENTS = 8;

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The procedures of the pages in {@code docs/operators} for maintenance and recovery, typed exactly as documented. */
-@Tag("nightly") // in each run, ProductionSetupIT changes the members, transfers the leadership and rejoins
+@Tag("nightly") // in CI, ProductionSetupIT changes the members, transfers the leadership and rejoins
 class OperatorProceduresIT {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final Duration LASTING = Duration.ofMinutes(30);
