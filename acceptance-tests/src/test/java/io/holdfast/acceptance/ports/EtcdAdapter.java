@@ -74,6 +74,8 @@ final class EtcdAdapter implements PortAdapter {
         // Go's client does not repeat a txn.
         ClientBuilder builder =
                 Client.builder().endpoints("http://" + login.address()).retryMaxAttempts(0);
+        // Until its first renewal, jetcd gives a lease up after this time. A restart can exceed the default of 10 s.
+        builder.keepaliveTimeout(login.ttl());
         if (!login.principal().isEmpty()) {
             builder.user(bytes(login.principal())).password(bytes(login.token()));
         }
