@@ -19,6 +19,9 @@ class PaymentTest(TransactionTestCase):
 
     def test_a_frozen_worker_does_not_overwrite_the_next_one(self) -> None:
         def charge_and_freeze(key: str) -> str:
+            self.assertEqual(key, f"order-{self.order.id}")
+            self.assertIsNotNone(Order.objects.get(id=self.order.id).last_fencing_token)  # the row is claimed
+
             def charge_again(next_key: str) -> str:
                 self.assertEqual(next_key, key)  # otherwise the provider would charge twice
                 return "next"

@@ -278,6 +278,7 @@ class JavaGuardsIT {
             Payments late = new Payments(frozen, entities, transactions);
             Payments next = new Payments(holdfast.newClient(), entities, transactions);
             UnaryOperator<String> chargeAndFreeze = key -> {
+                assertThat(key).isEqualTo("purchase-1");
                 holdfast.freeze(frozen);
                 holdfast.clock().advance(ofSeconds(15)); // longer than the lease
                 assertThatCode(() -> next.pay(1, nextKey -> nextKey.equals(key) ? "next" : "charged twice"))
