@@ -75,7 +75,8 @@ final class EtcdAdapter implements PortAdapter {
         ClientBuilder builder =
                 Client.builder().endpoints("http://" + login.address()).retryMaxAttempts(0);
         // Until its first renewal, jetcd gives a lease up after this time. A restart can exceed the default of 10 s.
-        builder.keepaliveTimeout(login.ttl());
+        // The longest TTLs do not fit into jetcd's int of milliseconds.
+        builder.keepaliveTimeout(Duration.ofSeconds(Math.clamp(login.ttl().toSeconds(), 10, 60)));
         if (!login.principal().isEmpty()) {
             builder.user(bytes(login.principal())).password(bytes(login.token()));
         }
