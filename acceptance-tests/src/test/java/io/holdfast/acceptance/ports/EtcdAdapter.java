@@ -74,8 +74,8 @@ final class EtcdAdapter implements PortAdapter {
         // Go's client does not repeat a txn.
         ClientBuilder builder =
                 Client.builder().endpoints("http://" + login.address()).retryMaxAttempts(0);
-        // Until its first renewal, jetcd gives a lease up after this time. A restart can exceed the default of 10 s.
-        // The longest TTLs do not fit into jetcd's int of milliseconds.
+        // jetcd gives up a lease if its first renewal gets no answer in this time. A restart can take longer than the
+        // default of 10 s. The upper limit is needed because jetcd stores the milliseconds in an int.
         builder.keepaliveTimeout(Duration.ofSeconds(Math.clamp(login.ttl().toSeconds(), 10, 60)));
         if (!login.principal().isEmpty()) {
             builder.user(bytes(login.principal())).password(bytes(login.token()));
