@@ -7,8 +7,6 @@ import static java.util.stream.Collectors.toList;
 import io.holdfast.jepsen.evidence.Evidence;
 import io.holdfast.jepsen.evidence.FinalState.NodeState;
 import io.holdfast.jepsen.health.HealthRecord.Diagnosis;
-import io.holdfast.jepsen.history.Action;
-import io.holdfast.jepsen.history.Answer;
 import io.holdfast.jepsen.history.Operation;
 import io.holdfast.jepsen.nemesis.InjectedFault;
 import io.holdfast.jepsen.nemesis.Nemeses;
@@ -29,12 +27,6 @@ import java.util.stream.Stream;
  */
 record ClusterRule(String name, ToIntFunction<Evidence> count, Function<Evidence, List<String>> problems)
         implements Checker {
-    /** Counts the late writes that were refused. If there are none, the run has not tested the fence. */
-    static final Checker REFUSED_WRITES = new ClusterRule(
-            "stale-writes-refused",
-            evidence -> (int) evidence.history().count(Action.WRITE, Answer.NO),
-            evidence -> List.of());
-
     /** When all clients have stopped and their leases are over, no lock is held or waited for. */
     static final Checker NO_LEAKS = new ClusterRule(
             "no-leaks", ClusterRule::locks, evidence -> evidence.after().leaks());

@@ -27,7 +27,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
@@ -167,13 +166,18 @@ final class MatrixCommand implements Callable<ExitCode> {
             Evidence evidence = new FaultRun(
                             run, folder, isTraced ? FaultRun.tracing(java) : java, new FaultRun.Progress() {})
                     .run(new ProxyNetwork());
-            Optional<Verdict> ofTraces = VerdictOptions.ofTraces(folder);
-            new Report(run.title(), run.command(), evidence, verdicts(evidence, ofTraces))
-                    .write(folder.resolve("report.html"));
+            List<Verdict> all = new ArrayList<>(Rules.check(evidence, run.coverage()));
+            // Coverage and traces cannot be judged for each workload.
+            List<Verdict> ofWholeRun = new ArrayList<>(List.of(all.getLast()));
+            VerdictOptions.ofTraces(folder).ifPresent(ofTraces -> {
+                all.add(ofTraces);
+                ofWholeRun.add(ofTraces);
+            });
+            new Report(run.title(), run.command(), evidence, all).write(folder.resolve("report.html"));
             return WORKLOADS.stream()
                     .map(workload -> {
                         Evidence part = evidence.about(workload.prefix());
-                        return RunSummary.of(workload.title(), part, verdicts(part, ofTraces), folder.toString());
+                        return RunSummary.of(workload.title(), part, verdicts(part, ofWholeRun), folder.toString());
                     })
                     .toList();
         } catch (RuntimeException e) {
@@ -183,8 +187,9 @@ final class MatrixCommand implements Callable<ExitCode> {
         }
     }
 
-    private static List<Verdict> verdicts(Evidence evidence, Optional<Verdict> ofTraces) {
-        return Stream.concat(Rules.check(evidence).stream(), ofTraces.stream()).toList();
+    private static List<Verdict> verdicts(Evidence evidence, List<Verdict> ofWholeRun) {
+        return Stream.concat(Rules.check(evidence).stream(), ofWholeRun.stream())
+                .toList();
     }
 
     private static String row(RunSpec run, List<RunSummary> cells) {

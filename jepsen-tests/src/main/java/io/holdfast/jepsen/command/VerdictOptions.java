@@ -8,8 +8,10 @@ import io.holdfast.jepsen.checker.Availability;
 import io.holdfast.jepsen.checker.Rules;
 import io.holdfast.jepsen.checker.Verdict;
 import io.holdfast.jepsen.evidence.Evidence;
+import io.holdfast.jepsen.evidence.EvidenceFolder;
 import io.holdfast.jepsen.report.Report;
 import io.holdfast.jepsen.report.RunSummary;
+import io.holdfast.jepsen.run.RunSpec;
 import io.holdfast.jepsen.spec.TraceCheck;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -35,7 +37,7 @@ final class VerdictOptions {
     /** Prints the verdict of each rule. If the evidence is in a folder, also writes a report there. */
     ExitCode report(String title, String repeat, Evidence evidence, Path folder)
             throws IOException, InterruptedException {
-        List<Verdict> verdicts = new ArrayList<>(Rules.check(evidence));
+        List<Verdict> verdicts = new ArrayList<>(check(evidence, folder));
         ofTraces(folder).ifPresent(verdicts::add);
         Path report = folder;
         if (Files.isDirectory(folder)) {
@@ -60,6 +62,17 @@ final class VerdictOptions {
                     report));
         }
         return summary.valid() ? ExitCode.YES : ExitCode.NO;
+    }
+
+    /** Only the folder of a run of Holdfast says what was meant to be tested. */
+    private static List<Verdict> check(Evidence evidence, Path folder) throws IOException {
+        return Files.isRegularFile(folder.resolve("run.json"))
+                ? Rules.check(
+                        evidence,
+                        new EvidenceFolder(folder)
+                                .readJson("run.json", RunSpec.class)
+                                .coverage())
+                : Rules.check(evidence);
     }
 
     /** {@return whether the specification allows the traces in a folder; empty if it contains none} */

@@ -38,7 +38,7 @@ final class ClientFaults {
             List<ClientProcess> running =
                     targets.clients().stream().filter(ClientProcess::isRunning).toList();
             return running.isEmpty()
-                    ? new Fault("left the clients alone", () -> "all of them had other faults")
+                    ? Fault.none("left the clients alone, because all of them had other faults")
                     : fault.apply(running.get(random.nextInt(running.size())));
         };
     }

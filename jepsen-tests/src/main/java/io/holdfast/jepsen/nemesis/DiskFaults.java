@@ -66,7 +66,7 @@ final class DiskFaults {
         return (targets, random) -> {
             List<NodeProcess> running = targets.running(random);
             if (running.isEmpty()) {
-                return new Fault("stalled no disk", () -> "no node was running");
+                return Fault.none("stalled no disk, because no node was running");
             }
             NodeProcess victim = running.getFirst();
             BadDisk.stall(victim.folder());
@@ -88,7 +88,7 @@ final class DiskFaults {
             NodeProcess leader = Victims.LEADER.among(targets, random).getFirst();
             followers.remove(leader);
             if (followers.isEmpty()) {
-                return new Fault("stalled no disk", () -> "the only node has no followers");
+                return Fault.none("stalled no disk, because the only node has no followers");
             }
             NodeProcess stalled = followers.removeFirst();
             int size = targets.cluster().nodes().size();

@@ -21,6 +21,11 @@ record Fault(String what, Supplier<String> end, Collection<String> violations, L
         this(what, end, List.of());
     }
 
+    /** {@return a fault without an effect, for a nemesis that found nothing to disturb} */
+    static Fault none(String why) {
+        return new Fault(why, () -> "");
+    }
+
     Fault withAbsentNodes(List<String> names) {
         return new Fault(what, end, violations, names);
     }

@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * Causes and repairs the faults of a run, one after the other, on the thread that calls it. Faults of different nemeses
@@ -57,12 +58,34 @@ public final class FaultSchedule {
     public List<InjectedFault> run(List<FaultTiming> plan) throws InterruptedException {
         long began = System.nanoTime();
         plan.forEach(fault -> steps.add(new Step(fault.atMillis(), () -> start(fault, began))));
+        runSteps(began);
+        Set<String> seen = new HashSet<>();
+        for (FaultTiming timing : plan) {
+            if (seen.add(timing.nemesis()) && faults().noneMatch(fault -> fault.isEffectOf(timing.nemesis()))) {
+                runAlone(timing, began);
+            }
+        }
+        return faults().toList();
+    }
+
+    private Stream<InjectedFault> faults() {
+        return ended.stream().map(CompletableFuture::join);
+    }
+
+    /** Causes one more fault of a nemesis whose planned faults came too late, or were hidden by other faults. */
+    private void runAlone(FaultTiming timing, long began) throws InterruptedException {
+        targets.requireCaughtUp();
+        targets.awaitService(lastRepairNanos);
+        start(new FaultTiming(timing.nemesis(), millisSince(began), timing.lastsMillis(), timing.seed()), began);
+        runSteps(began);
+    }
+
+    private void runSteps(long began) throws InterruptedException {
         while (!steps.isEmpty()) {
             Step next = steps.remove();
             TimeUnit.MILLISECONDS.sleep(Math.max(0, next.atMillis() - millisSince(began)));
             next.action().run();
         }
-        return ended.stream().map(CompletableFuture::join).toList();
     }
 
     private void start(FaultTiming timing, long began) throws InterruptedException {

@@ -34,6 +34,11 @@ public record InjectedFault(
         this(nemesis, what, fromNanos, untilNanos, effect, violations, NodeOutage.NONE);
     }
 
+    /** {@return whether a nemesis has caused this fault, and something shows that it took effect} */
+    public boolean isEffectOf(String name) {
+        return nemesis.equals(name) && !effect.isEmpty();
+    }
+
     /** {@return whether this fault was present at some time between two others} */
     public boolean overlaps(long from, long until) {
         return fromNanos <= until && untilNanos >= from;

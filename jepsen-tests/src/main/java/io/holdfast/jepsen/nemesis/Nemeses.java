@@ -45,8 +45,11 @@ public final class Nemeses {
     /** Checks the service after each change of the members. */
     public static final String RESIZE = "resize";
 
-    private static final String BLOCKED_PORT = "blocked-client-port";
-    private static final String EXPIRED_CERTIFICATE = "expired-certificate";
+    /** Asks {@code holdfast doctor} while its fault is present. */
+    public static final String BLOCKED_PORT = "blocked-client-port";
+
+    /** Asks {@code holdfast doctor} while its fault is present. */
+    public static final String EXPIRED_CERTIFICATE = "expired-certificate";
 
     /**
      * How long a fault lasts, unless its nemesis needs more time.

@@ -36,7 +36,7 @@ final class PowerFaults {
         return (targets, random) -> {
             targets.heal(); // if several nodes lost their data, a majority could lose it
             if (targets.cluster().nodes().size() < 3) {
-                return new Fault("emptied no disk", () -> "fewer than three nodes cannot replace a disk");
+                return Fault.none("emptied no disk, because fewer than three nodes cannot replace a disk");
             }
             NodeProcess victim = targets.running(random).getFirst();
             int syncs = random.nextInt(FIRST_SYNCS);
@@ -78,7 +78,7 @@ final class PowerFaults {
                             .toList();
                     down.forEach(NodeProcess::start);
                     down.forEach(node -> requireStart(node, violations));
-                    return nodes.size() + " nodes kept only what they had synced";
+                    return ProcessFaults.effect(nodes, "left with what they had synced");
                 },
                 violations);
     }

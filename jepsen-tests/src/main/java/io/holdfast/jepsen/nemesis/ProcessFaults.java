@@ -42,7 +42,7 @@ final class ProcessFaults {
                     targets.cluster().nodes().stream() // without a member that was removed meanwhile
                             .filter(node -> chosen.contains(node) && !node.isAlive())
                             .forEach(NodeProcess::start);
-                    return chosen.size() + " nodes were down";
+                    return effect(chosen, "down");
                 })
                 .withAbsentNodes(ids(chosen));
     }
@@ -54,7 +54,7 @@ final class ProcessFaults {
             chosen.forEach(NodeProcess::pause);
             return new Fault("paused " + names(chosen), () -> {
                         chosen.stream().filter(NodeProcess::isPaused).forEach(NodeProcess::resume);
-                        return chosen.size() + " nodes were paused";
+                        return effect(chosen, "paused");
                     })
                     .withAbsentNodes(ids(chosen));
         };
@@ -68,7 +68,7 @@ final class ProcessFaults {
                 node.kill();
                 targets.heal();
             }
-            return new Fault("killed " + names(all) + " in turn", () -> all.size() + " nodes were killed");
+            return new Fault("killed " + names(all) + " in turn", () -> effect(all, "killed"));
         };
     }
 
@@ -85,6 +85,11 @@ final class ProcessFaults {
                 return victim.logTail(2_000).contains("has no data: it asks") ? "it asked the others for all data" : "";
             });
         };
+    }
+
+    /** {@return what happened to the victims; empty if there were none} */
+    static String effect(List<NodeProcess> victims, String state) {
+        return victims.isEmpty() ? "" : victims.size() + " nodes were " + state;
     }
 
     private static List<String> ids(List<NodeProcess> nodes) {

@@ -3,6 +3,8 @@ package io.holdfast.jepsen.report;
 import io.holdfast.jepsen.checker.Availability;
 import io.holdfast.jepsen.checker.Verdict;
 import io.holdfast.jepsen.evidence.Evidence;
+import io.holdfast.jepsen.history.Action;
+import io.holdfast.jepsen.history.Answer;
 import java.util.List;
 
 /**
@@ -51,10 +53,7 @@ public record RunSummary(
                         .toList(),
                 evidence.history().operations().size(),
                 evidence.faults().size(),
-                verdicts.stream()
-                        .filter(it -> it.checker().equals("stale-writes-refused"))
-                        .mapToInt(Verdict::operations)
-                        .sum(),
+                (int) evidence.history().count(Action.WRITE, Answer.NO),
                 longestMillis(Availability.gaps(evidence)),
                 longestMillis(Availability.gapsWithMajority(evidence)),
                 folder);

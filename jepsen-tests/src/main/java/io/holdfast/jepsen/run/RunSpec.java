@@ -1,5 +1,6 @@
 package io.holdfast.jepsen.run;
 
+import io.holdfast.jepsen.checker.Coverage;
 import io.holdfast.jepsen.load.Workload;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -52,6 +53,11 @@ public record RunSpec(
     public String title() {
         String work = workloads.size() == Workload.values().length ? "all" : titles("+");
         return work + "-" + (nemeses.isEmpty() ? "calm" : String.join("+", nemeses));
+    }
+
+    /** {@return what the run is meant to test} */
+    public Coverage coverage() {
+        return new Coverage(workloads, nemeses, clients);
     }
 
     /** {@return the titles of its workloads} */

@@ -117,6 +117,12 @@ final class Story {
         return add(client, Action.FORGET, at, at, Answer.YES, Optional.empty(), token);
     }
 
+    /** A write that was meant to replace a number is accepted or refused. */
+    Story wrote(String client, long token, long before, long from, long to, Answer answer) {
+        RecordedCall call = new RecordedCall(client, Action.WRITE, lock, mode, token);
+        return add(call, from, to, answer, Optional.empty(), List.of(before));
+    }
+
     RunHistory end() {
         return new RunHistory(operations);
     }
