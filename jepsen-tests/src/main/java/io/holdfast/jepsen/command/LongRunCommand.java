@@ -26,10 +26,11 @@ import picocli.CommandLine.Spec;
         description =
                 "Checks that heap, resident memory, open files, threads and disk use of three nodes level off. Clients"
                         + " of all ports come and go, each with new lock names. One node is restarted; the others show leaks."
+                        + " Without a restart, the leader must stay and no client may get an error."
                         + " Needs Linux. A run of less than 30 minutes can fail because the histories of the nodes still fill.",
         footer = {"", "Example:", "  holdfast-faults long-run --time 1h --restart-every 10m"})
 final class LongRunCommand implements Callable<ExitCode> {
-    /** Each sample stops the nodes for a full collection, so there is at most one in this time. */
+    /** Each sample makes the nodes mark their whole heap, so there is at most one in this time. */
     private static final Duration MIN_SAMPLE_INTERVAL = Duration.ofSeconds(10);
 
     private static final int MAX_SAMPLES_PER_THIRD = 40;
@@ -93,15 +94,18 @@ final class LongRunCommand implements Callable<ExitCode> {
         Printer.result(String.format(
                 Locale.ROOT,
                 "In %s with %d restarts, the cluster locked %,d names and served %,d clients. Clients here never"
-                        + " retry, so %,d more stopped at an error during a restart, and %,d at other times. %s%s",
+                        + " retry, so %,d more stopped at an error during a restart, and %,d at other times. There were %d"
+                        + " elections during restarts, and %d at other times. %s%s",
                 Durations.text(time),
                 result.restarts(),
                 result.lockNames(),
                 result.clients(),
-                result.failedInRestarts(),
-                result.failedOtherwise(),
+                result.errors().inRestarts(),
+                result.errors().otherwise(),
+                result.elections().inRestarts(),
+                result.elections().otherwise(),
                 growing == 0 ? "The use of each resource levels off" : growing + " FIGURES GROW",
-                result.problems().isEmpty() ? "" : ", and A NODE OR PORT HAS FAILED"));
+                result.problems().isEmpty() ? "" : ", and A NODE, THE LEADER OR A CLIENT HAS FAILED"));
         return growing == 0 && result.problems().isEmpty() ? ExitCode.YES : ExitCode.NO;
     }
 

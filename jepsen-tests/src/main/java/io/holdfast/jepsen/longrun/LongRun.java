@@ -19,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.awaitility.Awaitility;
 
@@ -42,32 +41,25 @@ public final class LongRun implements AutoCloseable {
     private final List<PassingClients> clients = new ArrayList<>();
     private final Map<NodeProcess, Map<NodeResource, List<Long>>> samples = new LinkedHashMap<>();
     private final List<String> problems = new ArrayList<>();
-    private final AtomicLong failedInRestarts = new AtomicLong();
-    private final AtomicLong failedOtherwise = new AtomicLong();
     private int restarts;
-
-    /** Whether n3 is being restarted, or n1 has not taken over from it yet. The threads of the clients read this. */
-    private volatile boolean isRestarting;
-
-    /** Later errors come from stopping the clients. They must not follow the result, which is the last line. */
-    private volatile boolean hasEnded;
 
     /**
      * What a run has measured.
      *
      * @param trends of each node and resource
      * @param clients how many clients have done all their steps
-     * @param failedInRestarts how many clients have stopped at an error during a restart and its changes of leader
-     * @param failedOtherwise how many clients have stopped at an error at other times
+     * @param errors how many clients have stopped at an error
+     * @param elections by how much the term has risen
      * @param lockNames how many different names the clients have locked
      * @param restarts how often n3 was restarted
-     * @param problems nodes that have failed, and ports that have served no client in a third of the run
+     * @param problems nodes that have failed, ports that have served no client in a third of the run, and the first
+     *     errors and elections without a restart
      */
     public record Result(
             List<Trend> trends,
             long clients,
-            long failedInRestarts,
-            long failedOtherwise,
+            DisturbanceCount errors,
+            DisturbanceCount elections,
             long lockNames,
             int restarts,
             List<String> problems) {}
@@ -76,13 +68,14 @@ public final class LongRun implements AutoCloseable {
      * Starts the nodes.
      *
      * @param folder for the folders of the nodes, which are kept, and for histograms of their heaps
-     * @param progress gets a line for each sample, each restart and each error outside a restart
+     * @param progress gets a line for each sample and each restart
      */
     public LongRun(Path folder, JavaCommand java, Consumer<String> progress) {
         this.folder = folder;
         this.progress = progress;
         // G1 enlarges the heap in steps, at any time. With the whole heap from the start, only a leak adds memory.
-        JavaCommand withWholeHeap = java.with("-Xms512m").with("-XX:+AlwaysPreTouch");
+        JavaCommand withWholeHeap =
+                java.with("-Xms512m").with("-XX:+AlwaysPreTouch").with(MarkedHeap.OPTION);
         cluster = RealCluster.start(folder, 3, withWholeHeap, SETTINGS);
         cluster.keepFolder();
         operator = HoldfastClient.connect(cluster.endpoints().split(",", -1));
@@ -96,41 +89,38 @@ public final class LongRun implements AutoCloseable {
     public Result run(Duration time, int count, Duration restartInterval) throws IOException, InterruptedException {
         NodeProcess leader = cluster.nodes().getFirst();
         lead(leader);
+        cluster.heal();
+        Disturbances disturbances = new Disturbances(cluster.term(), System.nanoTime());
         for (NodeProcess node : cluster.nodes()) {
             for (ClientPort port : ClientPort.values()) {
-                clients.add(new PassingClients(port, node, this::countError));
+                clients.add(new PassingClients(port, node, disturbances::clientFailed));
             }
         }
         long start = System.nanoTime();
         for (int sample = 1; sample <= count; sample++) {
             Duration due = time.multipliedBy(sample).dividedBy(count);
             TimeUnit.NANOSECONDS.sleep(start + due.toNanos() - System.nanoTime());
-            measure(due);
+            measure(due, disturbances);
+            disturbances.sawTerm(cluster.term());
             if (sample % (count / 3) == 0) {
-                endThird(3 * sample / count);
+                requireService(3 * sample / count);
             }
             if (sample < count && due.compareTo(restartInterval.multipliedBy(restarts + 1L)) >= 0) {
-                isRestarting = true;
+                disturbances.restartBegins();
                 restart(cluster.nodes().getLast());
+                lead(leader);
+                cluster.heal();
+                disturbances.restartEnded(cluster.term(), System.nanoTime());
             }
-            lead(leader);
-            isRestarting = false;
         }
-        hasEnded = true;
+        problems.addAll(disturbances.problems());
         problems.addAll(cluster.complaints());
-        return result();
+        Result result = result(disturbances);
+        writeHistograms();
+        return result;
     }
 
-    private void countError(String error) {
-        if (isRestarting) {
-            failedInRestarts.incrementAndGet();
-        } else if (!hasEnded) {
-            failedOtherwise.incrementAndGet();
-            progress.accept("error of " + error);
-        }
-    }
-
-    private void measure(Duration due) {
+    private void measure(Duration due, Disturbances disturbances) {
         StringBuilder line = new StringBuilder(due.toSeconds() + " s");
         for (NodeProcess node : cluster.nodes()) {
             if (!node.isAlive()) {
@@ -145,14 +135,19 @@ public final class LongRun implements AutoCloseable {
                 line.append(' ').append(value);
             }
         }
-        progress.accept(line.toString());
+        progress.accept(line + "  term " + cluster.term() + ", errors without a restart "
+                + disturbances.errors().otherwise());
     }
 
-    /** An idle node levels off too, so each port must have served. The histograms show which objects accumulate. */
-    private void endThird(int number) throws IOException {
-        clients.forEach(it -> it.takeOutage().ifPresent(why -> problems.add("in third " + number + ", " + why)));
+    /** An idle node levels off too, so each port must have served. */
+    private void requireService(int third) {
+        clients.forEach(it -> it.takeOutage().ifPresent(why -> problems.add("in third " + third + ", " + why)));
+    }
+
+    /** The histograms show which objects have accumulated. They pause the nodes, so they come last. */
+    private void writeHistograms() throws IOException {
         for (NodeProcess node : cluster.nodes()) {
-            Files.writeString(folder.resolve(node.id() + "-heap-" + number + ".txt"), NodeUsage.histogram(node));
+            Files.writeString(folder.resolve(node.id() + "-heap.txt"), NodeUsage.histogram(node));
         }
     }
 
@@ -185,15 +180,15 @@ public final class LongRun implements AutoCloseable {
                                 .equals(node.id()));
     }
 
-    private Result result() {
+    private Result result(Disturbances disturbances) {
         List<Trend> trends = new ArrayList<>();
         samples.forEach((node, byResource) ->
                 byResource.forEach((resource, values) -> trends.add(new Trend(node.id(), resource, values))));
         return new Result(
                 trends,
                 clients.stream().mapToLong(PassingClients::served).sum(),
-                failedInRestarts.get(),
-                failedOtherwise.get(),
+                disturbances.errors(),
+                disturbances.elections(),
                 clients.stream().mapToLong(PassingClients::lockNames).sum(),
                 restarts,
                 List.copyOf(problems));

@@ -5,8 +5,8 @@ import io.holdfast.jepsen.process.NodeUsage;
 
 /** Something that a node uses and that must level off, with the growth that still counts as noise. */
 public enum NodeResource {
-    /** The live objects after a full collection. */
-    HEAP("heap after collection, MiB", 8),
+    /** The live objects that have survived a collection. */
+    HEAP("live heap, MiB", 8),
     /** Includes the whole heap, and the native memory of the JVM, Netty and RocksDB. */
     RESIDENT_MEMORY("resident memory, MiB", 32),
     /** Includes sockets. */
@@ -35,7 +35,7 @@ public enum NodeResource {
 
     long measure(NodeProcess node) {
         return switch (this) {
-            case HEAP -> NodeUsage.liveHeapBytes(node) >> 20;
+            case HEAP -> MarkedHeap.bytes(node) >> 20;
             case RESIDENT_MEMORY -> NodeUsage.residentBytes(node) >> 20;
             case OPEN_FILES -> NodeUsage.openFiles(node);
             case THREADS -> NodeUsage.threads(node);

@@ -155,6 +155,14 @@ final class EtcdDriver implements PortDriver {
     }
 
     @Override
+    public void keepWaiting(PipelinedConnection waiter, PipelinedConnection connection, Duration ttl)
+            throws IOException {
+        if (!renew(connection, "busy", ttl) || !renew(connection, "waiter", ttl)) {
+            throw new IOException("the lease of a waiter or of its lock was lost");
+        }
+    }
+
+    @Override
     public void prepare(PipelinedConnection connection) throws IOException {
         int bytes = context.amount(Factor.ANSWER_SIZE);
         int piece = Math.min(bytes, VALUE_BYTES);

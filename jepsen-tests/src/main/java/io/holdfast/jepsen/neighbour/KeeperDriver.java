@@ -154,6 +154,12 @@ final class KeeperDriver implements PortDriver {
     }
 
     @Override
+    public void keepWaiting(PipelinedConnection waiter, PipelinedConnection connection, Duration ttl)
+            throws IOException {
+        waiter.send(List.of(ping()));
+    }
+
+    @Override
     public void prepare(PipelinedConnection connection) throws IOException {
         context.run(connection, create("/" + context.prefix(), 0, CreateMode.PERSISTENT));
         context.run(connection, FOLDERS.size(), i -> create(path(FOLDERS.get(i)), 0, CreateMode.PERSISTENT));

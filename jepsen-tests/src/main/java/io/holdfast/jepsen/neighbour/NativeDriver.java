@@ -229,8 +229,22 @@ final class NativeDriver implements PortDriver {
     @Override
     public void startWaiting(PipelinedConnection connection, Duration ttl) throws IOException {
         acquire(connection, "busy", ttl);
-        connection.send(
-                List.of(encode(acquireRequest("busy", "waiter", ttl.toMillis()).setWaitMs(ttl.toMillis()))));
+        askForBusyLock(connection, ttl);
+    }
+
+    @Override
+    public void keepWaiting(PipelinedConnection waiter, PipelinedConnection connection, Duration ttl)
+            throws IOException {
+        if (!renew(connection, "busy", ttl)) {
+            throw new IOException("the lock of a waiter was lost");
+        }
+        askForBusyLock(waiter, ttl);
+    }
+
+    /** The node answers after a third of the TTL. The same request again keeps the place in the queue. */
+    private void askForBusyLock(PipelinedConnection waiter, Duration ttl) throws IOException {
+        waiter.send(
+                List.of(encode(acquireRequest("busy", "waiter", ttl.toMillis()).setWaitMs(TTL_MILLIS))));
     }
 
     @Override

@@ -108,7 +108,7 @@ public final class NeighbourRound {
                     quiet.holders().stream().filter(it -> it.isAt(node)).toList();
             readiness.add(new ReadinessWatch(node, quiet.credentials(), holders, grace));
         }
-        term = term();
+        term = cluster.term();
         heaps = cluster.nodes().stream().map(HeapLog::new).toList();
         neighbour = new Neighbour(noise, noise.port().address(quiet.node(noise.isAtLeader())), credentials, name);
     }
@@ -168,7 +168,7 @@ public final class NeighbourRound {
         if (!violations.isEmpty()) {
             violations.addAll(findings);
         }
-        long elections = effect.isEmpty() ? 0 : term() - term;
+        long elections = effect.isEmpty() ? 0 : cluster.term() - term;
         return new Result(
                 noise,
                 Collections.unmodifiableMap(pauses),
@@ -210,13 +210,5 @@ public final class NeighbourRound {
 
     private int crashes() {
         return cluster.nodes().stream().mapToInt(node -> node.crashes().size()).sum();
-    }
-
-    private long term() {
-        return cluster.nodes().stream()
-                .flatMap(node -> node.status().stream())
-                .mapToLong(status -> status.getTerm())
-                .max()
-                .orElse(0);
     }
 }

@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
 
 /**
  * Clients at one port of one node, one after the other. Each has new connections and new names. It waits for a lock,
@@ -28,7 +28,7 @@ public final class PassingClients {
     private final NodeProcess node;
     private final Thread thread;
     private final AtomicLong served = new AtomicLong();
-    private final Consumer<String> onError;
+    private final ObjLongConsumer<String> onError;
     private final AtomicLong lockNames = new AtomicLong();
     private final AtomicLong servedAtLastCheck = new AtomicLong();
     private volatile String lastError = "no answer";
@@ -36,9 +36,9 @@ public final class PassingClients {
     /**
      * Starts the first client.
      *
-     * @param onError gets the error of each client that stops early
+     * @param onError gets the error of each client that stops early, and the {@link System#nanoTime()} of its start
      */
-    public PassingClients(ClientPort port, NodeProcess node, Consumer<String> onError) {
+    public PassingClients(ClientPort port, NodeProcess node, ObjLongConsumer<String> onError) {
         this.onError = onError;
         this.port = port;
         this.node = node;
@@ -52,13 +52,14 @@ public final class PassingClients {
         try {
             for (int number = 0; ; number++) {
                 String prefix = String.join("-", "passing", port.title(), node.id(), Integer.toString(number));
+                long startNanos = System.nanoTime();
                 try (DriverContext context =
                         new DriverContext(port.address(node), WireCredentials.PLAIN, prefix, Factor::small, TTL)) {
                     runClient(context, number);
                     served.incrementAndGet();
                 } catch (IOException e) {
                     lastError = String.valueOf(e.getMessage());
-                    onError.accept(prefix + ": " + lastError);
+                    onError.accept(prefix + ": " + lastError, startNanos);
                     Thread.sleep(PAUSE_AFTER_ERROR);
                 }
             }
@@ -70,6 +71,7 @@ public final class PassingClients {
     private void runClient(DriverContext context, int number) throws IOException, InterruptedException {
         PortDriver driver = port.driver(context);
         PipelinedConnection waiter = driver.open();
+        long renewedNanos = System.nanoTime();
         driver.startWaiting(waiter, TTL);
         PipelinedConnection watcher = driver.open();
         watcher.send(driver.listeners(Factor.WATCHERS, 0, 1));
@@ -77,6 +79,10 @@ public final class PassingClients {
         WireRequest releaseAll = driver.acquireMany(connection, 0);
         lockNames.addAndGet(context.amount(Factor.EVENTS));
         for (int i = 0; i < LOCKS_PER_CLIENT; i++) {
+            if (System.nanoTime() - renewedNanos > TTL.toNanos() / 3) {
+                renewedNanos = System.nanoTime();
+                driver.keepWaiting(waiter, connection, TTL);
+            }
             String name = "lock-" + i;
             driver.acquire(connection, name, TTL);
             lockNames.incrementAndGet();

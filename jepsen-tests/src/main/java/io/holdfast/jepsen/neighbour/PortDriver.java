@@ -38,6 +38,15 @@ interface PortDriver {
      */
     void startWaiting(PipelinedConnection connection, Duration ttl) throws IOException;
 
+    /**
+     * Renews the leases of {@link #startWaiting}. A client calls this after each third of the TTL.
+     *
+     * @param waiter the connection that waits
+     * @param connection another connection, which has no open request
+     */
+    default void keepWaiting(PipelinedConnection waiter, PipelinedConnection connection, Duration ttl)
+            throws IOException {}
+
     /** Stores what the other steps need, and acquires the locks of {@link Factor#HOLDERS}. */
     void prepare(PipelinedConnection connection) throws IOException;
 

@@ -50,6 +50,11 @@ public final class NodeUsage {
         var unused = jcmd(node, "GC.class_histogram"); // GC.run would start only a concurrent collection
     }
 
+    /** Makes G1 mark the live objects, while the node continues. Needs {@link JavaCommand#likeTheLauncher}. */
+    public static void markHeap(NodeProcess node) {
+        var unused = jcmd(node, "GC.run");
+    }
+
     private static String jcmd(NodeProcess node, String command) {
         String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
         return SystemCommand.run(jcmd, Long.toString(node.pid()), command);

@@ -312,6 +312,15 @@ public final class RealCluster implements AutoCloseable {
                 .map(Claim::node);
     }
 
+    /** {@return the greatest term of the nodes that answer; 0 if none does} */
+    public long term() {
+        return nodes.stream()
+                .flatMap(node -> node.status().stream())
+                .mapToLong(GetNodeStatusResponse::getTerm)
+                .max()
+                .orElse(0);
+    }
+
     /** Resumes paused nodes, starts those that are down, and waits until all follow one leader and have caught up. */
     public void heal() {
         startAll();
