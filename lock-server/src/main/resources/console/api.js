@@ -14,6 +14,18 @@ class Problem extends Error {
   }
 }
 
+/** The page has stopped waiting for an answer. */
+class SlowAnswer extends Problem {
+  isSlow = true
+
+  constructor() {
+    super(504, { reason: 'NO_LEADER', detail: 'The node did not answer in time. The cluster may have no leader.' })
+  }
+}
+
+/** The time for an answer can also end while its body arrives. */
+const rethrow = e => { throw e.name === 'TimeoutError' ? new SlowAnswer() : e }
+
 /** Receives `status` events: whether the node answers, and whether it needs an access token. */
 export const connection = Object.assign(new EventTarget(), { lostSince: 0, needsToken: false })
 
@@ -44,9 +56,7 @@ async function send(path, options, timeoutMs) {
   } catch (e) {
     if (options.signal?.aborted) throw e
     // Without a leader, a node delays its answers, except those about the nodes.
-    if (timeout.aborted && path !== '/v1/nodes') {
-      throw new Problem(504, { reason: 'NO_LEADER', detail: 'The node did not answer in time. The cluster may have no leader.' })
-    }
+    if (timeout.aborted && path !== '/v1/nodes') throw new SlowAnswer()
     report(connection.lostSince || Date.now(), connection.needsToken)
     throw new Problem(0, { detail: 'The node that serves this page does not answer.' })
   }
@@ -63,7 +73,7 @@ function query(parameters = {}) {
 }
 
 export async function get(path, parameters, options = {}) {
-  return (await send(path + query(parameters), options, options.timeoutMs)).json()
+  return (await send(path + query(parameters), options, options.timeoutMs)).json().catch(rethrow)
 }
 
 /** Reads from the leader. If there is none, reads the state of this node, and adds `isStale` to the answer. */

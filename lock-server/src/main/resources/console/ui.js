@@ -159,7 +159,7 @@ export function problemText(e) {
   return sentence + (e.mayHaveHappened ? ' The change may have happened: check before you repeat it.' : '')
 }
 
-export const errorNote = e => h('p', { class: 'note bad', role: 'alert' }, problemText(e))
+export const errorNote = e => h('p', { class: 'note bad', role: 'alert', 'data-key': 'problem' }, problemText(e))
 
 /** Tells the user what has happened, also through a screen reader. */
 export function announce(message) {
@@ -224,24 +224,35 @@ export function repeat(every, run) {
   }
 }
 
-/** Keeps a view up to date. An error replaces what was read before, which may no longer be true. */
+/**
+ * Keeps a view up to date. An error replaces what was read before, which may no longer be true. If there is only no answer,
+ * the view stays, with a note of its age.
+ */
 export function live(root, every, read, render) {
   let data
+  let readAt = 0
   root.replaceChildren(h('p', { class: 'loading' }, 'Loading…'))
   return repeat(every, async signal => {
-    let problem
+    let note
     try {
       data = await read(signal)
+      readAt = Date.now()
     } catch (e) {
-      problem = e
-      // The header reports a node that does not answer, and says that the page shows what it knew before.
-      if (e.status !== 0) data = undefined
+      if (e.isSlow && data) {
+        note = slowNote(readAt)
+      } else if (e.status !== 0) { // the header reports a node that does not answer
+        data = undefined
+        note = errorNote(e)
+      }
     }
-    const isShown = problem && problem.status !== 0
-    if (!signal.aborted) update(root, isShown && errorNote(problem), data?.isStale && staleNote(data.header), data && render(data))
+    if (!signal.aborted) update(root, note, data?.isStale && staleNote(data.header), data && render(data))
   })
 }
 
+// The key of a note keeps `update` from replacing the elements after it, such as a field in which the user is typing.
+const slowNote = readAt => h('p', { class: 'note warn', role: 'status', 'data-key': 'slow' },
+  `The node answers slowly, or the cluster has no leader. The page shows what it knew at ${time(readAt)}, and tries again.`)
+
 export const staleNote = header =>
-  h('p', { class: 'note warn' }, 'There is no leader now. This is what node ', header.nodeId, ' knows',
+  h('p', { class: 'note warn', 'data-key': 'stale' }, 'There is no leader now. This is what node ', header.nodeId, ' knows',
     header.ageMs === undefined ? '.' : `; it is up to ${duration(header.ageMs)} old.`)

@@ -204,6 +204,7 @@ final class ConsoleIT {
     }
 
     @Test
+    @Tag("extended") // CI has the tests that use these views
     void every_view_shows_its_data_and_has_no_accessibility_violation() throws Exception {
         List<View> views = List.of(
                 new View("overview", "#/", "The cluster is healthy."),
@@ -266,22 +267,17 @@ final class ConsoleIT {
                         Map.of("width", width, "height", 800, "deviceScaleFactor", 1, "mobile", false));
                 open("n2", "#/clients?by=LOCKS", "Redis: 5,000");
                 screenshot("many-clients-" + width);
-                whenShown(() -> assertThat(browser.findElements(By.cssSelector("tbody tr")))
-                        .hasSize(100));
+                assertThat(browser.findElements(By.cssSelector("tbody tr"))).hasSize(100);
                 assertThat(browser.executeScript(
                                 "const it = document.querySelector('main'); return it.scrollWidth <= innerWidth"))
                         .isEqualTo(true);
                 assertThat(violations()).isEmpty();
-                whenShown(() -> {
-                    browser.findElement(By.name("contains")).sendKeys("cart-4999", Keys.ENTER);
-                    assertThat(browser.getCurrentUrl()).contains("contains=cart-4999");
-                });
+                browser.findElement(By.name("contains")).sendKeys("cart-4999", Keys.ENTER);
                 awaitText("Redis: 1 with");
 
                 open("n2", lockPage("carts/7"), "over redis, <img/src=x><i>cart</i>");
                 screenshot("origin-" + width);
-                whenShown(() ->
-                        browser.findElement(By.partialLinkText("connected now")).click());
+                browser.findElement(By.partialLinkText("connected now")).click();
                 awaitText("Redis: 1 with");
                 assertThat(text()).contains("<img/src=x><i>cart</i>");
                 assertThat(browser.findElements(By.cssSelector("main img, main i")))
@@ -385,6 +381,7 @@ final class ConsoleIT {
 
     @Test
     @Order(Integer.MAX_VALUE - 1) // a cluster with principals refuses the status requests of RealCluster
+    @Tag("extended") // CI has the tests that use these views
     void a_limited_principal_sees_its_locks_and_why_it_sees_no_others_also_on_a_phone() throws Exception {
         AccessAdmin access = client.admin().access();
         access.setPermissions("ops", List.of(PermissionInfo.parse("admin")));
@@ -456,6 +453,29 @@ final class ConsoleIT {
     }
 
     @Test
+    void a_view_and_the_text_in_its_field_stay_while_the_node_answers_slowly() {
+        open("n1", "#/clients", "gRPC: ");
+        WebElement field = browser.findElement(By.name("contains"));
+        field.sendKeys("half a wor");
+
+        browser.executeScript("""
+                const real = window.fetch
+                window.isSlow = true
+                window.fetch = (path, options) => window.isSlow && path.startsWith('/v1/clients')
+                  ? new Promise((_, reject) => options.signal.addEventListener('abort', () => reject(options.signal.reason)))
+                  : real(path, options)
+                """);
+        await().atMost(PATIENCE)
+                .until(() -> !browser.findElements(By.cssSelector("main .note")).isEmpty());
+        assertThat(text()).contains("The node answers slowly", "gRPC: ");
+        browser.executeScript("window.isSlow = false");
+        await().atMost(PATIENCE).until(() -> !text().contains("The node answers slowly"));
+
+        assertThat(field.getDomProperty("value")).isEqualTo("half a wor");
+        assertThat(browser.switchTo().activeElement()).isEqualTo(field);
+    }
+
+    @Test
     void a_change_is_visible_within_a_second() throws Exception {
         open("n3", lockPage("changes"), "Free.");
         List<Long> millis = new ArrayList<>();
@@ -500,6 +520,7 @@ final class ConsoleIT {
 
     @Test
     @Order(Integer.MAX_VALUE) // the many events displace those of the other tests from the history
+    @Tag("extended") // CI has the tests that use these views
     void a_long_list_scrolls_smoothly_and_keeps_few_rows_in_the_page() throws Exception {
         long start = System.nanoTime();
         for (int first = 0; first < MANY; first += LOCKS_PER_REQUEST) {
@@ -616,11 +637,6 @@ final class ConsoleIT {
                 .pollInterval(Duration.ofMillis(20))
                 .ignoreExceptions() // the page can replace its elements meanwhile
                 .until(() -> text().contains(text));
-    }
-
-    /** Repeats a step until it succeeds. If a refresh takes too long, an error replaces the view until the next one. */
-    private static void whenShown(Runnable step) {
-        await().atMost(PATIENCE).ignoreExceptions().untilAsserted(step::run);
     }
 
     private static String text() {
