@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs commands as processes against a node that requires an access token. */
+/** Runs commands against a node that requires an access token. */
 @Timeout(180)
 class AccessIT {
     @TempDir

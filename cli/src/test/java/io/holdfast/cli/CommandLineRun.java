@@ -4,9 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 
 import io.holdfast.cli.output.ExitCode;
+import io.holdfast.cli.output.Printer;
 import io.holdfast.testing.RealHoldfast;
+import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,22 +22,31 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * A command, run as a process of its own, and how it ended.
+ * A command, and how it ended.
  *
  * @param code its exit code
  * @param out all of its stdout
  * @param err all of its stderr
  */
 public record CommandLineRun(int code, String out, String err) {
+    /** Runs a command of {@code holdfast} on this thread, which takes a small part of the time of a new JVM. */
+    public static CommandLineRun of(String... arguments) {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        ByteArrayOutputStream err = new ByteArrayOutputStream();
+        int code = Printer.redirect(
+                new PrintStream(out, true, UTF_8), new PrintStream(err, true, UTF_8), () -> Main.run(arguments));
+        return new CommandLineRun(code, out.toString(UTF_8), err.toString(UTF_8));
+    }
+
     /**
-     * Runs a command of {@code holdfast} with the class path of this test, but without a log, as the launcher does. Its
-     * output must fit into a pipe.
+     * Runs a command as a process with the class path of this test, but without a log, as the launcher does. Its output
+     * must fit into a pipe.
      */
-    public static CommandLineRun of(String... arguments) throws IOException, InterruptedException {
+    public static CommandLineRun asProcess(String... arguments) throws IOException, InterruptedException {
         return run(ClassPaths.ALL, arguments);
     }
 
-    /** Runs it without the server's classes, as the launcher runs the everyday commands. */
+    /** Runs it as a process without the server's classes, as the launcher runs the everyday commands. */
     public static CommandLineRun withoutServer(String... arguments) throws IOException, InterruptedException {
         return run(ClassPaths.CLIENT, arguments);
     }

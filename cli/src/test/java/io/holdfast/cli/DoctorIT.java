@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks the output that an on-call engineer or an installer reads. Each command is a process. */
+/** Checks the output that an on-call engineer or an installer reads. */
 @Tag("faults")
 @Timeout(180)
 final class DoctorIT {
@@ -199,10 +199,10 @@ final class DoctorIT {
 
     @Test
     void a_configuration_is_checked_without_a_start() throws Exception {
-        assertThat(CommandLineRun.of("server", "--config", file.toString(), "--check"))
+        assertThat(CommandLineRun.asProcess("server", "--config", file.toString(), "--check"))
                 .isEqualTo(new CommandLineRun(0, file + " is valid: node n1 of cluster test, with 1 member\n", ""));
         Path wrong = Files.writeString(folder.resolve("wrong.yaml"), "cluster: test\n");
-        assertThat(CommandLineRun.of("server", "--config", wrong.toString(), "--check"))
+        assertThat(CommandLineRun.asProcess("server", "--config", wrong.toString(), "--check"))
                 .satisfies(it -> {
                     assertThat(it.code()).isEqualTo(2);
                     assertThat(it.err()).startsWith("holdfast: " + wrong + ": ").contains("members is missing");

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Command lines as people and scripts write them, each a process, on a cluster of one node. */
+/** Command lines as people and scripts write them, on a cluster of one node. */
 @Timeout(300)
 final class InputIT {
     private static final String BYTE_ORDER_MARK = "\uFEFF";
@@ -86,7 +86,7 @@ final class InputIT {
                 holdfast("acquire", BYTE_ORDER_MARK + "new/1"),
                 holdfast("elect", "new/" + BYTE_ORDER_MARK + "1", "--value", "v"),
                 holdfast("lock-all", "new/1", BYTE_ORDER_MARK + "new/2"),
-                CommandLineRun.of("run", at, BYTE_ORDER_MARK + "new/1", "--", "true"))) {
+                CommandLineRun.asProcess("run", at, BYTE_ORDER_MARK + "new/1", "--", "true"))) {
             assertThat(refused.code()).isEqualTo(2);
             assertThat(refused.err()).contains("NAME is \"", "\\ufeff", "U+FEFF (byte-order mark); remove it");
         }
@@ -149,7 +149,7 @@ final class InputIT {
         // Accepts connections but never answers.
         try (ServerSocket silent = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
             String at = "127.0.0.1:" + silent.getLocalPort();
-            assertThat(CommandLineRun.of("--endpoints", at, "get", "x", "--timeout", "1s"))
+            assertThat(CommandLineRun.asProcess("--endpoints", at, "get", "x", "--timeout", "1s"))
                     .satisfies(it -> assertThat(it.code()).isEqualTo(3))
                     .satisfies(it -> assertThat(it.err())
                             .contains("holdfast cluster status")
@@ -163,7 +163,7 @@ final class InputIT {
         assertThat(CommandLineRun.of("get", "x", "--endpoints", "127.0.0.1:99999"))
                 .isEqualTo(new CommandLineRun(
                         2, "", "holdfast: --endpoints has \"127.0.0.1:99999\"; the port must be 1 to 65535\n"));
-        assertThat(CommandLineRun.of("get", "x", "--endpoints", "no..host:7400", "--timeout", "1s"))
+        assertThat(CommandLineRun.asProcess("get", "x", "--endpoints", "no..host:7400", "--timeout", "1s"))
                 .satisfies(it -> assertThat(it.code()).isEqualTo(2))
                 .satisfies(it -> assertThat(it.err()).hasLineCount(1));
     }

@@ -21,9 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Modes, sets, tokens, elections and sessions at the command line, each command a process, on a cluster of one node.
- */
+/** Modes, sets, tokens, elections and sessions at the command line, on a cluster of one node. */
 @Tag("faults")
 @Timeout(120)
 final class LockModelIT {
@@ -359,7 +357,9 @@ final class LockModelIT {
         // Before a command of its own, which would get it otherwise.
         int end = line.contains("--") ? line.indexOf("--") : line.size();
         line.addAll(end, List.of("--endpoints", endpoint()));
-        return CommandLineRun.of(line.toArray(String[]::new));
+        String[] words = line.toArray(String[]::new);
+        // elect handles the signals of its process.
+        return words[0].equals("elect") ? CommandLineRun.asProcess(words) : CommandLineRun.of(words);
     }
 
     private static String endpoint() {

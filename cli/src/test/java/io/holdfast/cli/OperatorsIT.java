@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The operators' commands, each a process, on a cluster of one node. */
+/** The operators' commands, on a cluster of one node. */
 @Tag("faults")
 @Timeout(300)
 final class OperatorsIT {

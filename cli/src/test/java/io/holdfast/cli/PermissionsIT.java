@@ -78,9 +78,8 @@ class PermissionsIT {
     }
 
     private static CommandLineRun at(String endpoint, String... words) throws Exception {
-        return CommandLineRun.withoutServer(
-                Stream.concat(Stream.of(words), Stream.of("--endpoints", endpoint, "--timeout", "60s"))
-                        .toArray(String[]::new));
+        return CommandLineRun.of(Stream.concat(Stream.of(words), Stream.of("--endpoints", endpoint, "--timeout", "60s"))
+                .toArray(String[]::new));
     }
 
     private Path token(String principal) throws Exception {

@@ -19,7 +19,8 @@ class UpCommandIT {
         try (ServerSocket taken = new ServerSocket(FreePort.next().port(), 1, InetAddress.getLoopbackAddress())) {
             String port = Integer.toString(taken.getLocalPort() - 1);
 
-            CommandLineRun up = CommandLineRun.of("up", "--nodes", "1", "--data", folder.toString(), "--port", port);
+            CommandLineRun up =
+                    CommandLineRun.asProcess("up", "--nodes", "1", "--data", folder.toString(), "--port", port);
 
             assertThat(up.code()).isEqualTo(2);
             assertThat(up.err()).contains("port " + taken.getLocalPort(), "keep two of them 70 apart");

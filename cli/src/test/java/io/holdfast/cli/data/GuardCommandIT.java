@@ -107,8 +107,9 @@ class GuardCommandIT {
     }
 
     @Test
+    @Tag("extended") // CI has StoriesIT
     void the_demo_gives_the_right_result_and_leaves_nothing_behind() throws Exception {
-        CommandLineRun demo = CommandLineRun.of("demo", "--ttl", "2s");
+        CommandLineRun demo = CommandLineRun.asProcess("demo", "--ttl", "2s");
         assertThat(demo.code()).as(demo.out() + demo.err()).isZero();
         assertThat(demo.out())
                 .contains("the stock is -1", "the stock is still 0", "C still holds the lock")
@@ -117,6 +118,7 @@ class GuardCommandIT {
     }
 
     @Test
+    @Tag("extended") // CI has StoriesIT
     void a_terminated_demo_leaves_nothing_behind() throws Exception {
         Process demo = CommandLineRun.start("demo");
         try (BufferedReader said = demo.inputReader(UTF_8)) {
@@ -143,7 +145,7 @@ class GuardCommandIT {
     @Test
     @Tag("nightly") // CI runs the demo without a database
     void the_demo_can_use_a_real_database() throws Exception {
-        CommandLineRun demo = CommandLineRun.of(
+        CommandLineRun demo = CommandLineRun.asProcess(
                 "demo",
                 "--ttl",
                 "3s",

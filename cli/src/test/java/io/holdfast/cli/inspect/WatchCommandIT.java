@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What watching looks like on the command line: each command a process, on a cluster of one node. */
+/** What watching looks like on the command line, on a cluster of one node. */
 @Tag("faults")
 @Timeout(120)
 final class WatchCommandIT {
@@ -108,7 +108,7 @@ final class WatchCommandIT {
     }
 
     private static CommandLineRun watch(String... arguments) throws IOException, InterruptedException {
-        return CommandLineRun.withoutServer(
+        return CommandLineRun.of(
                 Stream.concat(Stream.of(arguments), Stream.of("--endpoints", node.endpoint(), "--timeout", "60s"))
                         .toArray(String[]::new));
     }
