@@ -9,6 +9,7 @@ import io.holdfast.client.AccessAdmin;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.PermissionInfo;
 import io.holdfast.guard.PostgresFence;
+import io.holdfast.jepsen.junit.OnSharedCluster;
 import io.holdfast.jepsen.process.ClassArchive;
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RealCluster;
@@ -61,24 +62,24 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>{@code -Dclients.long=true} holds 1,000 locks for 2 minutes.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@OnSharedCluster
 class ClientScenariosIT {
     private static final String TOKEN = "\\d+";
     private static final Duration MINUTE = Duration.ofMinutes(1);
 
-    private static RealCluster cluster;
     private static RealCluster otherCluster;
     private static TestDatabase database;
 
     @TempDir
     Path folder;
 
+    private RealCluster cluster;
     private final List<Driver> started = new ArrayList<>();
 
     @BeforeAll
     static void start() throws Exception {
         Driver.shell(Driver.INTEGRATIONS.resolve("node"), "npm run --silent build");
-        cluster = startCluster(3);
-        otherCluster = startCluster(1);
+        otherCluster = startOneNode();
         database = new TestDatabase();
         execute("CREATE TABLE orders (id int PRIMARY KEY, state text)");
         execute("INSERT INTO orders (id) VALUES (0), (1), (2), (3), (42)");
@@ -90,14 +91,14 @@ class ClientScenariosIT {
         execute(PostgresFence.ddl());
     }
 
-    private static RealCluster startCluster(int size) {
-        Path nodes = Path.of("target", "clusters", "languages-" + size + "-" + System.currentTimeMillis());
-        return RealCluster.start(nodes.toAbsolutePath(), size, ClassArchive.quickJava(), RealCluster.WITH_HTTP_PORT);
+    private static RealCluster startOneNode() {
+        Path nodes = Path.of("target", "clusters", "languages-" + System.currentTimeMillis());
+        return RealCluster.start(nodes.toAbsolutePath(), 1, ClassArchive.quickJava(), RealCluster.WITH_HTTP_PORT);
     }
 
     @BeforeEach
-    void heal() {
-        cluster.heal();
+    void use(RealCluster shared) {
+        cluster = shared;
     }
 
     @AfterEach
@@ -107,11 +108,8 @@ class ClientScenariosIT {
 
     @AfterAll
     static void stop() {
-        try (RealCluster nodes = cluster;
-                RealCluster other = otherCluster;
-                TestDatabase server = database) {
-            assertThat(nodes.complaints()).isEmpty();
-        }
+        otherCluster.close();
+        database.close();
     }
 
     private static void execute(String sql) throws SQLException {
@@ -126,7 +124,7 @@ class ClientScenariosIT {
     }
 
     /** {@return all nodes, with the one that a client uses first at the beginning} */
-    private static List<NodeProcess> from(NodeProcess first) {
+    private List<NodeProcess> from(NodeProcess first) {
         return Stream.concat(Stream.of(first), cluster.nodes().stream())
                 .distinct()
                 .toList();
@@ -144,7 +142,7 @@ class ClientScenariosIT {
                 Integer.toString(timeoutSeconds)));
     }
 
-    private static Map<String, String> settings() {
+    private Map<String, String> settings() {
         return settings(from(cluster.followers().getFirst()), 60);
     }
 
@@ -179,7 +177,7 @@ class ClientScenariosIT {
     }
 
     /** Waits until the time that is left of a lock has grown in each driver. */
-    private static void awaitRenewal(List<Driver> drivers, String name) {
+    private void awaitRenewal(List<Driver> drivers, String name) {
         Map<Driver, Long> least = new HashMap<>();
         List<Driver> open = new ArrayList<>(drivers);
         await(() -> {
@@ -213,7 +211,7 @@ class ClientScenariosIT {
     }
 
     /** {@return the lock as the leader has it, if it is in use} */
-    private static Optional<Lock> look(String name) {
+    private Optional<Lock> look(String name) {
         GetLockRequest request = GetLockRequest.newBuilder().setName(name).build();
         GetLockResponse answer = Awaitility.await("an answer of the leader")
                 .pollDelay(Duration.ZERO)
@@ -351,7 +349,7 @@ class ClientScenariosIT {
     @Test
     void all_clients_renew_a_lock_although_the_renewal_of_another_one_is_refused() throws Exception {
         // The first token makes a cluster refuse all clients without one.
-        try (RealCluster withTokens = startCluster(1);
+        try (RealCluster withTokens = startOneNode();
                 HoldfastClient operator = connect(withTokens)) {
             AccessAdmin access = operator.admin().access();
             PermissionInfo kept = PermissionInfo.parse("acquire=kept");

@@ -3,7 +3,7 @@ package io.holdfast.acceptance.libraries;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.client.HoldfastClient;
-import io.holdfast.jepsen.process.ClassArchive;
+import io.holdfast.jepsen.junit.OnSharedCluster;
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RealCluster;
 import io.lettuce.core.RedisClient;
@@ -18,9 +18,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.redisson.Redisson;
@@ -34,6 +33,7 @@ import org.redisson.config.ConstantDelay;
  *
  * <p>{@code -Dfailover.long=true} makes 20 transfers, and kills a node every 10 s for 3 minutes.
  */
+@OnSharedCluster
 class RedisFailoverIT {
     private static final boolean IS_LONG = Boolean.getBoolean("failover.long");
     private static final String LIBRARIES = "src/test/libraries/";
@@ -44,18 +44,11 @@ class RedisFailoverIT {
     private final List<CounterClients> all = new ArrayList<>();
     private final List<RedissonClient> redissons = new ArrayList<>();
 
-    private static RealCluster cluster;
+    private RealCluster cluster;
 
-    @BeforeAll
-    static void start(@TempDir Path nodes) {
-        cluster = RealCluster.start(nodes.resolve("cluster"), 3, ClassArchive.quickJava());
-    }
-
-    @AfterAll
-    static void stop() {
-        List<String> complaints = cluster.complaints();
-        cluster.close();
-        assertThat(complaints).isEmpty();
+    @BeforeEach
+    void use(RealCluster shared) {
+        cluster = shared;
     }
 
     @Test
@@ -101,20 +94,20 @@ class RedisFailoverIT {
         return Awaitility.await().atMost(Duration.ofMinutes(1));
     }
 
-    private static HoldfastClient client() {
+    private HoldfastClient client() {
         return HoldfastClient.builder()
                 .endpoints(List.of(cluster.endpoints().split(",", -1)))
                 .build();
     }
 
-    private static void takeSnapshot(NodeProcess node) {
+    private void takeSnapshot(NodeProcess node) {
         try (HoldfastClient admin = client()) {
             await().ignoreExceptions().until(() -> admin.admin().takeSnapshot(node.id()) != null);
         }
     }
 
     /** {@return the index of the node that the clients use} */
-    private static int master() {
+    private int master() {
         List<String> nodes = cluster.doorAddresses("redis");
         try (RedisClient lettuce = RedisClient.create()) {
             RedisURI first = RedisURI.create("redis://" + nodes.getFirst());

@@ -3,7 +3,7 @@ package io.holdfast.acceptance.libraries;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.holdfast.jepsen.process.ClassArchive;
+import io.holdfast.jepsen.junit.OnSharedCluster;
 import io.holdfast.jepsen.process.RealCluster;
 import io.holdfast.support.client.RespClient;
 import java.nio.file.Files;
@@ -13,29 +13,22 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Unmodified Redis libraries use the same locks through all nodes. Each program prints "passed" after its checks. */
+@OnSharedCluster
 class RedisLibrariesIT {
     @TempDir
     Path folder;
 
-    private static RealCluster cluster;
+    private RealCluster cluster;
 
-    @BeforeAll
-    static void start(@TempDir Path nodes) {
-        cluster = RealCluster.start(nodes.resolve("cluster"), 3, ClassArchive.quickJava());
-    }
-
-    @AfterAll
-    static void stop() {
-        List<String> complaints = cluster.complaints();
-        cluster.close();
-        assertThat(complaints).isEmpty();
+    @BeforeEach
+    void use(RealCluster shared) {
+        cluster = shared;
     }
 
     @ParameterizedTest

@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.holdfast.client.HeldLock;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.jepsen.process.BadDisk;
-import io.holdfast.jepsen.process.JavaCommand;
+import io.holdfast.jepsen.process.ClassArchive;
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RealCluster;
 import java.io.IOException;
@@ -35,6 +35,7 @@ import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -51,7 +52,7 @@ class ZooKeeperClientsIT {
 
     @BeforeAll
     static void start(@TempDir Path folder) {
-        cluster = RealCluster.start(folder.resolve("cluster"), 3, BadDisk.in(JavaCommand.likeThisJvm(), folder));
+        cluster = RealCluster.start(folder.resolve("cluster"), 3, BadDisk.in(ClassArchive.quickJava(), folder));
     }
 
     @AfterAll
@@ -151,6 +152,7 @@ class ZooKeeperClientsIT {
     }
 
     @Test
+    @Tag("extended") // CI has ZooKeeper clients in FaultRunIT and PortContractIT
     void a_holder_keeps_its_lock_when_its_node_or_the_leader_is_killed() throws Exception {
         // Its node is a follower at first. Afterwards it can only be at the leader.
         NodeProcess follower = cluster.followers().getFirst();

@@ -9,12 +9,12 @@ import com.google.rpc.ErrorInfo;
 import com.google.rpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
+import io.holdfast.jepsen.junit.OnSharedCluster;
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RealCluster;
 import io.holdfast.jepsen.support.BadRequest;
 import io.holdfast.jepsen.support.MemoryStorm;
 import io.holdfast.jepsen.support.Names;
-import io.holdfast.jepsen.support.OnSharedCluster;
 import io.holdfast.jepsen.support.Rounds;
 import io.holdfast.jepsen.wire.WireClient;
 import io.holdfast.jepsen.wire.WireGrant;
@@ -74,6 +74,7 @@ class BadInputIT {
     }
 
     @Test
+    @Tag("extended") // CI has CallMemoryTest
     void many_bad_requests_do_not_increase_memory_use(RealCluster cluster) {
         MemoryStorm.Result storm = MemoryStorm.on(cluster.leader(), 1_000 * Rounds.orElse(1));
         System.out.println(storm);

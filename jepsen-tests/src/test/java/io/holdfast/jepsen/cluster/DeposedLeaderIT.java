@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.grpc.StatusRuntimeException;
+import io.holdfast.jepsen.junit.OnSharedCluster;
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RealCluster;
 import io.holdfast.jepsen.support.Background;
 import io.holdfast.jepsen.support.Names;
-import io.holdfast.jepsen.support.OnSharedCluster;
 import io.holdfast.jepsen.support.Rounds;
 import io.holdfast.jepsen.wire.WireClient;
 import io.holdfast.jepsen.wire.WireConnection;

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -27,18 +28,20 @@ import org.junit.jupiter.params.provider.ValueSource;
 class FaultRunIT {
     private static final int SECONDS = 20;
 
+    @Test
+    void clients_of_all_protocols_and_fenced_writers_keep_every_rule() throws IOException, InterruptedException {
+        run(List.of(Workload.ALL_PROTOCOLS, Workload.FENCED), "leader-kill partition-leader", SECONDS, true);
+    }
+
     @ParameterizedTest
-    @CsvSource({
-        "LOCK, leader-kill partition-leader",
-        "FENCED, client-pause lost-answers",
-        "ALL_PROTOCOLS, leader-kill partition-leader"
-    })
+    @Tag("extended") // CI has the run with all protocols
+    @CsvSource({"LOCK, leader-kill partition-leader", "FENCED, client-pause lost-answers"})
     void every_rule_is_kept_and_every_fault_takes_effect(Workload workload, String nemeses)
             throws IOException, InterruptedException {
         run(workload, nemeses, SECONDS);
     }
 
-    /** Each of these faults also has a short test outside the harness, which the comments name. */
+    /** Each of these faults also has a test outside the harness, which the comments name. */
     @ParameterizedTest
     @Tag("nightly")
     @CsvSource({
@@ -79,20 +82,24 @@ class FaultRunIT {
         run(Workload.LOCK, nemesis, 30);
     }
 
+    /** Traces only one workload, because the others do the same in Raft. */
     private static void run(Workload workload, String nemeses, int seconds) throws IOException, InterruptedException {
+        run(List.of(workload), nemeses, seconds, workload == Workload.LOCK);
+    }
+
+    private static void run(List<Workload> workloads, String nemeses, int seconds, boolean isTraced)
+            throws IOException, InterruptedException {
         long seed = Long.getLong("holdfast.seed", System.nanoTime());
         System.out.println("faults: -Dholdfast.seed=" + seed);
         long electionTimeout = Long.getLong("holdfast.election-timeout", 0);
-        RunSpec spec = new RunSpec(
-                List.of(workload), List.of(nemeses.split(" ", -1)), seconds, seed, 3, 12, 3, electionTimeout);
+        RunSpec spec =
+                new RunSpec(workloads, List.of(nemeses.split(" ", -1)), seconds, seed, 3, 12, 3, electionTimeout);
         Path folder = Path.of("target", "clusters", "run-" + spec.title() + "-" + System.currentTimeMillis());
         JavaCommand java = ClassArchive.quickJava();
-        // The other workloads do the same in Raft.
-        boolean isTraced = workload == Workload.LOCK;
         Evidence evidence = new FaultRun(
                         spec, folder, isTraced ? FaultRun.tracing(java) : java, new FaultRun.Progress() {})
                 .run(new ProxyNetwork());
-        assertThat(Rules.check(evidence)).as("%s", folder).allMatch(Verdict::valid);
+        assertThat(Rules.check(evidence, spec.coverage())).as("%s", folder).allMatch(Verdict::valid);
         if (isTraced) {
             Verdict trace = new TraceCheck(Path.of("..", "spec")).check(TraceCheck.traces(folder));
             assertThat(trace.problems()).as("%s", folder).isEmpty();

@@ -5,12 +5,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.grpc.StatusRuntimeException;
 import io.holdfast.client.HoldfastClient;
+import io.holdfast.jepsen.junit.OnSharedCluster;
 import io.holdfast.jepsen.load.HoldingClient;
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RealCluster;
 import io.holdfast.jepsen.support.Background;
 import io.holdfast.jepsen.support.Names;
-import io.holdfast.jepsen.support.OnSharedCluster;
 import io.holdfast.jepsen.support.Scenarios;
 import io.holdfast.jepsen.wire.WireClient;
 import io.holdfast.jepsen.wire.WireConnection;

@@ -8,12 +8,12 @@ import io.holdfast.client.Acquisition;
 import io.holdfast.client.Grant;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.LockRequest;
+import io.holdfast.jepsen.junit.OnSharedCluster;
 import io.holdfast.jepsen.load.HoldingClient;
 import io.holdfast.jepsen.process.RealCluster;
 import io.holdfast.jepsen.support.Background;
 import io.holdfast.jepsen.support.Figures;
 import io.holdfast.jepsen.support.Names;
-import io.holdfast.jepsen.support.OnSharedCluster;
 import io.holdfast.jepsen.support.Rounds;
 import io.holdfast.jepsen.support.Scenarios;
 import io.holdfast.jepsen.wire.WireClient;
@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 
 /** The leader dies while locks are held and waited for. */
 @OnSharedCluster
+@Tag("extended") // CI has FaultRunIT and ClientScenariosIT
 class LeaderKillIT {
     /** Long enough for an election on a busy machine, with renewals at a third of it. */
     private static final Duration TTL = Duration.ofSeconds(8);

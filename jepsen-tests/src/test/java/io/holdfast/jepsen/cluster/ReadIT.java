@@ -3,10 +3,10 @@ package io.holdfast.jepsen.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.holdfast.jepsen.junit.OnSharedCluster;
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RealCluster;
 import io.holdfast.jepsen.support.Names;
-import io.holdfast.jepsen.support.OnSharedCluster;
 import io.holdfast.jepsen.wire.WireClient;
 import io.holdfast.jepsen.wire.WireGrant;
 import io.holdfast.v1.GetLockRequest;

@@ -3,11 +3,11 @@ package io.holdfast.jepsen.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.holdfast.jepsen.junit.OnSharedCluster;
 import io.holdfast.jepsen.process.RealCluster;
 import io.holdfast.jepsen.support.Background;
 import io.holdfast.jepsen.support.Names;
 import io.holdfast.jepsen.support.Occupancy;
-import io.holdfast.jepsen.support.OnSharedCluster;
 import io.holdfast.jepsen.support.Scenarios;
 import io.holdfast.jepsen.wire.WireClient;
 import io.holdfast.jepsen.wire.WireConnection;
@@ -36,6 +36,7 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("faults")
 @OnSharedCluster
+@Tag("extended") // CI has LockTableProperties and LockModelIT
 class SemaphoreIT {
     private static final int PERMITS = 3;
     private static final int CLIENTS = 50;

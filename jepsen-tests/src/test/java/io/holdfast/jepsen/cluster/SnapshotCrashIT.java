@@ -47,6 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Nodes that die while snapshots are taken, the log is purged, and snapshots are sent. */
 @Tag("faults")
+@Tag("extended") // CI has RaftSnapshotIT and CheckpointTest
 class SnapshotCrashIT {
     /** Together with the requests of {@link #takeSnapshots}: a snapshot is under way nearly all of the time. */
     static final String SETTINGS = """

@@ -39,6 +39,7 @@ import org.junit.jupiter.api.Test;
 
 /** Nodes that know only an earlier log format are replaced, one by one, by nodes that know the newest. */
 @Tag("faults")
+@Tag("extended") // CI has ReleasedDataIT, UpgradeCheckTest and the upgrade in EtcdPortIT
 class UpgradeIT {
     private static final int CLIENTS = 8;
     private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -7,13 +7,13 @@ import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.jepsen.history.Action;
 import io.holdfast.jepsen.history.Answer;
+import io.holdfast.jepsen.junit.OnSharedCluster;
 import io.holdfast.jepsen.load.ClientLoadRun;
 import io.holdfast.jepsen.process.ClassArchive;
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RealCluster;
 import io.holdfast.jepsen.support.LeaseFlood;
 import io.holdfast.jepsen.support.MixedLoad;
-import io.holdfast.jepsen.support.OnSharedCluster;
 import io.holdfast.jepsen.support.Scenarios;
 import io.holdfast.v1.Member;
 import java.io.IOException;
@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A node loses its disk. */
 @Tag("faults")
 @OnSharedCluster
+@Tag("extended") // CI has BootstrapIT
 class WipedDiskIT {
     private static final int CLIENTS = 8;
     private static final Duration PATIENCE = Duration.ofSeconds(60);

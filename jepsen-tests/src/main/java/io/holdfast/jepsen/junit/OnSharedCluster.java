@@ -1,4 +1,4 @@
-package io.holdfast.jepsen.support;
+package io.holdfast.jepsen.junit;
 
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;

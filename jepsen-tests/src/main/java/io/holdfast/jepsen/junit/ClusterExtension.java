@@ -1,13 +1,14 @@
-package io.holdfast.jepsen.support;
+package io.holdfast.jepsen.junit;
 
 import io.holdfast.jepsen.process.ClassArchive;
 import io.holdfast.jepsen.process.RealCluster;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.BlockingDeque;
+import java.util.concurrent.LinkedBlockingDeque;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
@@ -18,7 +19,7 @@ import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
 /**
- * Gives each test three healthy real nodes.
+ * Gives each test three healthy real nodes with all ports.
  *
  * <p>There are two such clusters, shared by all tests of a run, since a start costs seconds, and since a cluster that
  * has survived many faults reveals more errors than a fresh one. A class of tests has one for itself while it runs.
@@ -53,7 +54,7 @@ public final class ClusterExtension
         Shared shared = shared(context);
         List<String> complaints = shared.complaints();
         if (context.getExecutionException().isPresent()) {
-            System.err.println(shared.setAside());
+            System.getLogger(ClusterExtension.class.getName()).log(System.Logger.Level.ERROR, shared.setAside());
         } else if (!complaints.isEmpty()) {
             throw new AssertionError(String.join("\n", complaints) + "\n" + shared.setAside());
         }
@@ -70,12 +71,17 @@ public final class ClusterExtension
     }
 
     private static Shared shared(ExtensionContext context) {
-        return context.getStore(NAMESPACE).get(Borrowed.class, Borrowed.class).cluster();
+        return Objects.requireNonNull(context.getStore(NAMESPACE).get(Borrowed.class, Borrowed.class))
+                .cluster();
     }
 
     /** The clusters that no test class uses at the moment. JUnit closes this pool after the last test. */
     private static final class Clusters implements AutoCloseable {
-        private final BlockingQueue<Shared> free = new ArrayBlockingQueue<>(CLUSTERS);
+        /**
+         * The cluster that was returned last comes first, so the second one starts only if two classes need one at a
+         * time.
+         */
+        private final BlockingDeque<Shared> free = new LinkedBlockingDeque<>();
 
         Clusters() {
             for (int i = 1; i <= CLUSTERS; i++) {
@@ -98,10 +104,10 @@ public final class ClusterExtension
     }
 
     /** The cluster that one test class uses exclusively. JUnit closes it after the last test of the class. */
-    private record Borrowed(Shared cluster, BlockingQueue<Shared> home) implements AutoCloseable {
+    private record Borrowed(Shared cluster, BlockingDeque<Shared> home) implements AutoCloseable {
         @Override
         public void close() {
-            home.add(cluster);
+            home.addFirst(cluster);
         }
     }
 
@@ -118,8 +124,11 @@ public final class ClusterExtension
         }
 
         RealCluster healthy() {
-            RealCluster cluster = present.orElseGet(
-                    () -> RealCluster.start(folder.resolve("cluster-" + ++started), NODES, ClassArchive.quickJava()));
+            RealCluster cluster = present.orElseGet(() -> RealCluster.start(
+                    folder.resolve("cluster-" + ++started),
+                    NODES,
+                    ClassArchive.quickJava(),
+                    RealCluster.WITH_HTTP_PORT));
             present = Optional.of(cluster);
             cluster.heal();
             return cluster;
