@@ -56,12 +56,14 @@ class LockTableProperties {
 
     @Property(edgeCases = EdgeCasesMode.NONE)
     @Tag("slow")
+    @Tag("extended") // CI has the same with fewer histories
     void many_histories_with_default_limits_match_the_model(@ForAll("histories") List<HistoryStep> history) {
         new ModelComparison(Limits.DEFAULT).run(history);
     }
 
     @Property(edgeCases = EdgeCasesMode.NONE)
     @Tag("slow")
+    @Tag("extended") // CI has the same with fewer histories
     void many_histories_with_low_limits_match_the_model(
             @ForAll("lowLimits") Limits limits, @ForAll("histories") List<HistoryStep> history) {
         new ModelComparison(limits).run(history);

@@ -26,6 +26,7 @@ class SnapshotProperties {
 
     @Property(edgeCases = EdgeCasesMode.NONE)
     @Tag("slow")
+    @Tag("extended") // CI has the same with fewer histories
     void a_restored_table_continues_like_the_original_in_many_histories(
             @ForAll boolean isTight,
             @ForAll("histories") List<HistoryStep> history,

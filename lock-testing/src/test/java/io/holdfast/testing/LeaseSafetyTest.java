@@ -32,6 +32,7 @@ class LeaseSafetyTest {
 
     @Test
     @Tag("slow")
+    @Tag("extended") // CI has the same with fewer schedules
     void no_two_clients_assume_that_they_hold_a_lock_in_many_more_schedules() {
         run(Integer.getInteger("holdfast.schedules", Boolean.getBoolean("holdfast.nightly") ? 20_000 : 1_000));
     }

@@ -26,6 +26,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -217,6 +218,7 @@ class HelmChartIT {
     }
 
     @Test
+    @Tag("extended") // CI has the other tests of the chart, and ProductionSetupIT for nodes with TLS
     void nodes_from_its_output_are_ready_refuse_strangers_and_give_a_backup() throws Exception {
         List<Integer> ports = Stream.generate(Ports::free).limit(7).toList();
         List<JsonNode> objects = objects(

@@ -24,6 +24,7 @@ import java.util.stream.Collectors;
 import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -65,6 +66,7 @@ class BankIT {
 
     @ParameterizedTest
     @MethodSource("languages")
+    @Tag("extended") // CI has GuardScenariosIT
     void the_money_and_all_acknowledged_writes_stay(Language language) throws Exception {
         List<Bank> banks = Combination.chosen().stream()
                 .filter(it -> it.language() == language)

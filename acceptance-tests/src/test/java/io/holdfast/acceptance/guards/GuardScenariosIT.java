@@ -33,6 +33,7 @@ import java.util.concurrent.Callable;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -384,6 +385,7 @@ class GuardScenariosIT {
     }
 
     @Test
+    @Tag("extended") // CI has the other scenarios with the newest libraries
     void the_forms_that_only_python_has_work_with_the_oldest_and_the_newest_libraries() throws Exception {
         for (String python : List.of("/usr/bin/python3", GuardDriver.PYTHON)) {
             assertThat(servers.runWithServers(python, GuardDriver.INTEGRATIONS + "/python/tests/guards.py"))

@@ -33,12 +33,14 @@ import org.apache.zookeeper.client.ZKClientConfig;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What an operator learns about programs of other protocols, and how the operator deposes their leaders. */
 @Timeout(300)
+@Tag("extended") // CI has the revocations of PortContractIT, and ClusterProblemsTest
 class ProgramDiagnosisIT {
     private static final Duration TTL = Duration.ofSeconds(40);
 

@@ -38,7 +38,7 @@ class StoriesIT {
     }
 
     @Test
-    @Tag("nightly") // each run plays this story with leader kills
+    @Tag("nightly")
     void no_ticket_is_sold_twice_and_none_is_left() throws InterruptedException {
         play(new FlashSale(30, 10, 2, LEASE, 0));
     }
@@ -54,11 +54,13 @@ class StoriesIT {
     }
 
     @Test
+    @Tag("extended") // CI has two other stories
     void each_video_is_stored_once_though_renders_hang_and_workers_die() throws InterruptedException {
         play(new VideoPipeline(30, 2, 8, 600, LEASE, 0));
     }
 
     @Test
+    @Tag("extended") // CI has two other stories
     void no_ticket_is_sold_twice_and_none_is_left_while_leaders_die() throws InterruptedException {
         play(new FlashSale(60, 20, 2, LONGER_LEASE, LEADER_KILLS));
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.holdfast.jepsen.process.ClassArchive;
+import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RealCluster;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -13,18 +14,15 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * A short part of {@code holdfast-faults neighbours --secure --order}. Its amounts and TTL suit an overloaded machine,
- * so it mainly checks the order of renewals (invariant I11), which does not depend on the machine.
+ * The parts of {@code holdfast-faults neighbours --secure --order} that do not depend on the speed of the machine: the
+ * order of renewals (invariant I11), and that a round notices harm.
  */
 @Tag("faults")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("extended") // CI has the order of renewals in SimulationTest and ClientChannelTest
 class NoisyNeighbourIT {
-    private static final double SCALE = 0.02;
-    private static final Duration TTL = Duration.ofSeconds(40);
 
     private final long seed = Long.getLong("holdfast.seed", 1);
     private final Random names = new Random(seed);
@@ -45,33 +43,10 @@ class NoisyNeighbourIT {
         cluster.close();
     }
 
-    /** Expiries need several seconds of waiting. */
-    private Noise firstAt(ClientPort port, double scale) {
-        return Noise.all(new Random(seed), scale).stream()
-                .filter(noise -> noise.port() == port && !noise.raised().contains(Factor.EXPIRIES))
-                .findFirst()
-                .orElseThrow();
-    }
-
-    @ParameterizedTest
-    @EnumSource
-    void a_neighbour_harms_no_quiet_client(ClientPort port) {
-        Noise noise = firstAt(port, SCALE);
-        NeighbourRound round = new NeighbourRound(cluster, noise, TTL, names);
-        round.run(Duration.ofMillis(500));
-        NeighbourRound.Result result = round.finish();
-
-        System.out.println(result);
-        if (!result.violations().isEmpty()) {
-            cluster.keepFolder();
-        }
-        assertThat(result.violations()).as("%s, in %s", noise, cluster.folder()).isEmpty();
-        assertThat(result.effect()).as("%s", noise).isNotEmpty();
-        assertThat(result.countedRenewals()).as(OverloadCounters.RENEWALS).isPositive();
-    }
-
     @Test
     void renewals_pass_the_waiting_scripts_of_another_client() {
+        NodeProcess leader = cluster.leader();
+        OverloadCounters before = OverloadCounters.of(leader);
         RenewalOrder.Counts counts = RenewalOrder.check(cluster, names);
 
         System.out.println(counts);
@@ -79,12 +54,20 @@ class NoisyNeighbourIT {
             cluster.keepFolder();
         }
         assertThat(counts.violations()).as("in %s", cluster.folder()).isEmpty();
+        assertThat(OverloadCounters.of(leader).renewalsSince(before))
+                .as(OverloadCounters.RENEWALS)
+                .isPositive();
     }
 
     @Test
     @Tag("nightly")
     void a_round_notices_that_clients_are_not_served() {
-        NeighbourRound round = new NeighbourRound(cluster, firstAt(ClientPort.REDIS, 0), Duration.ofSeconds(4), names);
+        // Expiries need several seconds of waiting.
+        Noise noise = Noise.all(new Random(seed), 0).stream()
+                .filter(it -> it.port() == ClientPort.REDIS && !it.raised().contains(Factor.EXPIRIES))
+                .findFirst()
+                .orElseThrow();
+        NeighbourRound round = new NeighbourRound(cluster, noise, Duration.ofSeconds(4), names);
         cluster.leader().pause();
         round.run(Duration.ofMinutes(1));
         cluster.heal();

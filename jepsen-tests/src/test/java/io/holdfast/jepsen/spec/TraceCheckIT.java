@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,6 +25,7 @@ class TraceCheckIT {
     private final TraceCheck check = new TraceCheck(Path.of("..", "spec"));
 
     @Test
+    @Tag("extended") // CI has the trace of FaultRunIT
     void a_cluster_whose_leader_is_killed_follows_the_specification() throws IOException, InterruptedException {
         // In two parts, like a long trace.
         Verdict verdict =
@@ -53,6 +55,7 @@ class TraceCheckIT {
     /** Of five nodes, n1 and n3 have entry 2, and n2 has entry 1. */
     @ParameterizedTest
     @CsvSource({"1, true", "2, false"})
+    @Tag("extended") // CI has the trace of FaultRunIT
     void a_majority_has_the_entries_up_to_the_shortest_of_its_logs(int index, boolean isAllowed, @TempDir Path folder)
             throws IOException, InterruptedException {
         String events = """
@@ -74,6 +77,7 @@ class TraceCheckIT {
     /** Entry 1 begins the removal of n2, and entry 3 ends it. */
     @ParameterizedTest
     @CsvSource({"1, true", "0, false"})
+    @Tag("extended") // CI has the trace of FaultRunIT
     void a_leader_commits_alone_only_after_the_other_member_has_confirmed_its_removal(
             int confirmed, boolean isAllowed, @TempDir Path folder) throws IOException, InterruptedException {
         String events = """
@@ -108,6 +112,7 @@ class TraceCheckIT {
 
     /** The vote for the second leader is changed: its log ends before entries that the first leader has committed. */
     @Test
+    @Tag("extended") // CI has the trace of FaultRunIT
     void a_new_leader_must_have_all_committed_entries(@TempDir Path folder) throws IOException, InterruptedException {
         Verdict verdict = check.check(
                 changed(folder, "n.", "\"term\":3,\"entry\":[1,170],\"own\"", "\"term\":3,\"entry\":[1,160],\"own\""));
@@ -118,6 +123,7 @@ class TraceCheckIT {
     /** When it gets the piece, n2 is in term 3 and has applied entry 1. */
     @ParameterizedTest
     @CsvSource({"1, 9, false", "3, 1, false", "3, 9, true"})
+    @Tag("extended") // CI has the trace of FaultRunIT
     void members_are_taken_only_from_a_piece_of_the_present_leader_with_a_newer_state(
             String term, String index, boolean isAllowed, @TempDir Path folder)
             throws IOException, InterruptedException {

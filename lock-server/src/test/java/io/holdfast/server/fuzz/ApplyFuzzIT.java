@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.core.model.FeatureLevel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -46,6 +47,7 @@ class ApplyFuzzIT {
 
     @Test
     @SuppressWarnings("SystemOut")
+    @Tag("extended") // CI has KeyspaceSnapshotTest and CommandBudgetTest
     void random_commands_of_all_doors_need_little_time_and_memory() throws Exception {
         String result = fuzz(
                 Long.getLong("holdfast.seed", 1),
@@ -62,6 +64,7 @@ class ApplyFuzzIT {
 
     @ParameterizedTest
     @ValueSource(ints = {FeatureLevel.ZOOKEEPER, FeatureLevel.NEWEST})
+    @Tag("extended") // CI has KeyspaceSnapshotTest and CommandBudgetTest
     void the_whole_store_can_be_loaded_after_random_entries(int featureLevel) throws Exception {
         String result = fuzz(
                 Long.getLong("holdfast.seed", 1), Integer.getInteger("holdfast.entries", 150), featureLevel, 200, 5);

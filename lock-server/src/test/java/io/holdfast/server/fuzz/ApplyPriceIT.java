@@ -55,6 +55,7 @@ class ApplyPriceIT {
     }
 
     @Test
+    @Tag("extended") // CI has CommandBudgetTest
     void no_input_costs_much_more_for_each_unit_than_a_plain_command() throws Exception {
         String result = run(
                 PriceSearch.class,

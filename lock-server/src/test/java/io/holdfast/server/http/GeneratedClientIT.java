@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Generates a Python client from the OpenAPI document with OpenAPI Generator, and runs the example of
  * {@code docs/developers/http.md} with it.
  */
+@Tag("extended") // CI has OpenApiTest
 class GeneratedClientIT {
     /** The build copies it here. */
     private static final Path GENERATOR = Path.of("target/openapi-generator-cli.jar");

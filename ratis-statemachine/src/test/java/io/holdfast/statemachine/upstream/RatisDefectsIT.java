@@ -40,6 +40,7 @@ import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -52,6 +53,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
  * <p>Except in the test of reads, only the follower n3 runs, and the test plays n1 and n2.
  */
 @Execution(ExecutionMode.CONCURRENT) // each server needs a second to stop
+@Tag("extended") // CI has RatisAssumptionsIT and RatisVersionTest
 class RatisDefectsIT {
     private static final long NOTHING_COMMITTED = RaftLog.INVALID_LOG_INDEX;
     private static final LogEntryProto FIRST = configuration(1, 0, "n1", "n2", "n3");

@@ -444,6 +444,7 @@ class EtcdPortTest {
     /** Allocated bytes stand for work here, because they do not depend on the load of the machine. */
     @Test
     @Tag("slow")
+    @Tag("extended") // CI has the other tests of watches in this class
     void the_work_for_many_watches_and_one_large_revision_is_their_sum_and_not_their_product() {
         long tenth = allocatedForWatchedDeletion("a/", 100);
         long whole = allocatedForWatchedDeletion("b/", 1_000);
