@@ -89,7 +89,6 @@
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-transport-classes-epoll</artifactId>
-      <version>${netty-of-grpc.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -18,14 +18,6 @@
 
   <dependencyManagement>
     <dependencies>
-      <!-- The clients of the other services use different versions of Netty 4.1. All work with the newest. -->
-      <dependency>
-        <groupId>io.netty</groupId>
-        <artifactId>netty-bom</artifactId>
-        <version>${netty.version}</version>
-        <type>pom</type>
-        <scope>import</scope>
-      </dependency>
       <dependency>
         <groupId>org.apache.zookeeper</groupId>
         <artifactId>zookeeper</artifactId>

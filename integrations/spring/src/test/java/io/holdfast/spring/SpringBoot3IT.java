@@ -19,10 +19,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Compiles the example of the manual with Spring Boot 3.5, and runs it with the classes that Spring Boot 4 gets. */
+/**
+ * Compiles the example of the manual with Spring Boot 3.5, and runs it with the classes that Spring Boot 4 gets. The
+ * client runs with the oldest gRPC that it supports.
+ */
 @Timeout(300)
 class SpringBoot3IT {
-    /** The build copies the jars of Spring Boot 3 into this folder. */
+    /** The build copies the jars of Spring Boot 3 and of that gRPC into this folder. */
     private static final Path BOOT_3 = Path.of("target/spring-boot-3");
 
     @TempDir
@@ -88,7 +91,7 @@ class SpringBoot3IT {
         try (Stream<Path> boot3 = Files.list(BOOT_3.toAbsolutePath())) {
             Stream<Path> others = Stream.of(java.classPath().split(File.pathSeparator, -1))
                     .map(Path::of)
-                    .filter(it -> !String.valueOf(it.getFileName()).matches("(spring|micrometer|reactor)-.*"));
+                    .filter(it -> !String.valueOf(it.getFileName()).matches("(spring|micrometer|reactor|grpc)-.*"));
             classPath =
                     Stream.concat(boot3, others).map(Path::toString).collect(Collectors.joining(File.pathSeparator));
         }

@@ -83,6 +83,10 @@ public final class GrpcDoor {
     private static final java.util.logging.Logger CHANNEL_LOG =
             java.util.logging.Logger.getLogger("io.grpc.internal.ManagedChannelImpl");
 
+    /** gRPC logs at its first connection that Netty's native transport is missing, which a node does not use. */
+    private static final java.util.logging.Logger TCP_METRICS_LOG =
+            java.util.logging.Logger.getLogger("io.grpc.netty.TcpMetrics");
+
     private static final List<String> HEALTH_NAMES = List.of(
             HealthStatusManager.SERVICE_NAME_ALL_SERVICES,
             LockServiceGrpc.SERVICE_NAME,
@@ -165,6 +169,7 @@ public final class GrpcDoor {
             DoorSecurity security,
             List<FrontDoor> doors) {
         TRANSPORT_LOG.setLevel(Level.OFF);
+        TCP_METRICS_LOG.setLevel(Level.WARNING);
         CHANNEL_LOG.setLevel(Level.SEVERE);
         peers = new PeerForwarder(
                 identity.nodeId(),
