@@ -45,8 +45,28 @@ jobs:
           name: unsigned
           path: target/files
 
-  sign:
+  # A library with a known advisory stops the release, unless .github/osv-scanner.toml says why it does not apply.
+  advisories:
     needs: build
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@v4
+        with:
+          name: unsigned
+          path: target/files
+      # The scanner recognizes the format by the name of the file.
+      - run: cp target/files/holdfast-*-sbom.json target/holdfast.cdx.json
+      - uses: google/osv-scanner-action/osv-scanner-action@v2.3.8
+        with:
+          scan-args: |-
+            --config=.github/osv-scanner.toml
+            --lockfile=target/holdfast.cdx.json
+
+  sign:
+    needs: [build, advisories]
     runs-on: ubuntu-24.04
     environment: release
     steps:
