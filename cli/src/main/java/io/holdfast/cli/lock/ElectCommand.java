@@ -99,12 +99,17 @@ public final class ElectCommand implements Callable<Integer> {
                     .run(cluster, ExitCode.NO.code(), false);
         }
         try (HoldfastClient client = cluster.client()) {
-            WaitingLine waiting = new WaitingLine(name);
-            switch (GracefulStop.run(() -> client.acquire(request, waiting::show))) {
-                case Acquisition.Granted it -> throw lead(client, it.grant());
-                case Acquisition.NotGranted no -> throw LockText.notGranted(name, waiting.withHolder(client, no));
-            }
+            // One scope for both steps, so that a signal directly after the grant also releases the lock.
+            throw GracefulStop.run(() -> campaign(client, request));
         }
+    }
+
+    private CommandFailure campaign(HoldfastClient client, LockRequest request) throws InterruptedException {
+        WaitingLine waiting = new WaitingLine(name);
+        return switch (client.acquire(request, waiting::show)) {
+            case Acquisition.Granted it -> lead(client, it.grant());
+            case Acquisition.NotGranted no -> LockText.notGranted(name, waiting.withHolder(client, no));
+        };
     }
 
     /**
@@ -119,20 +124,16 @@ public final class ElectCommand implements Callable<Integer> {
         var unusedNotice = renewing.noticeFuture().thenAccept(notice -> lost.complete(LockText.revocation(notice)));
         try {
             output.print(LockJson.grant(grant), LockText.grant(grant));
-            String reason = GracefulStop.run(() -> {
-                try {
-                    return lost.get();
-                } catch (InterruptedException e) {
-                    renewing.close();
-                    var unused = client.release(grant);
-                    throw e;
-                } catch (ExecutionException e) {
-                    throw new IllegalStateException("the future never fails", e);
-                }
-            });
+            String reason = lost.get();
             // The lock is not released: a program that relies on this process needs time to notice its end.
             return new CommandFailure(
                     ExitCode.LOST, "LOST", "", InvisibleCharacters.showName(name) + ": leadership is lost: " + reason);
+        } catch (InterruptedException e) {
+            renewing.close();
+            var unused = client.release(grant);
+            throw e;
+        } catch (ExecutionException e) {
+            throw new IllegalStateException("the future never fails", e);
         } finally {
             renewing.close();
         }
