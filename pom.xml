@@ -838,6 +838,8 @@
               </compileSourceRoots>
               <outputDirectory>${project.build.directory}/lint-main</outputDirectory>
               <useIncrementalCompilation>true</useIncrementalCompilation>
+              <!-- Only this API passes -XDprocloader on to the part of javac that loads plugins. -->
+              <forceLegacyJavacApi>true</forceLegacyJavacApi>
               <showWarnings>true</showWarnings>
               <proc>none</proc>
               <annotationProcessorPaths combine.self="override">
@@ -878,6 +880,8 @@
               </compileSourceRoots>
               <outputDirectory>${project.build.directory}/lint-tests</outputDirectory>
               <useIncrementalCompilation>true</useIncrementalCompilation>
+              <!-- Only this API passes -XDprocloader on to the part of javac that loads plugins. -->
+              <forceLegacyJavacApi>true</forceLegacyJavacApi>
               <showWarnings>true</showWarnings>
               <proc>none</proc>
               <annotationProcessorPaths combine.self="override">
