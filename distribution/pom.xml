@@ -17,6 +17,8 @@
     <tests.chosen/>
     <unit.tests.chosen/>
     <test.classes.at.once>1</test.classes.at.once>
+    <!-- .ci/run leaves the packages to the night, because they take minutes. -->
+    <packages.skip>false</packages.skip>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
@@ -184,6 +186,7 @@
               <goal>single</goal>
             </goals>
             <configuration>
+              <skipAssembly>${packages.skip}</skipAssembly>
               <descriptors>
                 <descriptor>src/main/assembly/archive.xml</descriptor>
               </descriptors>
@@ -211,6 +214,7 @@
               <goal>exec</goal>
             </goals>
             <configuration>
+              <skip>${packages.skip}</skip>
               <executable>${java.home}/bin/java</executable>
               <arguments>
                 <argument>-XX:TieredStopAtLevel=1</argument>
@@ -232,6 +236,7 @@
               <goal>exec</goal>
             </goals>
             <configuration>
+              <skip>${packages.skip}</skip>
               <executable>${java.home}/bin/java</executable>
               <arguments>
                 <argument>-Drocksdb.version=${rocksdb.version}</argument>

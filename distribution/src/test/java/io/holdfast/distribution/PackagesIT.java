@@ -26,6 +26,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.api.parallel.Resources;
 
 /** The packages, unpacked and used outside the checkout. */
+@Tag("extended") // CI has InstallIT for the launcher outside a checkout
 class PackagesIT {
     private static final Path TARGET = Path.of("target").toAbsolutePath();
     private static final int PORT_IN_USE = 2;

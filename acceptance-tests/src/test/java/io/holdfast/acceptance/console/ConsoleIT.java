@@ -64,6 +64,7 @@ import org.openqa.selenium.chrome.ChromeOptions;
 @Tag("faults")
 @Timeout(300)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("extended") // CI has ESLint, and the tests of the HTTP API that the console calls
 final class ConsoleIT {
     /** The console adds the date to a time of another day. */
     private static final String TIME = "(\\d+ \\w+ )?\\d\\d:\\d\\d:\\d\\d \\S+";
@@ -204,7 +205,6 @@ final class ConsoleIT {
     }
 
     @Test
-    @Tag("extended") // CI has the tests that use these views
     void every_view_shows_its_data_and_has_no_accessibility_violation() throws Exception {
         List<View> views = List.of(
                 new View("overview", "#/", "The cluster is healthy."),
@@ -381,7 +381,6 @@ final class ConsoleIT {
 
     @Test
     @Order(Integer.MAX_VALUE - 1) // a cluster with principals refuses the status requests of RealCluster
-    @Tag("extended") // CI has the tests that use these views
     void a_limited_principal_sees_its_locks_and_why_it_sees_no_others_also_on_a_phone() throws Exception {
         AccessAdmin access = client.admin().access();
         access.setPermissions("ops", List.of(PermissionInfo.parse("admin")));
@@ -520,7 +519,6 @@ final class ConsoleIT {
 
     @Test
     @Order(Integer.MAX_VALUE) // the many events displace those of the other tests from the history
-    @Tag("extended") // CI has the tests that use these views
     void a_long_list_scrolls_smoothly_and_keeps_few_rows_in_the_page() throws Exception {
         long start = System.nanoTime();
         for (int first = 0; first < MANY; first += LOCKS_PER_REQUEST) {

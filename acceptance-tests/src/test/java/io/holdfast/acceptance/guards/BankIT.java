@@ -3,13 +3,10 @@ package io.holdfast.acceptance.guards;
 import static io.holdfast.acceptance.guards.Steps.PAUSE;
 import static io.holdfast.acceptance.guards.Steps.lock;
 import static io.holdfast.acceptance.guards.Steps.read;
-import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.acceptance.guards.Bank.Request;
 import io.holdfast.acceptance.guards.Combination.Language;
 import io.holdfast.acceptance.guards.GuardDriver.Run;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -20,12 +17,10 @@ import java.util.Random;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.stream.Collectors;
 import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -37,6 +32,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  *
  * <p>A nightly run makes five rounds with all combinations, instead of one round with some.
  */
+@Tag("extended") // CI has GuardScenariosIT
 class BankIT {
     /** Fewer than the connections of a pool, because a transaction can wait for a lock. */
     private static final int WORKERS = 4;
@@ -66,7 +62,6 @@ class BankIT {
 
     @ParameterizedTest
     @MethodSource("languages")
-    @Tag("extended") // CI has GuardScenariosIT
     void the_money_and_all_acknowledged_writes_stay(Language language) throws Exception {
         List<Bank> banks = Combination.chosen().stream()
                 .filter(it -> it.language() == language)
@@ -131,21 +126,5 @@ class BankIT {
         for (Future<?> worker : workers) {
             worker.get();
         }
-    }
-
-    @Test
-    void the_manual_lists_exactly_the_tested_combinations() throws IOException {
-        Map<String, List<Combination>> rows = Combination.all().stream()
-                .collect(Collectors.groupingBy(
-                        it -> it.language().title + " | " + it.title(), LinkedHashMap::new, Collectors.toList()));
-        StringBuilder table = new StringBuilder("|---|---|---|---|\n");
-        rows.forEach((start, tested) -> table.append("| %s | %s | %s |\n"
-                .formatted(
-                        start,
-                        tested.stream().map(it -> it.server().title).distinct().collect(Collectors.joining(", ")),
-                        tested.getFirst().keepsLock() ? "the release waits" : "a warning")));
-
-        assertThat(Files.readString(GuardServers.MANUAL.resolveSibling("guard-libraries.md")))
-                .contains(table + "\n");
     }
 }

@@ -79,7 +79,8 @@ record Combination(Language language, String library, String title, Server serve
 
     /** {@return the combinations in whose name {@code -Dguards.only} is found; by default some, and nightly all} */
     static List<Combination> chosen() {
-        String some = "^(java (spring postgresql|jdbc mariadb)|python |node (pg|knex mariadb|typeorm postgresql))";
+        String some = "^(java (spring postgresql|jdbc mariadb)|python (django|sqlalchemy|psycopg |asyncpg|pymysql)"
+                + "|node (pg|knex mariadb))";
         String usual = Boolean.getBoolean("holdfast.nightly") ? "" : some;
         Pattern only = Pattern.compile(System.getProperty("guards.only", usual), Pattern.CASE_INSENSITIVE);
         return all().stream().filter(it -> only.matcher(it.toString()).find()).toList();

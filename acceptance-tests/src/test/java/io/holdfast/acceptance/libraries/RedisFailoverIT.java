@@ -20,6 +20,7 @@ import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.redisson.Redisson;
@@ -34,6 +35,7 @@ import org.redisson.config.ConstantDelay;
  * <p>{@code -Dfailover.long=true} makes 20 transfers, and kills a node every 10 s for 3 minutes.
  */
 @OnSharedCluster
+@Tag("extended") // CI has Redis clients in FaultRunIT and PortContractIT
 class RedisFailoverIT {
     private static final boolean IS_LONG = Boolean.getBoolean("failover.long");
     private static final String LIBRARIES = "src/test/libraries/";

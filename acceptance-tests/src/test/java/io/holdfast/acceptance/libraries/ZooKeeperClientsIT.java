@@ -42,6 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Curator and the ZooKeeper client at three real nodes. */
 @Timeout(300)
+@Tag("extended") // CI has ZooKeeper clients in FaultRunIT and PortContractIT
 class ZooKeeperClientsIT {
     private static final int IDLE_SESSIONS = Integer.getInteger("zookeeper.idle-sessions", 150);
     private static final Duration MAX_WAIT = Duration.ofMinutes(2);
@@ -152,7 +153,6 @@ class ZooKeeperClientsIT {
     }
 
     @Test
-    @Tag("extended") // CI has ZooKeeper clients in FaultRunIT and PortContractIT
     void a_holder_keeps_its_lock_when_its_node_or_the_leader_is_killed() throws Exception {
         // Its node is a follower at first. Afterwards it can only be at the leader.
         NodeProcess follower = cluster.followers().getFirst();

@@ -107,7 +107,7 @@ class GuardCommandIT {
     }
 
     @Test
-    @Tag("extended") // CI has StoriesIT
+    @Tag("extended") // CI has PostgresFenceIT and the fenced writers of FaultRunIT
     void the_demo_gives_the_right_result_and_leaves_nothing_behind() throws Exception {
         CommandLineRun demo = CommandLineRun.asProcess("demo", "--ttl", "2s");
         assertThat(demo.code()).as(demo.out() + demo.err()).isZero();
@@ -118,7 +118,7 @@ class GuardCommandIT {
     }
 
     @Test
-    @Tag("extended") // CI has StoriesIT
+    @Tag("extended") // CI has PostgresFenceIT and the fenced writers of FaultRunIT
     void a_terminated_demo_leaves_nothing_behind() throws Exception {
         Process demo = CommandLineRun.start("demo");
         try (BufferedReader said = demo.inputReader(UTF_8)) {

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 
 /** The stories, scaled down, on one stage. Prints them and their figures. */
 @Tag("faults")
+@Tag("extended") // CI has the fenced writers of FaultRunIT, and StockTest
 class StoriesIT {
     private static final Duration LEASE = Duration.ofSeconds(2);
 
@@ -54,13 +55,11 @@ class StoriesIT {
     }
 
     @Test
-    @Tag("extended") // CI has two other stories
     void each_video_is_stored_once_though_renders_hang_and_workers_die() throws InterruptedException {
         play(new VideoPipeline(30, 2, 8, 600, LEASE, 0));
     }
 
     @Test
-    @Tag("extended") // CI has two other stories
     void no_ticket_is_sold_twice_and_none_is_left_while_leaders_die() throws InterruptedException {
         play(new FlashSale(60, 20, 2, LONGER_LEASE, LEADER_KILLS));
     }

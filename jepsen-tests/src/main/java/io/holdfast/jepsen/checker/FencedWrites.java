@@ -17,6 +17,13 @@ import java.util.Optional;
  * two writes replace the same number, an update was lost.
  */
 public final class FencedWrites implements Checker {
+    /** A write is refused if one with a greater token was accepted before it was sent. Counts the stale writes. */
+    static final Checker STALE_WRITES_REFUSED = new ClusterRule(
+            "stale-writes-refused",
+            evidence -> (int) evidence.history().count(Action.WRITE, Answer.NO)
+                    + acceptedStaleWrites(evidence).size(),
+            FencedWrites::acceptedStaleWrites);
+
     @Override
     public String name() {
         return "fenced-writes";
@@ -47,6 +54,24 @@ public final class FencedWrites implements Checker {
             }
             last = Optional.of(write);
         }
+    }
+
+    private static List<String> acceptedStaleWrites(Evidence evidence) {
+        List<Operation> accepted = evidence.history().operations().stream()
+                .filter(it -> it.did(Action.WRITE))
+                .toList();
+        List<String> problems = new ArrayList<>();
+        for (List<Operation> ofOne :
+                accepted.stream().collect(groupingBy(Operation::lock)).values()) {
+            for (Operation write : ofOne) {
+                ofOne.stream()
+                        .filter(other -> other.completedNanos() < write.invokedNanos() && other.token() > write.token())
+                        .min(comparingLong(Operation::completedNanos))
+                        .ifPresent(newer -> problems.add(
+                                "a stale write was accepted: " + write.brief() + " after " + newer.brief()));
+            }
+        }
+        return problems;
     }
 
     private static long before(Operation write) {

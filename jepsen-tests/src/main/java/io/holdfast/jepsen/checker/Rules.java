@@ -19,7 +19,7 @@ public final class Rules {
     public static final List<Checker> ALL = Stream.concat(
                     OF_HISTORIES.stream(),
                     Stream.of(
-                            new RefusedWrites(),
+                            FencedWrites.STALE_WRITES_REFUSED,
                             new LogOrder(),
                             new FairQueue(),
                             new WatchAgreement(),
@@ -46,12 +46,5 @@ public final class Rules {
     /** {@return the verdicts of all rules} */
     public static List<Verdict> check(Evidence evidence) {
         return ALL.stream().map(checker -> checker.check(evidence)).toList();
-    }
-
-    /** {@return the verdicts of all rules, and as the last one whether the run has tested what it was meant to test} */
-    public static List<Verdict> check(Evidence evidence, Coverage coverage) {
-        List<Verdict> verdicts = check(evidence);
-        return Stream.concat(verdicts.stream(), Stream.of(coverage.check(evidence.faults(), verdicts)))
-                .toList();
     }
 }

@@ -166,7 +166,7 @@ final class MatrixCommand implements Callable<ExitCode> {
             Evidence evidence = new FaultRun(
                             run, folder, isTraced ? FaultRun.tracing(java) : java, new FaultRun.Progress() {})
                     .run(new ProxyNetwork());
-            List<Verdict> all = new ArrayList<>(Rules.check(evidence, run.coverage()));
+            List<Verdict> all = new ArrayList<>(run.coverage().checkWithRules(evidence));
             // Coverage and traces cannot be judged for each workload.
             List<Verdict> ofWholeRun = new ArrayList<>(List.of(all.getLast()));
             VerdictOptions.ofTraces(folder).ifPresent(ofTraces -> {

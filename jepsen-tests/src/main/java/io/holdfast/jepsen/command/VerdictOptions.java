@@ -67,11 +67,10 @@ final class VerdictOptions {
     /** Only the folder of a run of Holdfast says what was meant to be tested. */
     private static List<Verdict> check(Evidence evidence, Path folder) throws IOException {
         return Files.isRegularFile(folder.resolve("run.json"))
-                ? Rules.check(
-                        evidence,
-                        new EvidenceFolder(folder)
-                                .readJson("run.json", RunSpec.class)
-                                .coverage())
+                ? new EvidenceFolder(folder)
+                        .readJson("run.json", RunSpec.class)
+                        .coverage()
+                        .checkWithRules(evidence)
                 : Rules.check(evidence);
     }
 

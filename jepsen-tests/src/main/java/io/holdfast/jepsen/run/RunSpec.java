@@ -1,6 +1,5 @@
 package io.holdfast.jepsen.run;
 
-import io.holdfast.jepsen.checker.Coverage;
 import io.holdfast.jepsen.load.Workload;
 import java.util.List;
 import java.util.stream.Collectors;

@@ -35,6 +35,7 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("faults")
 @OnSharedCluster
+@Tag("extended") // CI has FrozenLeaderIT, and the rule linearizability in FaultRunIT
 class DeposedLeaderIT {
     private static final Duration TTL = Duration.ofMinutes(5);
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(2);

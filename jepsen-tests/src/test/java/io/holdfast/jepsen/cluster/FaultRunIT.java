@@ -2,7 +2,6 @@ package io.holdfast.jepsen.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.jepsen.checker.Rules;
 import io.holdfast.jepsen.checker.Verdict;
 import io.holdfast.jepsen.evidence.Evidence;
 import io.holdfast.jepsen.load.Workload;
@@ -99,7 +98,7 @@ class FaultRunIT {
         Evidence evidence = new FaultRun(
                         spec, folder, isTraced ? FaultRun.tracing(java) : java, new FaultRun.Progress() {})
                 .run(new ProxyNetwork());
-        assertThat(Rules.check(evidence, spec.coverage())).as("%s", folder).allMatch(Verdict::valid);
+        assertThat(spec.coverage().checkWithRules(evidence)).as("%s", folder).allMatch(Verdict::valid);
         if (isTraced) {
             Verdict trace = new TraceCheck(Path.of("..", "spec")).check(TraceCheck.traces(folder));
             assertThat(trace.problems()).as("%s", folder).isEmpty();

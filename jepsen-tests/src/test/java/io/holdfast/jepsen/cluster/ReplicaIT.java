@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
 /** Checks that all nodes have the same state, and that an idle cluster writes nothing. */
 @Tag("faults")
 @OnSharedCluster
+@Tag("extended") // CI has ReadIT, and the rule one-state in FaultRunIT
 class ReplicaIT {
     @Test
     void nodes_at_one_applied_index_have_one_digest(RealCluster cluster) {

@@ -38,6 +38,7 @@ import org.junit.jupiter.api.Test;
 @Tag("faults")
 @OnSharedCluster
 @Order(1) // it takes longest
+@Tag("extended") // CI has WatchEndpointTest, and the rule watch in FaultRunIT
 class WatchIT {
     private static final Duration TTL = Duration.ofSeconds(30);
     private static final int WATCHERS = 6;

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Nodes with networks of their own. */
 @Tag("faults")
+@Tag("extended") // CI has ProxyNetworkTest for the network that its runs use
 class NamespaceNetworkIT {
     @TempDir
     Path folder;

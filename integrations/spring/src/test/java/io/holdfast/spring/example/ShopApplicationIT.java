@@ -10,11 +10,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(300)
+@Tag("extended") // CI has the same application in ProductionSetupIT and SpringBoot3IT
 class ShopApplicationIT {
     @Test
     void the_application_runs_its_jobs_and_leads_on_a_real_cluster(@TempDir Path folder) {

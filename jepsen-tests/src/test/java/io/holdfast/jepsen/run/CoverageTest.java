@@ -1,7 +1,10 @@
-package io.holdfast.jepsen.checker;
+package io.holdfast.jepsen.run;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.jepsen.checker.Checker;
+import io.holdfast.jepsen.checker.Rules;
+import io.holdfast.jepsen.checker.Verdict;
 import io.holdfast.jepsen.load.Workload;
 import io.holdfast.jepsen.nemesis.InjectedFault;
 import io.holdfast.jepsen.nemesis.Nemeses;
@@ -57,7 +60,7 @@ class CoverageTest {
         Nemeses.descriptions()
                 .keySet()
                 .forEach(nemesis -> required.addAll(new Coverage(workloads, List.of(nemesis), 12).exercisedRules()));
-        required.add(ClusterRule.FAULTS_TOOK_EFFECT.name()); // it judges each fault
+        required.add("faults-took-effect"); // it judges each fault
 
         assertThat(required)
                 .containsExactlyInAnyOrderElementsOf(

@@ -1,5 +1,8 @@
-package io.holdfast.jepsen.checker;
+package io.holdfast.jepsen.run;
 
+import io.holdfast.jepsen.checker.Rules;
+import io.holdfast.jepsen.checker.Verdict;
+import io.holdfast.jepsen.evidence.Evidence;
 import io.holdfast.jepsen.load.Workload;
 import io.holdfast.jepsen.nemesis.InjectedFault;
 import io.holdfast.jepsen.nemesis.Nemeses;
@@ -41,6 +44,13 @@ public record Coverage(List<Workload> workloads, List<String> nemeses, int clien
         nemeses = List.copyOf(nemeses);
     }
 
+    /** {@return the verdicts of all rules, and as the last one whether the run was complete} */
+    public List<Verdict> checkWithRules(Evidence evidence) {
+        List<Verdict> verdicts = new ArrayList<>(Rules.check(evidence));
+        verdicts.add(check(evidence.faults(), verdicts));
+        return verdicts;
+    }
+
     Verdict check(List<InjectedFault> faults, List<Verdict> verdicts) {
         List<String> problems = new ArrayList<>();
         for (String nemesis : nemeses) {
@@ -75,7 +85,7 @@ public record Coverage(List<Workload> workloads, List<String> nemeses, int clien
         if (clients >= CLIENTS_THAT_COMPETE) {
             rules.add("fair-queue");
             if (workload.isFenced()) {
-                rules.add(RefusedWrites.NAME);
+                rules.add("stale-writes-refused");
             }
             if (workload == Workload.ELECTION) {
                 rules.add("leadership");

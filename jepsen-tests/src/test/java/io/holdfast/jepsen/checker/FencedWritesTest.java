@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.jepsen.history.Answer;
 import org.junit.jupiter.api.Test;
 
-class RefusedWritesTest {
+class FencedWritesTest {
     private static Verdict check(Story story) {
-        return new RefusedWrites().check(story.end());
+        return FencedWrites.STALE_WRITES_REFUSED.check(story.end());
     }
 
     private static Story afterNewerWrite() {
