@@ -46,7 +46,7 @@ class FullDiskIT {
                 .as("needs the right to mount a file system")
                 .doesNotThrowAnyException();
         replicas = Replicas.start(folder, 3);
-        lead("n1"); // a leader with such a small disk transfers leadership at the first check
+        replicas.lead("n1"); // a leader with such a small disk transfers leadership at the first check
         awaitSavedTerm();
     }
 
@@ -102,7 +102,7 @@ class FullDiskIT {
 
     @Test
     void a_leader_with_a_full_disk_confirms_no_entries_and_is_replaced() throws Exception {
-        lead(SMALL);
+        replicas.lead(SMALL);
         disk.fill();
         Replica small = replicas.get(SMALL);
         AtomicReference<CompletableFuture<Boolean>> last = new AtomicReference<>();
@@ -124,7 +124,7 @@ class FullDiskIT {
 
     @Test
     void a_leader_transfers_its_role_before_its_disk_is_full() throws Exception {
-        lead(SMALL);
+        replicas.lead(SMALL);
         replicas.get(SMALL).node().poll();
 
         assertThat(replicas.get(SMALL).node().disk().isLow()).isTrue();
@@ -157,14 +157,6 @@ class FullDiskIT {
     private static boolean isCommitted(CompletableFuture<Boolean> fate) throws Exception {
         return fate.handle((committed, e) -> committed != null && committed)
                 .get(PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
-    }
-
-    private void lead(String id) {
-        await().atMost(PATIENCE).pollDelay(Duration.ZERO).until(() -> {
-            Replica leader = replicas.leader();
-            return leader.id().equals(id) || leader.node().transferLeadership(id, PATIENCE);
-        });
-        await().atMost(PATIENCE).until(() -> replicas.leader().id().equals(id));
     }
 
     private void writeUntilFatal(Replica small) {

@@ -23,8 +23,8 @@ class LeaderWatchIT {
     void an_election_starts_without_a_timeout_when_the_process_of_the_leader_has_ended() throws Exception {
         try (Replicas replicas = Replicas.of(folder, 3).withLongElectionTimeout("n2", "n3")) {
             replicas.startAll();
-            Replica first = replicas.leader();
-            assertThat(first.id()).isEqualTo("n1");
+            replicas.lead("n1");
+            Replica first = replicas.get("n1");
             replicas.commit();
             replicas.agreement();
             replicas.all().forEach(it -> it.node().poll());
@@ -42,6 +42,7 @@ class LeaderWatchIT {
     void a_failed_election_is_repeated_without_a_timeout() throws Exception {
         try (Replicas replicas = Replicas.of(folder, 3).withLongElectionTimeout("n2", "n3")) {
             replicas.startAll();
+            replicas.lead("n1");
             replicas.commit();
             replicas.agreement();
             Replica survivor = replicas.get("n2");
@@ -92,6 +93,7 @@ class LeaderWatchIT {
     void followers_report_their_last_log_entry_without_a_leader() throws Exception {
         try (Replicas replicas = Replicas.of(folder, 3).withLongElectionTimeout("n2", "n3")) {
             replicas.startAll();
+            replicas.lead("n1");
             replicas.commit();
             replicas.commit();
             long committed = replicas.leader().appliedIndex();

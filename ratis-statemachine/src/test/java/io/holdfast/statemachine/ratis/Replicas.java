@@ -249,6 +249,15 @@ public final class Replicas implements AutoCloseable {
                 .orElseThrow();
     }
 
+    /** Transfers the leadership to a node, unless it leads already. */
+    void lead(String id) {
+        await().atMost(PATIENCE).pollDelay(Duration.ZERO).until(() -> {
+            Replica leader = leader();
+            return leader.id().equals(id) || leader.node().transferLeadership(id, PATIENCE);
+        });
+        await().atMost(PATIENCE).until(() -> leader().id().equals(id));
+    }
+
     public List<Replica> followers() {
         Replica leader = leader();
         return all().stream().filter(it -> !it.id().equals(leader.id())).toList();
