@@ -1,7 +1,8 @@
 ------------------------------- MODULE Reads -------------------------------
 (***************************************************************************)
 (* How the leader answers a read without a log entry: after a round of     *)
-(* heartbeats. README.md in this folder explains the notation.             *)
+(* heartbeats. A node that has started finds out with such a read when it  *)
+(* has caught up. README.md in this folder explains the notation.          *)
 (*                                                                         *)
 (* The state of the store is the number of its changes. Replication.tla    *)
 (* shows that a new leader has all of them, and all committed lists of     *)
@@ -22,7 +23,9 @@ CONSTANTS
     TestsAgain,      \* TRUE: a round also tests its majority when the members change, and periodically.
                      \* FALSE: a mistake. It tests its majority only at its start and when a reply arrives.
     DropsOverdue,    \* TRUE: a round that is overdue is dropped, and its read fails.
-    MembersReply     \* TRUE: each member replies some time. FALSE: it can stay silent for ever.
+    MembersReply,    \* TRUE: each member replies some time. FALSE: it can stay silent for ever.
+    CatchUpBy        \* "question": a node asks the leader what it must apply. "none": the model has no such node.
+                     \* "arrival": a mistake. It takes that from the first request that arrives.
 
 VARIABLES
     term,         \* term[n]: the latest term that node n knows
@@ -38,10 +41,13 @@ VARIABLES
     awaits,       \* awaits[n]: the round of that read, and the changes that n had logged when it arrived
     idle,         \* the leaders whose rounds wait for a reply before they test their majority again
     requests,     \* all heartbeats that were ever sent
-    replies       \* all replies that were ever sent
+    replies,      \* all replies that were ever sent
+    starter       \* a node that has started: the changes before its start, the leader that it has asked, and
+                  \* the number of changes with which it will have caught up (-1 while it does not know that)
 
 configs == <<committed, uncommitted, config>>
-vars == <<term, leads, changes, applied, logged, configs, round, reading, awaits, idle, requests, replies>>
+cluster == <<term, leads, changes, applied, logged, configs, round, reading, awaits, idle, requests, replies>>
+vars == <<cluster, starter>>
 
 (* A configuration is joint while its old members differ from its new      *)
 (* ones. Each decision then needs a majority of both.                      *)
@@ -67,6 +73,7 @@ Init ==
     /\ idle = {}
     /\ requests = {}
     /\ replies = {}
+    /\ starter = [before |-> 0, asked |-> {}, target |-> -1]
 
 (* These nodes learn of the term t. A leader of an earlier term among them *)
 (* gives up its role and fails its read.                                   *)
@@ -158,13 +165,15 @@ Refuse(n, l) ==
     /\ Learn({l}, term[n], {})
     /\ UNCHANGED <<changes, applied, logged, configs, round, idle, requests, replies, awaits>>
 
-(* Whether the leader n may answer its read, with its present members.     *)
-(* Replies can arrive late.                                                *)
-IsConfirmed(n) ==
+(* Whether the round of the leader n has a majority of its present         *)
+(* members. Replies can arrive late.                                       *)
+HasMajority(n) ==
     LET counted == {r \in replies : /\ r.to.leader = n /\ r.to.term = term[n]
                                     /\ OnlyNewReplies => r.to.round >= awaits[n].round}
-    IN /\ reading[n] # -1 /\ IsQuorum({n} \cup {r.from : r \in counted}, config[n])
-       /\ WaitsForApply => applied[n] >= awaits[n].changes
+    IN reading[n] # -1 /\ IsQuorum({n} \cup {r.from : r \in counted}, config[n])
+
+(* Whether the leader n may answer its read. *)
+IsConfirmed(n) == HasMajority(n) /\ (WaitsForApply => applied[n] >= awaits[n].changes)
 
 (* The round of n tests its majority, and answers the read if it has one. *)
 Test(n) ==
@@ -179,11 +188,36 @@ Drop(n) ==
     /\ reading' = [reading EXCEPT ![n] = -1]
     /\ UNCHANGED <<term, leads, changes, applied, logged, configs, round, idle, requests, replies, awaits>>
 
+(* A node starts, or has lost contact. It knows nothing that happened meanwhile. *)
+Restart ==
+    /\ CatchUpBy # "none"
+    /\ starter' = [before |-> changes, asked |-> {}, target |-> -1]
+    /\ UNCHANGED cluster
+
+(* It asks the node n that it takes for the leader, which starts a round. *)
+Ask(n) ==
+    /\ CatchUpBy = "question" /\ reading[n] = -1 /\ StartRead(n)
+    /\ starter' = [starter EXCEPT !.asked = {n}]
+
+(* The leader n answers with its commit index. It need not have applied that. *)
+Answer(n) ==
+    /\ n \in starter.asked /\ HasMajority(n)
+    /\ starter' = [starter EXCEPT !.asked = {}, !.target = logged[n]]
+    /\ UNCHANGED cluster
+
+(* A request of the leader n arrives, which n can have created at any earlier time. *)
+Arrive(n) ==
+    /\ CatchUpBy = "arrival" /\ n \in leads /\ starter.target = -1
+    /\ \E commit \in 0..logged[n] : starter' = [starter EXCEPT !.target = commit]
+    /\ UNCHANGED cluster
+
 Next ==
     \E n \in Node :
-        \/ Elect(n) \/ Change(n) \/ Apply(n) \/ AppendMembers(n) \/ CommitMembers(n)
-        \/ StartRead(n) \/ Test(n) \/ Drop(n)
-        \/ \E l \in Node : Accept(n, l) \/ Refuse(n, l)
+        \/ Restart \/ Ask(n) \/ Answer(n) \/ Arrive(n)
+        \/ /\ \/ Elect(n) \/ Change(n) \/ Apply(n) \/ AppendMembers(n) \/ CommitMembers(n)
+              \/ StartRead(n) \/ Test(n) \/ Drop(n)
+              \/ \E l \in Node : Accept(n, l) \/ Refuse(n, l)
+           /\ UNCHANGED starter
 
 Spec == Init /\ [][Next]_vars
 
@@ -192,12 +226,15 @@ Spec == Init /\ [][Next]_vars
 FairSpec ==
     /\ Spec
     /\ \A l \in Node :
-        /\ WF_vars(Apply(l) \/ Test(l) \/ Drop(l))
-        /\ WF_vars(MembersReply /\ \E n \in Members(config[l]) : Accept(n, l) \/ Refuse(n, l))
+        /\ WF_vars((Apply(l) \/ Test(l) \/ Drop(l)) /\ UNCHANGED starter)
+        /\ WF_vars(MembersReply /\ UNCHANGED starter /\ \E n \in Members(config[l]) : Accept(n, l) \/ Refuse(n, l))
 
 -----------------------------------------------------------------------------
 (* A read shows each change that a client could know of when it arrived. *)
 NoStaleRead == \A n \in Node : IsConfirmed(n) => applied[n] >= reading[n]
+
+(* A node that has caught up has each change from before its start. *)
+CaughtUpIsCurrent == starter.target # -1 => starter.target >= starter.before
 
 (* Each read is answered or fails. *)
 EachReadEnds == \A n \in Node : reading[n] # -1 ~> reading[n] = -1

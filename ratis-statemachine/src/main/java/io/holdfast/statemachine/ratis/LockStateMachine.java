@@ -251,6 +251,11 @@ public final class LockStateMachine extends BaseStateMachine {
         return request(Snapshotter::requestPinned);
     }
 
+    /** Protects a checkpoint that this node sends from deletion, until the returned action has run. */
+    Runnable pin(TermIndex snapshot) {
+        return Objects.requireNonNull(store).pin(snapshot.getTerm(), snapshot.getIndex());
+    }
+
     private <T> CompletableFuture<T> request(Function<Snapshotter, CompletableFuture<T>> request) {
         Snapshotter taker = snapshotter;
         return taker == null
@@ -279,11 +284,6 @@ public final class LockStateMachine extends BaseStateMachine {
                 }
             });
             RatisSnapshots.announce(getServer().join(), getGroupId());
-        }
-
-        @Override
-        public boolean isSending() {
-            return RatisSnapshots.isSending(getServer().join(), getGroupId());
         }
 
         @Override

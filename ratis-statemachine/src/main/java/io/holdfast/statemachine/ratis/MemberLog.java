@@ -1,8 +1,10 @@
 package io.holdfast.statemachine.ratis;
 
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -13,9 +15,12 @@ final class MemberLog {
     /** Much longer than the time between two heartbeats, and than a usual pause of a JVM. */
     private static final long SILENT_MILLIS = 5_000;
 
+    private static final long SLOW_LINK_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
+
     private Set<String> members = Set.of();
     private final Set<String> removed = new HashSet<>();
     private final Set<String> silent = new HashSet<>();
+    private final Map<String, Long> slowLoggedNanos = new HashMap<>();
 
     /** Logs how the members in a log entry differ from the previous ones. */
     synchronized void membersAre(long index, Set<String> now) {
@@ -45,6 +50,18 @@ final class MemberLog {
                 LOG.warn("Member {} has not answered the leader for {} s", id, millis / 1_000);
             } else if (millis < SILENT_MILLIS && silent.remove(id)) {
                 LOG.info("Member {} answers again", id);
+            }
+        });
+    }
+
+    /** Logs each follower with a slow link once a minute, given their descriptions by node id. */
+    synchronized void slowLinksAre(Map<String, String> descriptions) {
+        long now = System.nanoTime();
+        slowLoggedNanos.keySet().retainAll(descriptions.keySet());
+        slowLoggedNanos.values().removeIf(logged -> now - logged >= SLOW_LINK_INTERVAL_NANOS);
+        descriptions.forEach((id, description) -> {
+            if (slowLoggedNanos.putIfAbsent(id, now) == null) {
+                LOG.warn("A member catches up slowly: {}", description);
             }
         });
     }

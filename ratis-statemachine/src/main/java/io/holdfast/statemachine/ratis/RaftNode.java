@@ -7,6 +7,8 @@ import io.holdfast.statemachine.disk.DiskState;
 import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
 import io.holdfast.statemachine.ratis.config.RaftPeers;
 import io.holdfast.statemachine.ratis.config.RaftSettings;
+import io.holdfast.statemachine.ratis.flow.FollowerReport;
+import io.holdfast.statemachine.ratis.flow.FollowerReports;
 import io.holdfast.statemachine.ratis.flow.HeartbeatRounds;
 import io.holdfast.statemachine.ratis.folder.GroupFolder;
 import io.holdfast.statemachine.ratis.folder.GroupFolderSync;
@@ -18,11 +20,14 @@ import io.holdfast.statemachine.ratis.identity.LogCopy;
 import io.holdfast.statemachine.ratis.identity.NodeIdentity;
 import io.holdfast.statemachine.ratis.members.AddressCheck;
 import io.holdfast.statemachine.ratis.members.Bootstrap;
+import io.holdfast.statemachine.ratis.members.CurrentFollowers;
+import io.holdfast.statemachine.ratis.members.LeaderTransfers;
 import io.holdfast.statemachine.ratis.members.MembershipChanges;
 import io.holdfast.statemachine.ratis.members.MembershipResult;
 import io.holdfast.statemachine.ratis.members.PeerProbe;
 import io.holdfast.statemachine.ratis.members.RemovalCheck;
 import io.holdfast.statemachine.ratis.members.RemovedException;
+import io.holdfast.statemachine.ratis.members.TransferResult;
 import io.holdfast.statemachine.ratis.snapshot.SnapshotTaken;
 import io.holdfast.statemachine.ratis.wire.PeerCheck;
 import io.holdfast.statemachine.ratis.wire.PeerRpc;
@@ -33,16 +38,15 @@ import java.io.IOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import org.apache.ratis.conf.RaftProperties;
-import org.apache.ratis.proto.RaftProtos.LeaderInfoProto;
-import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
 import org.apache.ratis.proto.RaftProtos.ServerRpcProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.RaftClientAsynchronousProtocol;
@@ -51,7 +55,6 @@ import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
-import org.apache.ratis.protocol.TransferLeadershipRequest;
 import org.apache.ratis.rpc.CallId;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftConfiguration;
@@ -82,7 +85,9 @@ public final class RaftNode implements AutoCloseable {
     private final RemovalCheck removal;
     private final PeerRpc.Settings port;
     private final PeerCheck check;
-    private final CatchUp catchUp;
+    private final LeaderTransfers transfers;
+    private final CatchUp catchUp = new CatchUp(this::appliedIndex, System::nanoTime);
+    private final LeaderQuestions questions;
 
     // Null if the node was certainly a member when it started.
     private volatile @Nullable Bootstrap bootstrap;
@@ -95,11 +100,20 @@ public final class RaftNode implements AutoCloseable {
         this.groupId = RaftSettings.groupId(config);
         this.stateMachine = stateMachine;
         this.server = server;
-        this.members = new MembershipChanges(config, server, check);
+        CurrentFollowers followers = new CurrentFollowers(config, port.followers(), port.rounds());
+        this.members = new MembershipChanges(config, server, check, followers);
+        this.transfers = new LeaderTransfers(config, server, followers);
         this.watch = new NodeWatch(config, server, stateMachine, this::transferBecauseOfDisk);
         this.leaderWatch = new LeaderWatch(config, server, check);
         this.removal = new RemovalCheck(config, server, check, stateMachine::fail);
-        this.catchUp = new CatchUp(server, groupId, this::clusterProgress);
+        PeerProbe toLeader = new PeerProbe(config, check);
+        this.questions = new LeaderQuestions(
+                this::leader,
+                leader -> leader.nodeId().equals(config.nodeId())
+                        ? port.rounds().readIndex(server.getDivision(groupId))
+                        : toLeader.readIndex(leader),
+                toLeader::close,
+                catchUp);
         stateMachine.explainClose(() -> waiting().isPresent()
                 ? "Ratis has closed the log of this node while it was joining, probably because it was removed. "
                         + RemovedException.NEXT_STEP
@@ -198,6 +212,9 @@ public final class RaftNode implements AutoCloseable {
                 new LogCopy(config.folder(), group != null),
                 new WrongPeers(System::nanoTime),
                 new HeartbeatRounds(),
+                new FollowerReports(),
+                stateMachine::pin,
+                config.deadPeerTimeout(),
                 new AtomicLong(),
                 stateMachine::awaitsCommits);
         RaftServer server = RaftServer.newBuilder()
@@ -378,130 +395,58 @@ public final class RaftNode implements AutoCloseable {
         return last.getValue();
     }
 
-    /**
-     * Returns what this node last learned about the committed log entries: a follower from its leader, a leader from a
-     * majority. Reads without the leader need it.
-     *
-     * @return the progress; empty if this node knows no leader, or is a leader without a majority
-     */
-    public Optional<ClusterProgress> clusterProgress() {
-        if (!isLogOpen() || waiting().isPresent()) {
-            return Optional.empty();
-        }
-        try {
-            RaftServer.Division division = server.getDivision(groupId);
-            DivisionInfo info = division.getInfo();
-            // The time must be read before the log indexes. Otherwise the result could claim too recent a time.
-            RoleInfoProto role = info.getRoleInfoProto();
-            @Nullable RaftPeerId leader = info.getLeaderId();
-            if (!info.isAlive() || leader == null) {
-                return Optional.empty();
-            }
-            return switch (role.getRole()) {
-                case LEADER -> progressOfLeader(division, role.getLeaderInfo());
-                case FOLLOWER, LISTENER -> progressOfFollower(division, leader, role);
-                case CANDIDATE, UNRECOGNIZED -> Optional.empty();
-            };
-        } catch (IOException e) {
-            LOG.debug("Raft is closed", e);
-            return Optional.empty();
-        }
-    }
-
-    /** {@return what tells whether the state of this node has been current since its start} */
+    /** {@return what knows when the state of this node was last current} It needs calls of {@link #poll}. */
     public CatchUp catchUp() {
         return catchUp;
     }
 
-    private static Optional<ClusterProgress> progressOfLeader(RaftServer.Division division, LeaderInfoProto leader) {
-        List<ServerRpcProto> followers = latestFirst(leader);
-        int others = division.getRaftConf().getCurrentPeers().size() - 1;
-        int needed = (others + 1) / 2; // a majority together with the leader
-        if (followers.size() < needed) {
-            return Optional.empty();
-        }
-        long millisAgo = needed == 0 ? 0 : followers.get(needed - 1).getLastRpcElapsedTimeMs();
-        return Optional.of(progress(division, millisAgo, division.getRaftLog().getLastCommittedIndex(), true));
+    /** {@return what examines the entries that this node has not applied} */
+    public LogSearch logSearch() {
+        return new LogSearch(server, groupId);
     }
 
-    private static Optional<ClusterProgress> progressOfFollower(
-            RaftServer.Division division, RaftPeerId leader, RoleInfoProto role) {
-        // The leader and this follower are a majority of up to three members.
-        boolean isMajority = division.getRaftConf().getCurrentPeers().size() <= 3;
-        long millisAgo = role.getFollowerInfo().getLeaderInfo().getLastRpcElapsedTimeMs();
-        return division.getCommitInfos().stream()
-                .filter(it -> it.getServer().getId().equals(leader.toByteString()))
-                .findFirst()
-                .map(it -> progress(division, millisAgo, it.getCommitIndex(), isMajority));
-    }
-
-    private static ClusterProgress progress(
-            RaftServer.Division division, long millisAgo, long commitIndex, boolean isMajority) {
-        return new ClusterProgress(
-                Math.max(0, millisAgo), commitIndex, division.getInfo().getLastAppliedIndex(), isMajority);
-    }
-
-    /** {@return the followers, starting with the one that answered last} */
-    private static List<ServerRpcProto> latestFirst(LeaderInfoProto leader) {
-        return leader.getFollowerInfoList().stream()
-                .sorted(Comparator.comparingLong(ServerRpcProto::getLastRpcElapsedTimeMs))
-                .toList();
-    }
-
-    /**
-     * Transfers leadership to any other member, for a leader that is about to stop. It first tries the member that
-     * answered last.
-     *
-     * @param timeout the longest time to wait, for all members together
-     * @return whether another node is the leader now; also false if this node was not the leader
-     */
-    public boolean transferLeadership(Duration timeout) {
-        long deadline = System.nanoTime() + timeout.toNanos();
+    private Optional<RaftNodeConfig.Member> leader() {
         try {
-            LeaderInfoProto leader =
-                    server.getDivision(groupId).getInfo().getRoleInfoProto().getLeaderInfo();
-            for (ServerRpcProto follower : latestFirst(leader)) {
-                Duration left = Duration.ofNanos(deadline - System.nanoTime());
-                if (left.toMillis() > 0
-                        && transferLeadership(follower.getId().getId().toStringUtf8(), left)) {
-                    return true;
-                }
+            if (waiting().isPresent()) {
+                return Optional.empty();
             }
+            RaftStatus status = status();
+            return status.members().stream()
+                    .filter(it -> status.leaderId().equals(Optional.of(it.nodeId())))
+                    .findFirst();
         } catch (IOException e) {
             LOG.debug("Raft is closed", e);
+            return Optional.empty();
         }
-        return false;
     }
 
-    /**
-     * Transfers leadership to a certain member.
-     *
-     * @param nodeId id of the member
-     * @param timeout the longest time to wait
-     * @return whether the member is the leader now; also false if this node was not the leader
-     */
-    public boolean transferLeadership(String nodeId, Duration timeout) {
+    private long appliedIndex() {
         try {
-            RaftClientReply reply = server.transferLeadership(new TransferLeadershipRequest(
-                    clientId,
-                    server.getId(),
-                    groupId,
-                    CallId.getAndIncrement(),
-                    RaftPeerId.valueOf(nodeId),
-                    timeout.toMillis()));
-            if (!reply.isSuccess()) {
-                LOG.info("Node {} did not become the leader: {}", nodeId, StartChecks.reason(reply.getException()));
-            }
-            return reply.isSuccess();
+            return server.getDivision(groupId).getInfo().getLastAppliedIndex();
         } catch (IOException e) {
-            LOG.info("Node {} did not become the leader: {}", nodeId, StartChecks.reason(e));
-            return false;
+            LOG.debug("Raft is closed", e);
+            return -1;
         }
+    }
+
+    /** Sets the priority of each member as the target of a transfer, by its id. */
+    public void usePriorities(ToIntFunction<String> ofMember) {
+        transfers.usePriorities(ofMember);
+    }
+
+    /** See {@link LeaderTransfers#toBest}. It fails if this node is not the leader. */
+    public TransferResult transferLeadership(Duration timeout) {
+        return transfers.toBest(timeout);
+    }
+
+    /** See {@link LeaderTransfers#to}. It fails if this node is not the leader. */
+    public TransferResult transferLeadership(String nodeId, Duration timeout) {
+        return transfers.to(nodeId, timeout);
     }
 
     private void transferBecauseOfDisk() {
         LOG.warn(
-                transferLeadership(TRANSFER_TIMEOUT)
+                transferLeadership(TRANSFER_TIMEOUT).isDone()
                         ? "Transferred leadership to another node, because of this node's disk"
                         : "This node's disk is bad, but no other node can become the leader");
     }
@@ -547,8 +492,23 @@ public final class RaftNode implements AutoCloseable {
         leaderWatch.poll();
         if (waiting().isEmpty()) {
             removal.poll();
+            questions.poll();
             stateMachine.memberLog().followersAre(silenceOfFollowers());
+            stateMachine.memberLog().slowLinksAre(slowLinks());
         }
+    }
+
+    /**
+     * {@return a description of each follower that its link keeps from catching up, by node id; empty at a follower}
+     */
+    public Map<String, String> slowLinks() {
+        Map<String, String> slow = new TreeMap<>();
+        for (FollowerReport follower : port.followers().all()) {
+            follower.linkProblem()
+                    .ifPresent(problem ->
+                            slow.put(follower.nodeId(), follower.describeLag(appliedIndex()) + ": " + problem));
+        }
+        return slow;
     }
 
     /** {@return the time in ms since each follower has answered; empty unless this node is the leader} */
@@ -582,6 +542,7 @@ public final class RaftNode implements AutoCloseable {
     public void close() throws IOException {
         stateMachine.expectClose();
         leaderWatch.close();
+        questions.close();
         Bootstrap started = bootstrap;
         if (started != null) {
             started.close();

@@ -405,6 +405,18 @@ public final class StateStore implements AutoCloseable {
         }
     }
 
+    /** {@return an action that ends the protection, which this method gives to the checkpoint of a log entry} */
+    public Runnable pin(long term, long index) {
+        Path folder = checkpoints.folder().resolve(Checkpoints.name(term, index));
+        folderLock.lock();
+        try {
+            pins.merge(folder, 1, Integer::sum);
+        } finally {
+            folderLock.unlock();
+        }
+        return () -> unpin(folder);
+    }
+
     private void unpin(Path folder) {
         folderLock.lock();
         try {

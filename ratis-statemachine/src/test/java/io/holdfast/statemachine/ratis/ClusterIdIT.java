@@ -200,7 +200,8 @@ class ClusterIdIT {
             replicas.commit(acquire("a", "x"));
             replicas.agreement();
             Path backup = backup(replicas.leader().node());
-            assertThat(replicas.leader().node().transferLeadership(PATIENCE)).isTrue();
+            assertThat(replicas.leader().node().transferLeadership(PATIENCE).isDone())
+                    .isTrue();
             replicas.commit(acquire("lost", "x"));
             replicas.agreement();
             replicas.stopAll();

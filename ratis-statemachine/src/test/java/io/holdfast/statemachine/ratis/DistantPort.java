@@ -78,7 +78,8 @@ final class DistantPort implements AutoCloseable {
                 usual.diskReserveBytes(),
                 usual.snapshots(),
                 usual.keyspaces(),
-                usual.tls());
+                usual.tls(),
+                usual.deadPeerTimeout());
     }
 
     private void connect(Socket leader) throws IOException {

@@ -72,7 +72,8 @@ class InterruptedChangeIT {
         replicas.commit(acquire("after", "a"));
         replicas.agreement();
         assertThat(replicas.get("n2").recorder().fatal).isEmpty();
-        pollUntil(() -> replicas.get("n2").recorder().leads() || first.transferLeadership("n2", PATIENCE));
+        pollUntil(() -> replicas.get("n2").recorder().leads()
+                || first.transferLeadership("n2", PATIENCE).isDone());
     }
 
     @ParameterizedTest
@@ -210,6 +211,40 @@ class InterruptedChangeIT {
         port.reset();
         add(second);
         replicas.agreement();
+    }
+
+    @Test
+    void a_node_is_added_although_it_has_committed_the_entries_whose_confirmation_was_lost() throws Exception {
+        port.toLose.set(Integer.MAX_VALUE);
+        // Heartbeats report the commit, after which the node refuses a repetition of the entries.
+        pollUntil(() -> {
+            lastResult = first.addMember(second, ELECTION_TIMEOUT);
+            return replicas.get("n2").tokenOf("before").isPresent();
+        });
+
+        port.toLose.set(0);
+
+        add(second);
+        replicas.agreement();
+    }
+
+    @Test
+    void a_node_is_not_added_while_it_lacks_a_few_large_entries() throws Exception {
+        replicas.commitBytes(100_000);
+        replicas.commitBytes(100_000);
+        long last = ratis("n1").getRaftLog().getLastCommittedIndex();
+        port.isLost = request ->
+                request.getAppendEntriesRequest().getEntriesList().stream().anyMatch(entry -> entry.getIndex() == last);
+        pollUntil(() -> {
+            lastResult = first.addMember(second, ELECTION_TIMEOUT);
+            return ratis("n2").getRaftLog().getNextIndex() == last;
+        });
+        var unused = first.addMember(second, ELECTION_TIMEOUT.multipliedBy(2));
+
+        assertThat(first.members()).doesNotContain(second);
+        replicas.commit(acquire("meanwhile", "a"));
+        port.isLost = request -> false;
+        add(second);
     }
 
     @Test

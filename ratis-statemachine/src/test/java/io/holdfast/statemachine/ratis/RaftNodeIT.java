@@ -152,14 +152,18 @@ class RaftNodeIT {
         Replica leader = replicas.leader();
         Replica successor = replicas.followers().get(1);
 
-        assertThat(leader.node().transferLeadership(successor.id(), PATIENCE)).isTrue();
+        assertThat(leader.node().transferLeadership(successor.id(), PATIENCE).isDone())
+                .isTrue();
 
         await().atMost(PATIENCE).until(() -> successor.recorder().leads());
         assertThat(leader.recorder().leads()).isFalse();
         replicas.commit(acquire("a", "x"));
-        assertThat(successor.node().transferLeadership("n99", Duration.ofMillis(500)))
+        assertThat(successor
+                        .node()
+                        .transferLeadership("n99", Duration.ofMillis(500))
+                        .isDone())
                 .isFalse();
-        assertThat(leader.node().transferLeadership(PATIENCE)).isFalse(); // it is no longer the leader
+        assertThat(leader.node().transferLeadership(PATIENCE).isDone()).isFalse(); // it is no longer the leader
     }
 
     @Test
@@ -169,7 +173,7 @@ class RaftNodeIT {
         replicas.stop(replicas.followers().get(0));
         Replica leader = replicas.leader();
 
-        assertThat(leader.node().transferLeadership(PATIENCE)).isTrue();
+        assertThat(leader.node().transferLeadership(PATIENCE).isDone()).isTrue();
 
         assertThat(replicas.leader()).isNotSameAs(leader);
         replicas.commit(acquire("a", "x"));

@@ -207,7 +207,8 @@ class RaftNodeTroubleIT {
         assertThat(node.node().append(new Entry(1, 1, List.of())).get(PATIENCE.toMillis(), TimeUnit.MILLISECONDS))
                 .isFalse();
         assertThatThrownBy(() -> node.node().status()).isInstanceOf(IOException.class);
-        assertThat(node.node().transferLeadership(Duration.ofSeconds(1))).isFalse();
+        assertThat(node.node().transferLeadership(Duration.ofSeconds(1)).isDone())
+                .isFalse();
         node.node().close();
         assertThat(node.recorder().fatal).isEmpty();
     }

@@ -201,7 +201,8 @@ public final class Replicas implements AutoCloseable {
                 usual.diskReserveBytes(),
                 usual.snapshots(),
                 usual.keyspaces(),
-                usual.tls());
+                usual.tls(),
+                usual.deadPeerTimeout());
     }
 
     public static RaftNodeConfig config(String cluster, String id, List<RaftNodeConfig.Member> members, Path folder) {
@@ -230,7 +231,8 @@ public final class Replicas implements AutoCloseable {
                 DiskState.DEFAULT_RESERVE_BYTES,
                 snapshots,
                 List.of(),
-                tls);
+                tls,
+                Duration.ofMinutes(2));
     }
 
     public List<Replica> all() {
@@ -253,7 +255,8 @@ public final class Replicas implements AutoCloseable {
     void lead(String id) {
         await().atMost(PATIENCE).pollDelay(Duration.ZERO).until(() -> {
             Replica leader = leader();
-            return leader.id().equals(id) || leader.node().transferLeadership(id, PATIENCE);
+            return leader.id().equals(id)
+                    || leader.node().transferLeadership(id, PATIENCE).isDone();
         });
         await().atMost(PATIENCE).until(() -> leader().id().equals(id));
     }

@@ -24,6 +24,7 @@ import java.util.regex.Pattern;
  * @param snapshots when to take snapshots
  * @param keyspaces the types of the keyspaces for clients of other protocols, the same on every node
  * @param tls encrypts the connections between nodes
+ * @param deadPeerTimeout after this time without a request, the node closes a connection to its Raft port
  */
 public record RaftNodeConfig(
         String cluster,
@@ -36,7 +37,8 @@ public record RaftNodeConfig(
         long diskReserveBytes,
         SnapshotPolicy snapshots,
         List<KeyspaceType> keyspaces,
-        PeerTls tls) {
+        PeerTls tls,
+        Duration deadPeerTimeout) {
 
     /**
      * Copies the lists and rejects invalid values. The two election timeouts must differ, because nodes that become

@@ -1,5 +1,6 @@
 package io.holdfast.statemachine.ratis.config;
 
+import io.holdfast.statemachine.ratis.flow.RequestSize;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -97,7 +98,9 @@ public final class RaftSettings {
         // By default a stopped follower prevents the deletion of old log entries. It can receive a snapshot instead.
         RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(properties, true);
         RaftServerConfigKeys.Log.setPurgeGap(properties, 1);
-        RaftServerConfigKeys.Log.Appender.setSnapshotChunkSizeMax(properties, SizeInBytes.valueOf("1MB"));
+        // SnapshotPieces joins as many of these as the link to a follower allows.
+        RaftServerConfigKeys.Log.Appender.setSnapshotChunkSizeMax(
+                properties, SizeInBytes.valueOf(RequestSize.MIN_BYTES));
     }
 
     private static void setTimeouts(RaftProperties properties, RaftNodeConfig config) {

@@ -1,5 +1,8 @@
 package io.holdfast.statemachine.ratis.flow;
 
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -8,6 +11,9 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArraySet;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
@@ -26,8 +32,10 @@ import org.apache.ratis.server.RaftServer;
  * is removed meanwhile.
  */
 public final class HeartbeatRounds {
-    /** The proposer has fewer rounds in flight. Older ones are those that it has dropped. */
+    /** The proposer and the members have fewer rounds in flight. Older ones are those that they have dropped. */
     private static final int MAX_OPEN = 2 * Pace.MAX_IN_FLIGHT;
+
+    private static final Duration READ_INDEX_TIMEOUT = Duration.ofSeconds(4);
 
     private final Set<Sender> senders = new CopyOnWriteArraySet<>();
     private volatile long latest;
@@ -92,6 +100,25 @@ public final class HeartbeatRounds {
         senders.forEach(it -> it.wake.run());
         accepted(node.getId(), term, round.number);
         return round.result;
+    }
+
+    /**
+     * Waits for a round, and returns a log index that contains each entry that was committed before this call.
+     *
+     * @throws IOException if this node cannot prove that it is the leader
+     */
+    public long readIndex(RaftServer.Division node) throws IOException {
+        try {
+            if (start(node).get(READ_INDEX_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
+                return node.getRaftLog().getLastCommittedIndex();
+            }
+            throw new IOException("it is not the leader, or has just become the leader");
+        } catch (ExecutionException | TimeoutException e) {
+            throw new IOException("no majority answers it");
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("the request was interrupted");
+        }
     }
 
     /** {@return the number of the latest round} A sender reads it before it sends a request. */

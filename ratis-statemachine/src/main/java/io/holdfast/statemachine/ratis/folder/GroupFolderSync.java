@@ -84,4 +84,9 @@ public final class GroupFolderSync implements FolderSync {
         Folders.force(folder.root());
         forceParents();
     }
+
+    @Override
+    public void deletePieces() throws IOException {
+        Folders.delete(folder.root().resolve("tmp"));
+    }
 }

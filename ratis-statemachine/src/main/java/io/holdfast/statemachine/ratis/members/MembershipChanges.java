@@ -18,6 +18,8 @@ import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -39,9 +41,11 @@ public final class MembershipChanges {
     private final RaftNodeConfig config;
     private final RaftServer server;
     private final PeerCheck check;
+    private final CurrentFollowers followers;
     private final RaftGroupId groupId;
 
-    public MembershipChanges(RaftNodeConfig config, RaftServer server, PeerCheck check) {
+    public MembershipChanges(RaftNodeConfig config, RaftServer server, PeerCheck check, CurrentFollowers followers) {
+        this.followers = followers;
         this.config = config;
         this.server = server;
         this.check = check;
@@ -93,7 +97,9 @@ public final class MembershipChanges {
             return Optional.of(noMajority(running, before.size() + 1));
         }
         try (PeerProbe probe = new PeerProbe(config, check)) {
-            return refuseToAdd(added, probe.ask(added));
+            Optional<Refused> refusal = refuseToAdd(added, probe.ask(added));
+            // Ratis waits until the new node has caught up, so it counts for the majority.
+            return refusal.isPresent() ? refusal : refuseLagging(running, (before.size() + 1) / 2);
         }
     }
 
@@ -146,16 +152,40 @@ public final class MembershipChanges {
         if (before.size() == 1) {
             return Optional.of(new Refused(Reason.LAST_MEMBER, "node " + nodeId + " is the only member"));
         }
-        if (nodeId.equals(config.nodeId())) {
+        List<String> running =
+                running(before).stream().filter(id -> !id.equals(nodeId)).toList();
+        int majority = (before.size() - 1) / 2 + 1;
+        if (running.size() < majority) {
+            return Optional.of(noMajority(running, before.size() - 1));
+        }
+        Optional<Refused> refusal = refuseLagging(running, majority);
+        if (refusal.isEmpty() && nodeId.equals(config.nodeId())) {
             // Otherwise the others would have no leader until their election timeout.
             return Optional.of(new Refused(
                     Reason.NOT_LEADER, "node " + nodeId + " is the leader: transfer leadership to another node first"));
         }
-        List<String> running =
-                running(before).stream().filter(id -> !id.equals(nodeId)).toList();
-        return running.size() > (before.size() - 1) / 2
+        return refusal;
+    }
+
+    /** Waits until enough of these members can confirm the next entry. This node always can. */
+    private Optional<Refused> refuseLagging(List<String> members, int needed) throws IOException {
+        RaftServer.Division self = server.getDivision(groupId);
+        Function<Set<String>, List<String>> lagging = current -> members.stream()
+                .filter(id -> !id.equals(config.nodeId()) && !current.contains(id))
+                .toList();
+        Predicate<Set<String>> areEnough =
+                current -> members.size() - lagging.apply(current).size() >= needed;
+        Set<String> current = followers.await(self, areEnough, CurrentFollowers.MAX_WAIT);
+        if (!isLeader()) {
+            return Optional.of(notLeader());
+        }
+        return areEnough.test(current)
                 ? Optional.empty()
-                : Optional.of(noMajority(running, before.size() - 1));
+                : Optional.of(new Refused(
+                        Reason.NO_MAJORITY,
+                        "the cluster would stop until a member has caught up: "
+                                + followers.describe(self, lagging.apply(current))
+                                + "; try again when 'holdfast cluster status' shows no problem of that member"));
     }
 
     private MembershipResult change(
@@ -205,8 +235,9 @@ public final class MembershipChanges {
     private static Refused noMajority(List<String> running, int members) {
         return new Refused(
                 Reason.NO_MAJORITY,
-                "the cluster would have " + members + " members, of which only " + String.join(", ", running)
-                        + (running.size() == 1 ? " is" : " are") + " running: this is not a majority");
+                "the cluster would have " + members + " members, of which "
+                        + (running.isEmpty() ? "none" : "only " + String.join(", ", running))
+                        + (running.size() <= 1 ? " is" : " are") + " running: this is not a majority");
     }
 
     private boolean isLeader() throws IOException {

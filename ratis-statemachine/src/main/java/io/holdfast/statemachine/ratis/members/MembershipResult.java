@@ -43,7 +43,7 @@ public sealed interface MembershipResult {
         ALREADY_MEMBER,
         /** Another member has one of the addresses. */
         ADDRESS_TAKEN,
-        /** Too few members are running: after the change there would be no majority. */
+        /** Too few members are running and have caught up: after the change there would be no majority. */
         NO_MAJORITY,
         /** The node is the only member. */
         LAST_MEMBER,

@@ -8,11 +8,13 @@ import io.holdfast.statemachine.ratis.wire.PeerCheck;
 import io.holdfast.statemachine.ratis.wire.PeerConnection;
 import io.holdfast.statemachine.ratis.wire.PeerHeader;
 import io.holdfast.statemachine.ratis.wire.PeerTls;
+import io.holdfast.statemachine.ratis.wire.RefusedException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
@@ -21,10 +23,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.client.impl.ClientProtoUtils;
+import org.apache.ratis.proto.RaftProtos.GroupInfoReplyProto;
+import org.apache.ratis.proto.RaftProtos.GroupInfoRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogInfoProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
+import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 import org.apache.ratis.proto.netty.NettyProtos.RaftNettyServerReplyProto;
 import org.apache.ratis.proto.netty.NettyProtos.RaftNettyServerRequestProto;
 import org.apache.ratis.protocol.ClientId;
@@ -52,6 +57,10 @@ public final class PeerProbe implements AutoCloseable {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
+    /** The leader first waits for a majority. A later answer could not make this node ready anyway. */
+    private static final Duration READ_INDEX_TIMEOUT = Duration.ofSeconds(5);
+
+    private final ClientId clientId = ClientId.randomId();
     private final RaftGroupId groupId;
     private final PeerTls tls;
     private final PeerCheck check;
@@ -104,13 +113,60 @@ public final class PeerProbe implements AutoCloseable {
     }
 
     private List<RaftGroupId> groups(PeerConnection connection, RaftPeerId node) throws IOException {
-        GroupListRequest request = new GroupListRequest(ClientId.randomId(), node, groupId, CallId.getAndIncrement());
+        GroupListRequest request = new GroupListRequest(clientId, node, groupId, CallId.getAndIncrement());
         RaftNettyServerReplyProto reply = send(
                 connection,
                 node,
                 request(OptionalLong.empty()).setGroupListRequest(ClientProtoUtils.toGroupListRequestProto(request)),
                 TIMEOUT);
         return ClientProtoUtils.toGroupListReply(reply.getGroupListReply()).getGroupIds();
+    }
+
+    /**
+     * Asks the leader for a log index that contains each entry that was committed before this call.
+     *
+     * @throws IOException if it does not answer, or cannot prove that it is the leader
+     */
+    public long readIndex(RaftNodeConfig.Member leader) throws IOException {
+        RaftPeerId node = RaftPeerId.valueOf(leader.nodeId());
+        GroupInfoRequestProto question = ClientProtoUtils.toGroupInfoRequestProto(
+                        new GroupInfoRequest(clientId, node, groupId, CallId.getAndIncrement()))
+                .toBuilder()
+                .setUnknownFields(PeerHeader.readIndex(0))
+                .build();
+        PeerConnection connection = connections.remove(leader);
+        GroupInfoReplyProto reply;
+        try {
+            if (connection == null) {
+                connection = PeerConnection.open(leader.raftAddress(), tls, READ_INDEX_TIMEOUT);
+            }
+            reply = send(
+                            connection,
+                            node,
+                            request(OptionalLong.empty()).setGroupInfoRequest(question),
+                            READ_INDEX_TIMEOUT)
+                    .getGroupInfoReply();
+        } catch (RefusedException e) {
+            close(connections.put(leader, Objects.requireNonNull(connection)));
+            throw e;
+        } catch (IOException | RuntimeException e) {
+            close(connection);
+            throw e;
+        }
+        close(connections.put(leader, connection));
+        Optional<Long> index = PeerHeader.readIndexOf(reply);
+        return index.isPresent() ? index.get() : commitIndexOfOlderLeader(reply);
+    }
+
+    /** A leader of version 0.5 or earlier answers as to any probe, without asking a majority first. */
+    private static long commitIndexOfOlderLeader(GroupInfoReplyProto reply) throws IOException {
+        LogInfoProto log = reply.getLogInfo();
+        TermIndexProto committed = log.hasCommitted() ? log.getCommitted() : log.getLastSnapshot();
+        // Until the first entry of its term is committed, the commit index of a leader can be too low.
+        if (!reply.getRole().hasLeaderInfo() || reply.getRole().getLeaderInfo().getTerm() != committed.getTerm()) {
+            throw new IOException("it is not the leader, or has just become the leader");
+        }
+        return committed.getIndex();
     }
 
     /** {@return the progress of each node that answers in time and has a log entry, by node id} */
@@ -143,7 +199,7 @@ public final class PeerProbe implements AutoCloseable {
     }
 
     private RaftNettyServerReplyProto groupInfo(PeerConnection connection, RaftPeerId node) throws IOException {
-        GroupInfoRequest request = new GroupInfoRequest(ClientId.randomId(), node, groupId, CallId.getAndIncrement());
+        GroupInfoRequest request = new GroupInfoRequest(clientId, node, groupId, CallId.getAndIncrement());
         return send(
                 connection,
                 node,

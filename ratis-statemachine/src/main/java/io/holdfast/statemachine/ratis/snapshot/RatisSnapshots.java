@@ -2,8 +2,6 @@ package io.holdfast.statemachine.ratis.snapshot;
 
 import io.holdfast.statemachine.ratis.folder.StartChecks;
 import io.holdfast.statemachine.snapshot.Checkpoint;
-import java.io.IOException;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -54,23 +52,6 @@ public final class RatisSnapshots implements StateMachineStorage {
             LOG.info("Raft has not deleted old log entries yet: {}", StartChecks.reason(e));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-        }
-    }
-
-    /**
-     * Returns whether this node is the leader, and a follower needs log entries that are deleted. It can be receiving
-     * any of the snapshots then.
-     */
-    public static boolean isSending(RaftServer server, RaftGroupId groupId) {
-        try {
-            RaftServer.Division division = server.getDivision(groupId);
-            long start = division.getRaftLog().getStartIndex();
-            // Null at a follower, and also at a leader whose role is changing.
-            long @Nullable [] nextIndices = division.getInfo().getFollowerNextIndices();
-            return nextIndices != null && Arrays.stream(nextIndices).anyMatch(next -> next < start);
-        } catch (IOException e) {
-            LOG.debug("Raft is closed", e);
-            return false;
         }
     }
 

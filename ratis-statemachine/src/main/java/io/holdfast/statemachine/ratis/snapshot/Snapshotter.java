@@ -42,10 +42,6 @@ public final class Snapshotter implements AutoCloseable {
     // After a failure the disk gets some time to recover. The log keeps growing and contains everything.
     private static final Duration RETRY_DELAY = Duration.ofSeconds(10);
 
-    // Additional snapshots that are kept while the leader sends one. The number is limited, because a follower that
-    // never returns must not fill the disk.
-    private static final int EXTRA_WHILE_SENDING = 5;
-
     private final StateStore store;
     private final SnapshotPolicy policy;
     private final Replica replica;
@@ -77,9 +73,6 @@ public final class Snapshotter implements AutoCloseable {
 
         /** Tells Ratis that there is a new checkpoint, so that it deletes older log entries. */
         void announce(Checkpoint checkpoint);
-
-        /** {@return whether a follower needs a checkpoint and can be receiving one} */
-        boolean isSending();
 
         /** Stops the node, because its disk has failed. */
         void fail(String reason);
@@ -294,7 +287,7 @@ public final class Snapshotter implements AutoCloseable {
         Checkpoint checkpoint = saved.orElseThrow(Snapshotter::replaced);
         isDamaged = false;
         replica.announce(checkpoint);
-        store.deleteOld(policy.keep() + (replica.isSending() ? EXTRA_WHILE_SENDING : 0));
+        store.deleteOld(policy.keep());
         SnapshotTaken taken = new SnapshotTaken(
                 checkpoint.term(),
                 checkpoint.index(),

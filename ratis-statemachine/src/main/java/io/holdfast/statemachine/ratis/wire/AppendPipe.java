@@ -26,6 +26,9 @@ final class AppendPipe {
 
         void refused(AppendPipe pipe, RefusedException refusal);
 
+        /** The oldest request is arriving slowly. This call comes before its reply, and can come several times. */
+        void progressed(AppendPipe pipe);
+
         /** No further reply arrives. The pipe must be closed. */
         void failed(AppendPipe pipe, Exception failure);
     }
@@ -39,10 +42,11 @@ final class AppendPipe {
 
     /** Starts the thread that receives the replies. */
     void start(Receiver receiver) {
+        ReplyCheck sender = check.ofRepliesFrom(follower.toString(), () -> receiver.progressed(this));
         Thread.ofPlatform().daemon().name("holdfast-raft-replies").start(() -> {
             try {
                 while (true) {
-                    receive(receiver);
+                    receive(receiver, sender);
                 }
             } catch (IOException | RuntimeException e) {
                 receiver.failed(this, e);
@@ -50,13 +54,9 @@ final class AppendPipe {
         });
     }
 
-    private void receive(Receiver receiver) throws IOException {
+    private void receive(Receiver receiver, ReplyCheck sender) throws IOException {
         try {
-            receiver.replied(
-                    this,
-                    connection
-                            .receive(reply -> check.checkReply(follower.toString(), reply))
-                            .getAppendEntriesReply());
+            receiver.replied(this, connection.receive(sender).getAppendEntriesReply());
         } catch (RefusedException e) {
             receiver.refused(this, e);
         }

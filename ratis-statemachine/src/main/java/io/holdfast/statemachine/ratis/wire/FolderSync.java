@@ -27,4 +27,7 @@ public interface FolderSync {
      * @throws IOException if the disk does not confirm
      */
     void forceSnapshot() throws IOException;
+
+    /** Deletes the pieces of snapshots that this node has not received completely. Ratis keeps them. */
+    void deletePieces() throws IOException;
 }

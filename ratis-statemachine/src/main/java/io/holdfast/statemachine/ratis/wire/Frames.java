@@ -1,5 +1,6 @@
 package io.holdfast.statemachine.ratis.wire;
 
+import io.holdfast.statemachine.ratis.flow.RequestSize;
 import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -10,12 +11,32 @@ import java.util.Arrays;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 
-/** Reads and writes the messages on a connection between nodes: four bytes with the length, then the message. */
+/**
+ * Reads and writes the messages on a connection between nodes: four bytes with the length, then the message.
+ *
+ * <p>A sender cannot see whether its bytes move, because buffers on the way take them at once. So while a large request
+ * arrives slowly, its receiver sends <em>progress notes</em>, which are empty messages. The request asks for them with
+ * a field at its beginning. Nodes of version 0.5 and earlier neither send nor understand that field.
+ */
 final class Frames {
-    /** Ratis sends log entries of up to 4 MiB and pieces of snapshots of up to 1 MiB. A longer message is invalid. */
+    /** Requests with log entries or a piece of a snapshot have up to 4 MiB. A longer message is invalid. */
     static final int LONGEST = 64 << 20;
 
+    /** A request of this size asks for progress notes. */
+    static final int LARGE = 4 << 10;
+
+    static final byte[] PROGRESS_NOTE = new byte[Integer.BYTES];
+
     private static final int FIRST_PART = 128 << 10;
+
+    /** The protobuf field 1005 with the value 1. {@link PeerHeader} has the other fields that Ratis does not define. */
+    private static final byte[] WANTS_NOTES = {(byte) 0xe8, 0x3e, 0x01};
+
+    /** Is told about a message that takes long to arrive. */
+    interface SlowArrival {
+        /** Reports that further bytes have arrived, at most once in {@link RequestSize#SLOW_ARRIVAL}. */
+        void continues(boolean wantsNotes) throws IOException;
+    }
 
     private Frames() {}
 
@@ -26,10 +47,20 @@ final class Frames {
 
     /** {@return the bytes of a message with its length} */
     static byte[] of(MessageLite message) throws IOException {
+        return of(new byte[0], message);
+    }
+
+    /** {@return the same for a request, whose sender must expect progress notes before the reply} */
+    static byte[] ofRequest(MessageLite request) throws IOException {
+        return request.getSerializedSize() < LARGE ? of(request) : of(WANTS_NOTES, request);
+    }
+
+    private static byte[] of(byte[] firstField, MessageLite message) throws IOException {
         int length = message.getSerializedSize();
-        byte[] frame = new byte[Integer.BYTES + length];
-        ByteBuffer.wrap(frame).putInt(length);
-        CodedOutputStream body = CodedOutputStream.newInstance(frame, Integer.BYTES, length);
+        int start = Integer.BYTES + firstField.length;
+        byte[] frame = new byte[start + length];
+        ByteBuffer.wrap(frame).putInt(firstField.length + length).put(firstField);
+        CodedOutputStream body = CodedOutputStream.newInstance(frame, start, length);
         message.writeTo(body);
         body.checkNoSpaceLeft();
         return frame;
@@ -44,6 +75,11 @@ final class Frames {
      * @throws ProtocolException if it is longer
      */
     static byte[] read(DataInputStream from, int limit) throws IOException {
+        return read(from, limit, wantsNotes -> {});
+    }
+
+    /** Does the same, and reports a slow arrival. */
+    static byte[] read(DataInputStream from, int limit, SlowArrival slow) throws IOException {
         int length = from.readInt();
         if (length < 0 || length > limit) {
             throw new ProtocolException(
@@ -51,13 +87,21 @@ final class Frames {
         }
         // The array grows with the bytes that arrive, so that a length alone cannot use much memory.
         byte[] message = new byte[Math.min(length, FIRST_PART)];
-        int count = from.readNBytes(message, 0, message.length);
-        while (count == message.length && count < length) {
-            message = Arrays.copyOf(message, Math.min(length, 2 * count));
-            count += from.readNBytes(message, count, message.length - count);
-        }
-        if (count < length) {
-            throw new EOFException("the connection was closed within a message");
+        long reportedNanos = System.nanoTime();
+        int count = 0;
+        while (count < length) {
+            if (count == message.length) {
+                message = Arrays.copyOf(message, Math.min(length, 2 * count));
+            }
+            int part = from.read(message, count, message.length - count);
+            if (part < 0) {
+                throw new EOFException("the connection was closed within a message");
+            }
+            count += part;
+            if (length >= LARGE && System.nanoTime() - reportedNanos >= RequestSize.SLOW_ARRIVAL.toNanos()) {
+                reportedNanos = System.nanoTime();
+                slow.continues(Arrays.equals(message, 0, WANTS_NOTES.length, WANTS_NOTES, 0, WANTS_NOTES.length));
+            }
         }
         return message;
     }

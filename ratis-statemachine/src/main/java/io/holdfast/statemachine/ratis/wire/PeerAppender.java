@@ -2,9 +2,14 @@ package io.holdfast.statemachine.ratis.wire;
 
 import io.holdfast.statemachine.ratis.election.LeavingNodeLimit;
 import io.holdfast.statemachine.ratis.flow.AppendSequence;
+import io.holdfast.statemachine.ratis.flow.FollowerReport;
 import io.holdfast.statemachine.ratis.flow.HeartbeatRounds;
+import io.holdfast.statemachine.ratis.flow.LinkMeter;
+import io.holdfast.statemachine.ratis.flow.MissingEntries;
 import io.holdfast.statemachine.ratis.flow.Pace;
 import io.holdfast.statemachine.ratis.flow.RecentMinimum;
+import io.holdfast.statemachine.ratis.flow.RequestSize;
+import io.holdfast.statemachine.ratis.flow.Transfer;
 import java.io.IOException;
 import java.net.ProtocolException;
 import java.net.SocketTimeoutException;
@@ -15,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -33,6 +39,9 @@ import org.slf4j.LoggerFactory;
  * Sends the leader's log entries and heartbeats to one follower, on an {@link AppendPipe}. {@link Pace} decides when
  * entries are sent, and {@link AppendSequence} what is repeated and what a reply means. As in the gRPC appender of
  * Ratis, the next index of the follower grows when entries are sent, and its match index when they are confirmed.
+ *
+ * <p>{@link RequestSize} keeps each request as small as the link requires. A request is given up only if the follower
+ * neither answers nor reports that its bytes arrive.
  *
  * <p>A follower's disk can be slow, and a snapshot takes time. While the sender waits for such a reply, heartbeats go
  * over another connection. Otherwise the follower would become a candidate, and the leader would give up its role.
@@ -63,13 +72,22 @@ final class PeerAppender extends LogAppenderBase {
     // Numbers the requests, so that Ratis can tell which replies confirm its leadership after a certain time.
     private final AtomicLong nextCall = new AtomicLong();
 
+    private final PeerRpc.Settings settings;
     private final HeartbeatRounds rounds;
     private final LeavingNodeLimit limit;
     private final long heartbeatIntervalNanos;
+    private final RequestSize size = new RequestSize();
+    private final LinkMeter meter = new LinkMeter();
 
     private volatile @Nullable Thread sender;
     private volatile boolean isSendingSnapshot;
     private volatile long lastReplyNanos = System.nanoTime();
+
+    /** When the last request that the follower has accepted was sent. */
+    private volatile long acceptedNanos = lastReplyNanos - SILENCE.toNanos();
+
+    /** A node that is being added first gets the snapshot, if there is one. */
+    private volatile boolean hasOfferedSnapshot;
 
     /** The last entry that the follower knows to be committed, once it has all requests. */
     private volatile long reportedCommit;
@@ -90,7 +108,7 @@ final class PeerAppender extends LogAppenderBase {
     private long lastHeartbeatNanos = lastSentNanos - METER_INTERVAL_NANOS;
     private long pausedUntilNanos = lastSentNanos;
 
-    /** When the pipe last got a reply, or a request while none was under way. */
+    /** When the pipe last got a reply or a progress note, or a request while none was under way. */
     private long progressNanos = lastSentNanos;
 
     /** When the sender wakes up by itself. */
@@ -106,6 +124,9 @@ final class PeerAppender extends LogAppenderBase {
 
         Timestamp sent = Timestamp.currentTime();
         long round;
+        // See Transfer.
+        int reachedLimit;
+        boolean arrivesSlowly;
 
         Outgoing(AppendEntriesRequestProto request, long nextIndex, long commitIndex) {
             this.commitIndex = commitIndex;
@@ -116,16 +137,25 @@ final class PeerAppender extends LogAppenderBase {
         boolean isHeartbeat() {
             return request.getEntriesCount() == 0;
         }
+
+        long lastIndex() {
+            return nextIndex - 1 + request.getEntriesCount();
+        }
+
+        long elapsedNanos() {
+            return sent.elapsedTime().toLong(TimeUnit.NANOSECONDS);
+        }
     }
 
     PeerAppender(
             RaftServer.Division server,
             LeaderState leaderState,
             FollowerInfo follower,
-            HeartbeatRounds rounds,
+            PeerRpc.Settings settings,
             LeavingNodeLimit limit) {
         super(server, leaderState, follower);
-        this.rounds = rounds;
+        this.settings = settings;
+        this.rounds = settings.rounds();
         this.limit = limit;
         this.heartbeatIntervalNanos = PeerRpc.heartbeatInterval(
                         Duration.ofMillis(server.properties().minRpcTimeoutMs()))
@@ -160,8 +190,26 @@ final class PeerAppender extends LogAppenderBase {
         @Override
         public void installed(long index) {
             getFollower().setSnapshotIndex(index);
-            getFollower().setAttemptedToInstallSnapshot();
+            hasOfferedSnapshot = true;
         }
+    }
+
+    /** Ratis' own method would offer the snapshot until {@link #caughtUp} is called. */
+    @Override
+    public boolean shouldInstallSnapshot(boolean hasSnapshot) {
+        hasOfferedSnapshot |= !hasSnapshot;
+        return (!hasOfferedSnapshot && getLeaderState().isFollowerBootstrapping(getFollower()))
+                || MissingEntries.areDeleted(this);
+    }
+
+    /** A follower that has lost its disk can have less than it has once confirmed. */
+    private FollowerReport report() {
+        return new FollowerReport(
+                getFollowerId().toString(),
+                Math.min(getFollower().getMatchIndex(), getFollower().getNextIndex() - 1),
+                acceptedNanos,
+                roundTrip.nanos(),
+                meter.problem());
     }
 
     @Override
@@ -174,7 +222,7 @@ final class PeerAppender extends LogAppenderBase {
         return Long::compare;
     }
 
-    private PeerPort port() {
+    PeerPort port() {
         return (PeerPort) getServerRpc();
     }
 
@@ -206,12 +254,15 @@ final class PeerAppender extends LogAppenderBase {
                 Thread.ofPlatform().daemon().name("holdfast-heartbeats").start(this::watch);
         HeartbeatRounds.Sender ofRounds = new HeartbeatRounds.Sender(() -> LockSupport.unpark(sender), roundTrip);
         rounds.addSender(ofRounds);
+        Supplier<FollowerReport> reporter = this::report;
+        settings.followers().add(reporter);
         try {
             while (isRunning()) {
                 step();
                 getLeaderState().checkHealth(getFollower());
             }
         } finally {
+            settings.followers().remove(reporter);
             rounds.removeSender(ofRounds);
             watchdog.interrupt();
             locked(this::disconnect);
@@ -301,7 +352,12 @@ final class PeerAppender extends LogAppenderBase {
         boolean isHeartbeat = nanosUntilEntries(now) > 0 || now - lastHeartbeatNanos >= METER_INTERVAL_NANOS;
         long nextIndex = getFollower().getNextIndex();
         long commitIndex = getRaftLog().getLastCommittedIndex();
-        AppendEntriesRequestProto request = newAppendEntriesRequest(nextCall.getAndIncrement(), isHeartbeat);
+        long logEnd = getRaftLog().getNextIndex();
+        int maxBytes = size.bytes();
+        // As in Ratis, a heartbeat that is due comes first.
+        AppendEntriesRequestProto request = isHeartbeat || getHeartbeatWaitTimeMs() <= 0
+                ? newAppendEntriesRequest(nextCall.getAndIncrement(), true)
+                : MissingEntries.request(this, nextCall.getAndIncrement(), maxBytes);
         if (request == null) {
             pause(PAUSE);
             return null;
@@ -321,7 +377,8 @@ final class PeerAppender extends LogAppenderBase {
             sequence.beginHeartbeat(created);
             lastHeartbeatNanos = now;
         } else {
-            sequence.begin(created, nextIndex, nextIndex + request.getEntriesCount() - 1, request.getSerializedSize());
+            created.reachedLimit = nextIndex + available < logEnd ? maxBytes : 0;
+            sequence.begin(created, nextIndex, created.lastIndex(), request.getSerializedSize());
             RaftTrace.sending(request);
         }
         return sending(created, now);
@@ -337,7 +394,7 @@ final class PeerAppender extends LogAppenderBase {
         }
         lastSentNanos = now;
         lastSentRound = stamp(next);
-        reportedCommit = Math.min(next.commitIndex, next.nextIndex - 1 + next.request.getEntriesCount());
+        reportedCommit = Math.min(next.commitIndex, next.lastIndex());
         return next;
     }
 
@@ -370,14 +427,16 @@ final class PeerAppender extends LogAppenderBase {
 
     private void install(SnapshotInfo snapshot) throws RaftLogIOException, InterruptedException {
         isSendingSnapshot = true;
+        Runnable unpin = settings.pinSnapshot().apply(snapshot.getTermIndex());
         try {
-            new SnapshotSender(this, sequence, this::heard).send(snapshot);
+            new SnapshotSender(this, sequence, size, meter).send(snapshot);
         } catch (RaftLogIOException e) {
             throw e; // this node's log failed, not the follower
         } catch (IOException e) {
             locked(() -> pauseAfter(e));
         } finally {
             isSendingSnapshot = false;
+            unpin.run();
         }
     }
 
@@ -428,6 +487,18 @@ final class PeerAppender extends LogAppenderBase {
         }
 
         @Override
+        public void progressed(AppendPipe from) {
+            locked(() -> {
+                Outgoing arriving = sequence.oldest();
+                if (from.equals(pipe) && arriving != null) {
+                    arriving.arrivesSlowly = true;
+                    progressNanos = System.nanoTime();
+                    bytesArrive();
+                }
+            });
+        }
+
+        @Override
         public void failed(AppendPipe from, Exception failure) {
             fail(from, failure);
         }
@@ -436,11 +507,15 @@ final class PeerAppender extends LogAppenderBase {
     /** Called with the lock held. */
     private void take(Outgoing answered, AppendEntriesReplyProto reply) {
         failures = 0;
-        long tookNanos = answered.sent.elapsedTime().toLong(TimeUnit.NANOSECONDS);
+        long tookNanos = answered.elapsedNanos();
         if (answered.isHeartbeat()) {
             roundTrip.add(tookNanos);
         } else {
             pace.ended(tookNanos);
+            Transfer transfer = new Transfer(
+                    answered.request.getSerializedSize(), answered.reachedLimit, tookNanos, answered.arrivesSlowly);
+            size.answered(transfer, roundTrip.nanos());
+            meter.answered(transfer, System.nanoTime());
         }
         switch (reply.getResult()) {
             case SUCCESS -> {
@@ -449,6 +524,12 @@ final class PeerAppender extends LogAppenderBase {
                     awaitedCommit = reply.getMatchIndex();
                 }
                 sequence.accepted();
+                acceptedNanos = System.nanoTime() - tookNanos;
+                confirmCommitted(
+                        Math.min(reply.getFollowerCommit(), Math.min(answered.commitIndex, answered.lastIndex())));
+                if (answered.lastIndex() >= answered.commitIndex) {
+                    caughtUp();
+                }
             }
             case NOT_LEADER -> {
                 sequence.rejected();
@@ -464,6 +545,28 @@ final class PeerAppender extends LogAppenderBase {
         }
     }
 
+    /**
+     * A follower refuses repeated entries that it has committed meanwhile. If their first reply was lost, no other one
+     * confirms them, and in an idle cluster the follower would seem to be behind for ever.
+     */
+    private void confirmCommitted(long index) {
+        if (index > getFollower().getMatchIndex()) {
+            new Progress().confirm(index);
+        }
+    }
+
+    /**
+     * Records that the follower has all entries that were committed when its last request was created. Ratis adds a new
+     * member when it is 1,000 entries behind, whatever their size, but not before it has "attempted a snapshot".
+     */
+    private void caughtUp() {
+        meter.caughtUp();
+        if (!getFollower().hasAttemptedToInstallSnapshot() && getLeaderState().isFollowerBootstrapping(getFollower())) {
+            getFollower().setAttemptedToInstallSnapshot();
+            getLeaderState().onFollowerSuccessAppendEntries(getFollower());
+        }
+    }
+
     /** Wakes the sender after a reply, unless it wakes up in time by itself. Called with the lock held. */
     private void proceed() {
         long now = System.nanoTime();
@@ -473,8 +576,18 @@ final class PeerAppender extends LogAppenderBase {
         }
     }
 
-    private void heard() {
+    /** Keeps the connections open. It is no sign that the follower still accepts this leader. */
+    void bytesArrive() {
         lastReplyNanos = System.nanoTime();
+    }
+
+    long roundTripNanos() {
+        return roundTrip.nanos();
+    }
+
+    /** Records a reply of the follower. */
+    void heard() {
+        bytesArrive();
         getFollower().updateLastRpcResponseTime();
     }
 
@@ -512,6 +625,7 @@ final class PeerAppender extends LogAppenderBase {
         }
         sequence.interrupted();
         roundTrip.clear();
+        size.reset();
     }
 
     private void pauseAfter(Exception failure) {
@@ -567,6 +681,9 @@ final class PeerAppender extends LogAppenderBase {
             if (oldest != null && pipe != null) {
                 Duration timeout = port().timeoutOf(oldest.request);
                 if (System.nanoTime() - progressNanos > timeout.toNanos()) {
+                    if (!oldest.isHeartbeat()) {
+                        meter.timedOut(oldest.elapsedNanos(), System.nanoTime());
+                    }
                     fail(pipe, new SocketTimeoutException("no reply within " + timeout.toMillis() + " ms"));
                 }
             }
@@ -584,6 +701,9 @@ final class PeerAppender extends LogAppenderBase {
             AppendEntriesReplyProto reply = getServerRpc().appendEntries(heartbeat.request);
             heard();
             getFollower().updateLastRespondedAppendEntriesSendTime(heartbeat.sent);
+            if (isSendingSnapshot) {
+                locked(() -> roundTrip.add(heartbeat.elapsedNanos())); // the pipe measures nothing meanwhile
+            }
             report(heartbeat.request, round, reply);
         } catch (RefusedException e) {
             lastReplyNanos = System.nanoTime(); // the follower loads a snapshot

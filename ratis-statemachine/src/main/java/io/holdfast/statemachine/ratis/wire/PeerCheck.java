@@ -125,6 +125,21 @@ public final class PeerCheck {
         }
     }
 
+    /** {@return the same check for each reply of one node, which also passes on its progress notes} */
+    ReplyCheck ofRepliesFrom(String asked, Runnable onProgress) {
+        return new ReplyCheck() {
+            @Override
+            public void check(RaftNettyServerReplyProto reply) throws IOException {
+                checkReply(asked, reply);
+            }
+
+            @Override
+            public void progressed() {
+                onProgress.run();
+            }
+        };
+    }
+
     /** {@return the sender of a reply without a header; empty if the reply does not say it} */
     private static String senderAccordingToRatis(RaftNettyServerReplyProto reply) {
         ByteString id = switch (reply.getRaftNettyServerReplyCase()) {

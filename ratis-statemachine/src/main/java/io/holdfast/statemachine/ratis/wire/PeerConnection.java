@@ -42,6 +42,9 @@ public final class PeerConnection implements Closeable {
     private final OutputStream out;
     private final ReadDeadline deadline;
 
+    // Only for the thread that sends.
+    private boolean dropsUnsent;
+
     private PeerConnection(SocketChannel channel, InputStream in, OutputStream out) {
         this.channel = channel;
         this.in = new DataInputStream(in);
@@ -126,7 +129,7 @@ public final class PeerConnection implements Closeable {
      * Sends a request and waits for the reply.
      *
      * @param request the request
-     * @param timeout the longest time to wait for the reply
+     * @param timeout the longest time to wait while neither the request nor the reply makes progress
      * @param sender checks who has sent the reply
      * @return the reply
      * @throws RefusedException if the node refuses the request
@@ -135,19 +138,37 @@ public final class PeerConnection implements Closeable {
     public RaftNettyServerReplyProto ask(RaftNettyServerRequestProto request, Duration timeout, ReplyCheck sender)
             throws IOException {
         channel.socket().setSoTimeout(0);
-        Frames.write(out, request);
-        return checked(deadline.read(in, Frames.LONGEST, timeout), sender);
+        deadline.write(out, frameOf(request), timeout);
+        byte[] message;
+        while ((message = deadline.read(in, Frames.LONGEST, timeout)).length == 0) {
+            sender.progressed();
+        }
+        return checked(message, sender);
     }
 
     /** Sends a request without waiting for the reply. The node answers requests in their order. */
     void send(RaftNettyServerRequestProto request) throws IOException {
-        Frames.write(out, request);
+        out.write(frameOf(request));
+    }
+
+    private byte[] frameOf(RaftNettyServerRequestProto request) throws IOException {
+        byte[] frame = Frames.ofRequest(request);
+        if (frame.length >= Frames.LARGE && !dropsUnsent) {
+            // After close(), the system would send the rest of the request, beside its repetition.
+            channel.setOption(StandardSocketOptions.SO_LINGER, 0);
+            dropsUnsent = true;
+        }
+        return frame;
     }
 
     /** Waits for the next reply as {@link #ask} does, but without a timeout. */
     RaftNettyServerReplyProto receive(ReplyCheck sender) throws IOException {
         channel.socket().setSoTimeout(0);
-        return checked(Frames.read(in, Frames.LONGEST), sender);
+        byte[] message;
+        while ((message = Frames.read(in, Frames.LONGEST)).length == 0) {
+            sender.progressed();
+        }
+        return checked(message, sender);
     }
 
     private static RaftNettyServerReplyProto checked(byte[] message, ReplyCheck sender) throws IOException {

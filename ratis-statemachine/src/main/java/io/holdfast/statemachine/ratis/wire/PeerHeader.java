@@ -23,6 +23,8 @@ public record PeerHeader(String node, Optional<ClusterId> clusterId, OptionalLon
     private static final int MEMBERS_INDEX = 1002;
     private static final int AWAITS_COMMITS = 1003;
     private static final int FORWARD_TRIP = 1004;
+    // Frames uses 1005.
+    private static final int READ_INDEX = 1006;
 
     /** The fields of a reply to log entries whose sender wants to learn at once that they are committed. */
     static final UnknownFieldSet AWAITING_COMMITS = UnknownFieldSet.newBuilder()
@@ -51,6 +53,23 @@ public record PeerHeader(String node, Optional<ClusterId> clusterId, OptionalLon
     /** {@return the value of {@link #forwardTrip} in a request, in ns; empty if it has none} */
     static Optional<Long> forwardTripOf(Message request) {
         return request.getUnknownFields().getField(FORWARD_TRIP).getVarintList().stream()
+                .findFirst();
+    }
+
+    /**
+     * {@return the fields of a probe that asks for a read index, with any value, and those of the reply with the index}
+     */
+    public static UnknownFieldSet readIndex(long index) {
+        return UnknownFieldSet.newBuilder()
+                .addField(
+                        READ_INDEX,
+                        UnknownFieldSet.Field.newBuilder().addVarint(index).build())
+                .build();
+    }
+
+    /** {@return the value of {@link #readIndex}; empty if the message has none} */
+    public static Optional<Long> readIndexOf(Message probeOrReply) {
+        return probeOrReply.getUnknownFields().getField(READ_INDEX).getVarintList().stream()
                 .findFirst();
     }
 

@@ -33,7 +33,8 @@ final class PeerPort implements RaftServerRpc {
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
 
     /**
-     * If a follower needs longer for a piece of a snapshot, the leader sends it again, and the follower recognizes it.
+     * If a piece of a snapshot makes no progress for this time, the leader sends it again, and the follower recognizes
+     * it.
      */
     private static final Duration SNAPSHOT_TIMEOUT = Duration.ofSeconds(10);
 
@@ -52,8 +53,12 @@ final class PeerPort implements RaftServerRpc {
         this.check = new PeerCheck(server, settings.groupId(), settings.identity(), settings.refusals());
         RaftRequestHandler handler = new RaftRequestHandler(server, settings, check);
         this.replication = handler.replication();
-        this.listener =
-                new RaftPortListener(handler::answer, settings.clientAddress(), settings.tls(), settings.counts());
+        this.listener = new RaftPortListener(
+                handler::answer,
+                settings.clientAddress(),
+                settings.tls(),
+                settings.counts(),
+                settings.deadPeerTimeout());
         this.connections = new PeerConnections(settings.tls(), CONNECT_TIMEOUT);
         this.timeout = Duration.ofMillis(
                 RaftServerConfigKeys.Rpc.requestTimeout(server.getProperties()).toLong(TimeUnit.MILLISECONDS));
@@ -105,7 +110,7 @@ final class PeerPort implements RaftServerRpc {
                 .getAppendEntriesReply();
     }
 
-    /** {@return how long a follower can take for a request} */
+    /** {@return how long a follower can take for a request, after its last bytes have arrived} */
     Duration timeoutOf(AppendEntriesRequestProto request) {
         return request.getEntriesCount() == 0 ? heartbeatTimeout : timeout;
     }
@@ -117,7 +122,13 @@ final class PeerPort implements RaftServerRpc {
 
     @Override
     public InstallSnapshotReplyProto installSnapshot(InstallSnapshotRequestProto request) throws IOException {
-        return ask(request.getServerRequest(), request().setInstallSnapshotRequest(request), SNAPSHOT_TIMEOUT)
+        return installSnapshot(request, () -> {});
+    }
+
+    /** Sends a piece of a snapshot, and reports each note that it is arriving slowly. */
+    InstallSnapshotReplyProto installSnapshot(InstallSnapshotRequestProto piece, Runnable onProgress)
+            throws IOException {
+        return ask(piece.getServerRequest(), request().setInstallSnapshotRequest(piece), SNAPSHOT_TIMEOUT, onProgress)
                 .getInstallSnapshotReply();
     }
 
@@ -134,9 +145,15 @@ final class PeerPort implements RaftServerRpc {
 
     private RaftNettyServerReplyProto ask(
             RaftRpcRequestProto head, RaftNettyServerRequestProto.Builder request, Duration limit) throws IOException {
+        return ask(head, request, limit, () -> {});
+    }
+
+    private RaftNettyServerReplyProto ask(
+            RaftRpcRequestProto head, RaftNettyServerRequestProto.Builder request, Duration limit, Runnable onProgress)
+            throws IOException {
         RaftPeerId member = RaftPeerId.valueOf(head.getReplyId());
         request.setUnknownFields(check.header(OptionalLong.empty()));
-        return connections.ask(member, request.build(), limit, reply -> check.checkReply(member.toString(), reply));
+        return connections.ask(member, request.build(), limit, check.ofRepliesFrom(member.toString(), onProgress));
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.holdfast.statemachine.ratis.wire;
 
 import io.holdfast.statemachine.ratis.election.LeavingNodeLimit;
+import io.holdfast.statemachine.ratis.flow.FollowerReports;
 import io.holdfast.statemachine.ratis.flow.HeartbeatRounds;
 import io.holdfast.statemachine.ratis.identity.LogCopy;
 import io.holdfast.statemachine.ratis.identity.NodeIdentity;
@@ -8,6 +9,7 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
@@ -20,6 +22,7 @@ import org.apache.ratis.server.ServerFactory;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppender;
+import org.apache.ratis.server.protocol.TermIndex;
 
 /** Makes Ratis use the connections in this package instead of its own. Ratis creates this class by its name. */
 public final class PeerRpc implements RpcType {
@@ -40,6 +43,9 @@ public final class PeerRpc implements RpcType {
      * @param copy tells whether a joining node may vote
      * @param refusals records messages that belong to another node or cluster
      * @param rounds confirms that this node leads
+     * @param followers receives the progress of each follower while this node leads
+     * @param pinSnapshot protects a snapshot from deletion until the returned action has run
+     * @param deadPeerTimeout after this time without a request, an accepted connection is closed
      * @param forwardTripNanos receives from the leader how long the commands of this follower are in the network
      * @param awaitsCommits tells quickly whether a client of this node waits for the next entry to be applied
      */
@@ -55,6 +61,9 @@ public final class PeerRpc implements RpcType {
             LogCopy copy,
             WrongPeers refusals,
             HeartbeatRounds rounds,
+            FollowerReports followers,
+            Function<TermIndex, Runnable> pinSnapshot,
+            Duration deadPeerTimeout,
             AtomicLong forwardTripNanos,
             BooleanSupplier awaitsCommits) {}
 
@@ -107,7 +116,7 @@ public final class PeerRpc implements RpcType {
         @Override
         public LogAppender newLogAppender(RaftServer.Division server, LeaderState state, FollowerInfo follower) {
             limit.add(follower);
-            return new PeerAppender(server, state, follower, settings.rounds(), limit);
+            return new PeerAppender(server, state, follower, settings, limit);
         }
     }
 }

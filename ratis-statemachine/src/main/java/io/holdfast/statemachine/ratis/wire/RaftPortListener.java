@@ -49,9 +49,6 @@ final class RaftPortListener implements Closeable {
 
     private static final Logger LOG = LoggerFactory.getLogger(RaftPortListener.class);
 
-    /** Nodes keep idle connections for the next request, and open a new one if theirs was closed. */
-    private static final Duration NEXT_REQUEST = Duration.ofMinutes(5);
-
     private static final Duration WARNING_INTERVAL = Duration.ofMinutes(1);
 
     /** The first four bytes of an HTTP/2 client, such as every gRPC client. */
@@ -69,6 +66,7 @@ final class RaftPortListener implements Closeable {
     private final String clientAddress;
     private final PeerTls tls;
     private final RaftPortCounts counts;
+    private final Duration deadPeerTimeout;
     private final Set<Connection> connections = ConcurrentHashMap.newKeySet();
 
     /**
@@ -103,12 +101,16 @@ final class RaftPortListener implements Closeable {
      *     mistake
      * @param tls checks the certificates of other nodes
      * @param counts counts the connections that are closed because of a limit
+     * @param deadPeerTimeout after this time without a request, a connection is closed. A node that still runs opens a
+     *     new one
      */
     RaftPortListener(
             Function<RaftNettyServerRequestProto, RaftNettyServerReplyProto> handler,
             String clientAddress,
             PeerTls tls,
-            RaftPortCounts counts) {
+            RaftPortCounts counts,
+            Duration deadPeerTimeout) {
+        this.deadPeerTimeout = deadPeerTimeout;
         this.handler = handler;
         this.clientAddress = clientAddress;
         this.tls = tls;
@@ -194,7 +196,7 @@ final class RaftPortListener implements Closeable {
         SocketChannel channel = connection.channel;
         try {
             channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
-            channel.setOption(StandardSocketOptions.SO_KEEPALIVE, true);
+
             channel.socket().setSoTimeout((int) NewConnections.FIRST_REQUEST.toMillis());
             OutputStream out = channel.socket().getOutputStream();
             InputStream unbuffered = channel.socket().getInputStream();
@@ -250,14 +252,19 @@ final class RaftPortListener implements Closeable {
     private void answerAll(Connection connection, DataInputStream in, OutputStream out, Optional<SSLSocket> encrypted)
             throws IOException {
         boolean isMember = encrypted.isEmpty();
+        Frames.SlowArrival notes = wantsNotes -> {
+            if (wantsNotes) {
+                out.write(Frames.PROGRESS_NOTE);
+            }
+        };
         while (connection.channel.isOpen()) {
             // A node that is about to be added asks for the members first.
             isMember = isMember || tls.isMember(encrypted.orElseThrow());
             int limit = isMember ? Frames.LONGEST : MAX_PROBE_BYTES;
             RaftNettyServerRequestProto request = RaftNettyServerRequestProto.parseFrom(
                     connection.hasSentRequest
-                            ? connection.deadline.read(in, limit, NEXT_REQUEST)
-                            : Frames.read(in, limit));
+                            ? connection.deadline.read(in, limit, deadPeerTimeout, notes)
+                            : Frames.read(in, limit, notes));
             connection.isBeingAnswered = true;
             if (!connection.hasSentRequest) {
                 connection.hasSentRequest = true;

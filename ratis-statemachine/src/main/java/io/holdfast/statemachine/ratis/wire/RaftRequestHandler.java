@@ -1,6 +1,7 @@
 package io.holdfast.statemachine.ratis.wire;
 
 import io.holdfast.statemachine.ratis.election.Candidacy;
+import io.holdfast.statemachine.ratis.flow.HeartbeatRounds;
 import io.holdfast.statemachine.ratis.identity.LogCopy;
 import java.io.IOException;
 import java.util.OptionalLong;
@@ -48,7 +49,8 @@ import org.slf4j.LoggerFactory;
  *       an election, which is safe.
  *   <li>{@code SetConfiguration}: it has no term. Ratis compares the ids of the members, which can be equal again
  *       later, so this class also compares the log index of their list.
- *   <li>{@code GroupList} and {@code GroupInfo}, the probes: they change nothing.
+ *   <li>{@code GroupList} and {@code GroupInfo}, the probes: they change nothing. A probe that asks for a read index
+ *       does not reach Ratis.
  * </ul>
  */
 final class RaftRequestHandler {
@@ -63,6 +65,7 @@ final class RaftRequestHandler {
     private final AtomicLong forwardTripNanos;
     private final RaftGroupId groupId;
     private final LogCopy copy;
+    private final HeartbeatRounds rounds;
 
     // Guarded by the monitor of the node in Ratis.
     private @Nullable RaftConfiguration examinedMembers;
@@ -72,6 +75,7 @@ final class RaftRequestHandler {
         this.folders = settings.folders();
         this.check = check;
         this.copy = settings.copy();
+        this.rounds = settings.rounds();
         this.groupId = settings.groupId();
         this.awaitsCommits = settings.awaitsCommits();
         this.forwardTripNanos = settings.forwardTripNanos();
@@ -147,6 +151,11 @@ final class RaftRequestHandler {
 
     /** A partial copy reports no members, because other nodes would take its old list for the present one. */
     private GroupInfoReplyProto groupInfo(GroupInfoRequestProto request) throws IOException {
+        if (PeerHeader.readIndexOf(request).isPresent()) {
+            return GroupInfoReplyProto.newBuilder()
+                    .setUnknownFields(PeerHeader.readIndex(rounds.readIndex(server.getDivision(groupId))))
+                    .build();
+        }
         boolean wasPartial = copy.isPartial();
         GroupInfoReplyProto info = ClientProtoUtils.toGroupInfoReplyProto(
                 server.getGroupInfo(ClientProtoUtils.toGroupInfoRequest(request)));

@@ -2,6 +2,7 @@ package io.holdfast.statemachine.ratis.wire;
 
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.SocketTimeoutException;
 import java.nio.channels.Channel;
 import java.time.Duration;
@@ -12,7 +13,7 @@ import org.apache.ratis.util.IOUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Closes a connection whose next message does not arrive in time. Thread safe.
+ * Closes a connection on which a message makes no progress for some time. Thread safe.
  *
  * <p>With a timeout of the socket, each read needs seven system calls instead of one. This class sets a timer only if
  * none is set for an earlier time, so a busy connection needs one timer for each timeout period.
@@ -25,8 +26,10 @@ final class ReadDeadline {
         TIMER.setRemoveOnCancelPolicy(true);
     }
 
+    private static final int WRITE_SLICE = 64 << 10;
+
     private final Channel channel;
-    private boolean isReading;
+    private boolean isWaiting;
     private boolean hasPassed;
     private long deadlineNanos;
     private @Nullable Future<?> timer;
@@ -39,12 +42,20 @@ final class ReadDeadline {
     /**
      * Reads a message as {@link Frames#read} does, from a socket that has no timeout.
      *
-     * @throws SocketTimeoutException if the message is not complete in time. The connection is closed then
+     * @throws SocketTimeoutException if the message does not begin in time, or stops. The connection is closed then
      */
     byte[] read(DataInputStream from, int limit, Duration timeout) throws IOException {
+        return read(from, limit, timeout, wantsNotes -> {});
+    }
+
+    /** Does the same, and reports a slow arrival. */
+    byte[] read(DataInputStream from, int limit, Duration timeout, Frames.SlowArrival slow) throws IOException {
         begin(System.nanoTime() + timeout.toNanos());
         try {
-            return Frames.read(from, limit);
+            return Frames.read(from, limit, wantsNotes -> {
+                begin(System.nanoTime() + timeout.toNanos());
+                slow.continues(wantsNotes);
+            });
         } catch (IOException e) {
             throw hasPassed() ? new SocketTimeoutException("no message within " + timeout.toMillis() + " ms") : e;
         } finally {
@@ -52,8 +63,26 @@ final class ReadDeadline {
         }
     }
 
+    /**
+     * Writes a message that need not fit the buffer of the socket.
+     *
+     * @throws SocketTimeoutException if the other side takes no more of it. The connection is closed then
+     */
+    void write(OutputStream to, byte[] frame, Duration timeout) throws IOException {
+        try {
+            for (int sent = 0; sent < frame.length; sent += WRITE_SLICE) {
+                begin(System.nanoTime() + timeout.toNanos());
+                to.write(frame, sent, Math.min(WRITE_SLICE, frame.length - sent));
+            }
+        } catch (IOException e) {
+            throw hasPassed() ? new SocketTimeoutException("nothing was sent for " + timeout.toMillis() + " ms") : e;
+        } finally {
+            end();
+        }
+    }
+
     private synchronized void begin(long untilNanos) {
-        isReading = true;
+        isWaiting = true;
         deadlineNanos = untilNanos;
         if (timer == null || untilNanos - timerNanos < 0) {
             setTimer();
@@ -61,7 +90,7 @@ final class ReadDeadline {
     }
 
     private synchronized void end() {
-        isReading = false;
+        isWaiting = false;
     }
 
     private synchronized boolean hasPassed() {
@@ -81,7 +110,7 @@ final class ReadDeadline {
                 return; // this timer was replaced while it started
             }
             timer = null;
-            if (!isReading) {
+            if (!isWaiting) {
                 return;
             }
             if (deadlineNanos - System.nanoTime() > 0) {

@@ -83,6 +83,8 @@ final class ReplicationGate {
     private String transfer = "";
     private int lastPiece = -1;
     private @Nullable InstallSnapshotReplyProto lastReply;
+    // Whether pieces of an incomplete snapshot can be on the disk, also from an earlier process.
+    private boolean hasPieces = true;
 
     // The last truncation for a snapshot. Heartbeats read this field and the next without the lock.
     private volatile CompletableFuture<?> truncation = CompletableFuture.completedFuture(0);
@@ -127,6 +129,9 @@ final class ReplicationGate {
             boolean isStored = reply.getResult() == AppendResult.SUCCESS;
             if (isStored && storedIndex() < reply.getMatchIndex()) {
                 throw new BusyException();
+            }
+            if (isStored) {
+                abandonTransfer(); // the leader sends no entries during a transfer
             }
             folders.forceLog();
             long term = local.withFixedTerm(local::term);
@@ -280,7 +285,11 @@ final class ReplicationGate {
                     "piece " + piece.getRequestIndex() + " of the snapshot is not the next one that this node expects");
         }
         truncateIfContradicted(TermIndex.valueOf(piece.getTermIndex()));
+        if (piece.getRequestIndex() == 0) {
+            abandonTransfer();
+        }
         forgetTransfer(); // until Ratis has stored it
+        hasPieces = true;
         long stored = storedIndex();
         InstallSnapshotRequestProto usable = withUsableMembers(request);
         if (usable.hasLastRaftConfigurationLogEntryProto()) {
@@ -291,6 +300,9 @@ final class ReplicationGate {
             installedIndex = piece.getTermIndex().getIndex();
             storedAtInstallation = stored;
             isSnapshotForced = false;
+            hasPieces = false;
+        } else if (reply.getResult() == InstallSnapshotResult.ALREADY_INSTALLED) {
+            abandonTransfer();
         }
         transfer = piece.getRequestId();
         lastPiece = piece.getRequestIndex();
@@ -374,6 +386,14 @@ final class ReplicationGate {
             var unused = log.lastIndex(); // throws after a failed write
         } finally {
             busy.unlock();
+        }
+    }
+
+    private void abandonTransfer() throws IOException {
+        if (hasPieces) {
+            forgetTransfer();
+            folders.deletePieces();
+            hasPieces = false;
         }
     }
 

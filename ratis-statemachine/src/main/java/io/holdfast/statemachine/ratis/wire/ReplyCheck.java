@@ -12,4 +12,7 @@ public interface ReplyCheck {
      * @throws IOException if it is not from the node that was asked. The connection must be closed then
      */
     void check(RaftNettyServerReplyProto reply) throws IOException;
+
+    /** Is called for each note that further bytes of the request have arrived. */
+    default void progressed() {}
 }

@@ -96,7 +96,9 @@ class MetaLagIT {
             Path meta = GroupFolder.of(replicas.config(failing.id())).meta();
             Files.createDirectory(
                     meta.resolveSibling("raft-meta.tmp")); // prevents Ratis from creating its temporary file
-            assertThat(leader.node().transferLeadership(successor.id(), PATIENCE))
+            assertThat(leader.node()
+                            .transferLeadership(successor.id(), PATIENCE)
+                            .isDone())
                     .isTrue();
 
             await().atMost(PATIENCE).until(() -> {

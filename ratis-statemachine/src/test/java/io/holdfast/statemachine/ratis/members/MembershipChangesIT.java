@@ -108,7 +108,7 @@ class MembershipChangesIT {
                 removed.node().removeMember(removed.id(), PATIENCE),
                 Reason.NOT_LEADER,
                 "is the leader: transfer leadership");
-        assertThat(removed.node().transferLeadership(PATIENCE)).isTrue();
+        assertThat(removed.node().transferLeadership(PATIENCE).isDone()).isTrue();
         await().atMost(PATIENCE).until(() -> !replicas.leader().id().equals(removed.id()));
         assertDone(replicas.leader().node().removeMember(removed.id(), PATIENCE));
         replicas.stop(removed);
@@ -220,7 +220,7 @@ class MembershipChangesIT {
         RaftNodeConfig other = Replicas.config("other", "n2", never, folder.resolve("other"));
 
         try (RaftNode stranger = RaftNode.start(other, new LockStateMachine(recorder, recorder))) {
-            assertThat(stranger.transferLeadership(PATIENCE)).isFalse();
+            assertThat(stranger.transferLeadership(PATIENCE).isDone()).isFalse();
             refused(
                     replicas.leader().node().addMember(added, PATIENCE),
                     Reason.NOT_WAITING,

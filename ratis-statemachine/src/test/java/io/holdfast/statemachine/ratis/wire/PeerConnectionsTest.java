@@ -77,7 +77,7 @@ class PeerConnectionsTest {
 
     private RaftPortListener listen(Function<RaftNettyServerRequestProto, RaftNettyServerReplyProto> handler)
             throws IOException {
-        RaftPortListener listener = new RaftPortListener(handler, "127.0.0.1:7401", tls, counts);
+        RaftPortListener listener = new RaftPortListener(handler, "127.0.0.1:7401", tls, counts, Duration.ofMinutes(2));
         listeners.add(listener);
         listener.listen(address);
         return listener;

@@ -132,7 +132,7 @@ class PeerTlsIT extends PeerConnectionsTest {
             port = free.getLocalPort();
         }
         try (RaftPortListener listener =
-                new RaftPortListener(PeerTlsIT::answer, "127.0.0.1:7401", to, new RaftPortCounts())) {
+                new RaftPortListener(PeerTlsIT::answer, "127.0.0.1:7401", to, new RaftPortCounts(), PATIENCE)) {
             listener.listen(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
             try (PeerConnection connection = PeerConnection.open("127.0.0.1:" + port, from, PATIENCE)) {
                 return connection.ask(request, PATIENCE, reply -> {});

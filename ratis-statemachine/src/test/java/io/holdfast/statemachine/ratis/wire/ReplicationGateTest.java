@@ -35,6 +35,7 @@ class ReplicationGateTest {
     private final CompletableFuture<Long> truncation = new CompletableFuture<>();
     private StoredLog log = () -> Long.MAX_VALUE;
     private long ownMembers = -1;
+    private int deletions;
 
     private final class Ratis implements RaftServerProtocol {
         @Override
@@ -143,6 +144,11 @@ class ReplicationGateTest {
         public void forceSnapshot() {
             calls.add("snapshot forced");
         }
+
+        @Override
+        public void deletePieces() {
+            deletions++;
+        }
     }
 
     private void awaitDisk() throws IOException {
@@ -167,6 +173,24 @@ class ReplicationGateTest {
         append(5);
 
         assertThat(calls).containsExactly("0 entries", "2 entries", "log forced", "5 entries", "log forced");
+    }
+
+    @Test
+    void the_pieces_of_a_snapshot_are_deleted_when_another_one_or_entries_replace_it() throws Exception {
+        disk.countDown();
+        gate.install(piece("a", 0, false));
+        deletions = 0;
+        gate.install(piece("a", 1, false));
+        gate.append(entries(0));
+        assertThat(deletions).isZero();
+
+        gate.install(piece("b", 0, false));
+        assertThat(deletions).isEqualTo(1);
+        append(1);
+        append(2);
+
+        assertThat(deletions).isEqualTo(2);
+        assertThatThrownBy(() -> gate.install(piece("b", 1, true))).hasMessageContaining("not the next one");
     }
 
     @Test

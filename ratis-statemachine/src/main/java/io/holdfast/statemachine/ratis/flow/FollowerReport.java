@@ -1,0 +1,21 @@
+package io.holdfast.statemachine.ratis.flow;
+
+import java.util.Optional;
+
+/**
+ * What the leader knows about the progress of one follower.
+ *
+ * @param nodeId id of the follower
+ * @param storedIndex log index up to which it has the leader's entries; negative if it has confirmed none
+ * @param acceptedNanos when the leader sent the last request that it has accepted, by {@link System#nanoTime}
+ * @param roundTripNanos 0 if it is not known
+ * @param linkProblem see {@link LinkMeter#problem}
+ */
+public record FollowerReport(
+        String nodeId, long storedIndex, long acceptedNanos, long roundTripNanos, Optional<String> linkProblem) {
+    /** {@return how far the follower is behind this commit index, as a clause} */
+    public String describeLag(long commitIndex) {
+        long entries = Math.max(0, commitIndex - storedIndex);
+        return nodeId + " is " + entries + (entries == 1 ? " log entry behind" : " log entries behind");
+    }
+}
