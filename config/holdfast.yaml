@@ -24,9 +24,10 @@ data: data/n1
 # of them run, so the list must be the same on every node. Later the cluster stores its members itself (see 'holdfast
 # cluster members'), but a node that has lost its data asks the nodes in this list. Update it on all nodes after members
 # were added or removed.
-#   id      Unique in the cluster. Allowed: 1 to 64 letters, digits, dots, hyphens or underscores, beginning with a letter or digit.
-#   client  The address for clients and the other members (gRPC). Allowed: host:port, with a port of 1 to 65535.
-#   raft    The address for replication between members. Allowed: host:port, with a port of 1 to 65535.
+#   id       Unique in the cluster. Allowed: 1 to 64 letters, digits, dots, hyphens or underscores, beginning with a letter or digit.
+#   client   The address for clients and the other members (gRPC). Allowed: host:port, with a port of 1 to 65535.
+#   raft     The address for replication between members. Allowed: host:port, with a port of 1 to 65535.
+#   priority The highest one leads (docs/operators/network.md). Default: 0. Allowed: 0 to 100.
 members:
   - id: n1
     client: 127.0.0.1:7401
@@ -76,6 +77,16 @@ raft:
   # Must be more than election-timeout-min. If that is 750ms or more, the default is twice as much.
   # Default: 750ms. Allowed: 100ms to 60s.
   election-timeout-max: 750ms
+  # How long a member with a higher priority than the leader must have been healthy before it asks for the leadership.
+  # Each further attempt waits four times as long, until the member has led for an hour or is stopped on purpose.
+  # Default: 1m. Allowed: 1s to 1h.
+  priority-delay: 1m
+
+network:
+  # The node closes a connection, at any of its ports, if the host at the other end has answered nothing for this time.
+  # An idle client on a running host stays connected.
+  # Default: 2m. Allowed: 10s to 1h.
+  dead-peer-timeout: 2m
 
 tick:
   # While leases exist, the leader commits the lease time at least this often. A change of the leader can extend leases
@@ -119,8 +130,7 @@ snapshot:
   # that is renewed several times is then written once.
   # Default: 10s. Allowed: 0s to 1h.
   interval: 10s
-  # Number of snapshots to keep. They share unchanged files. A follower that is far behind receives one of them, and the
-  # transfer must end before that snapshot is deleted.
+  # Number of snapshots to keep. They share unchanged files. One that a follower is receiving is kept in addition.
   # Default: 3. Allowed: 2 to 16.
   keep: 3
 
@@ -152,8 +162,8 @@ grpc:
   # shorter.
   # Default: 2s. Allowed: 0s to 30s.
   leader-wait: 2s
-  # How long a request that was forwarded to the leader can take, in addition to its wait time, before it is answered
-  # with OUTCOME_UNKNOWN. Its own deadline can be shorter.
+  # How long a request that was forwarded to the leader can get no byte of its answer, in addition to its wait time,
+  # before it is answered with OUTCOME_UNKNOWN. Its own deadline can be shorter.
   # Default: 10s. Allowed: 100ms to 30s.
   forward-timeout: 10s
 

@@ -397,7 +397,11 @@ export class Nodes implements Transport {
       const request = this.#request(route, node, data ? "POST" : "GET", path, signal);
       // A blocked event loop counts as one tick however long it lasts, so the timeout measures the node.
       let ticks = TICKS_PER_TIMEOUT;
-      const timer = setInterval(() => --ticks || request.destroy(new Error("timed out")), ms / TICKS_PER_TIMEOUT);
+      let hasProgressed = () => false;
+      const timer = setInterval(() => {
+        if (hasProgressed()) ticks = TICKS_PER_TIMEOUT;
+        else if (--ticks === 0) request.destroy(new Error("timed out"));
+      }, ms / TICKS_PER_TIMEOUT);
       request.on("close", () => clearInterval(timer)).on("error", (error) => reject(explain(error, !!request.socket)));
       let sentAt = performance.now();
       request.on("finish", () => (sentAt = performance.now())); // the time to connect does not count
@@ -406,6 +410,14 @@ export class Nodes implements Transport {
           this.roundTripMs = Math.min(this.roundTripMs ?? Infinity, performance.now() - sentAt);
         }
         const status = response.statusCode ?? 0;
+        // A large answer on a narrow link can take longer than an attempt. Only silence ends it.
+        const socket = response.socket;
+        let received = socket.bytesRead;
+        hasProgressed = () => {
+          const before = received;
+          received = socket.bytesRead;
+          return received > before;
+        };
         json(response).then(
           (body) => resolve({ status, body: (body ?? {}) as Body }),
           () => reject(new Retry(`the answer with HTTP status ${status} is incomplete or not from Holdfast`, true)),

@@ -2,6 +2,7 @@ package io.holdfast.client;
 
 import io.grpc.ChannelCredentials;
 import io.grpc.TlsChannelCredentials;
+import io.holdfast.protocol.PemCertificates;
 import io.holdfast.protocol.PrivateKeys;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -56,11 +57,10 @@ public record ClientTls(Optional<Path> ca, Optional<Path> certificate, Optional<
         TlsChannelCredentials.Builder credentials = TlsChannelCredentials.newBuilder();
         try {
             if (ca.isPresent()) {
-                credentials.trustManager(ca.get().toFile());
+                credentials.trustManager(certificatesIn(ca.get()));
             }
             if (certificate.isPresent() && key.isPresent()) {
-                credentials.keyManager(
-                        new ByteArrayInputStream(Files.readAllBytes(certificate.get())), inPkcs8(key.get()));
+                credentials.keyManager(certificatesIn(certificate.get()), inPkcs8(key.get()));
             }
         } catch (IOException e) {
             throw new HoldfastException.InvalidArgument(
@@ -71,6 +71,10 @@ public record ClientTls(Optional<Path> ca, Optional<Path> certificate, Optional<
                                     : e.getMessage()));
         }
         return credentials.build();
+    }
+
+    private static InputStream certificatesIn(Path file) throws IOException {
+        return new ByteArrayInputStream(PemCertificates.withoutKeys(Files.readAllBytes(file)));
     }
 
     /** {@return a key in the only form that gRPC reads} */

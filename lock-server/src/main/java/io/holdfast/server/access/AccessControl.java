@@ -170,7 +170,7 @@ public final class AccessControl {
     private static ApiException notKnown() {
         return ApiException.because(
                 ErrorReason.NO_LEADER,
-                "this node has not caught up with a leader since its start, so it does not know the permissions;"
+                "this node has not caught up with a leader, so it does not know the permissions;"
                         + " try again, or ask another node");
     }
 

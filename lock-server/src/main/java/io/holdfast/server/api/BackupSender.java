@@ -134,7 +134,8 @@ final class BackupSender {
 
     /** Sends the bytes of a backup in messages, as fast as the client reads them. For one thread. */
     private static final class Output extends OutputStream {
-        private static final int CHUNK_BYTES = 256 << 10;
+        /** Both sides see progress only when a whole message has passed. */
+        private static final int CHUNK_BYTES = 32 << 10;
 
         final MessageDigest digest = Sha256.start();
         long bytes;

@@ -17,7 +17,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Reads the configuration file of a node and reports all its problems together. */
 public final class ConfigFile {
@@ -34,11 +36,15 @@ public final class ConfigFile {
             watch.max-per-connection watch.max-watchers watch.buffer-events tls.certificate tls.key tls.ca
             tls.client-ca access.tokens""".split("\\s+", -1));
 
+    private static final Pattern SHELL_WORD = Pattern.compile("^~|\\$[{(A-Za-z_]");
+    private static final String NO_EXPANSION = "Holdfast does not expand ~ or variables; write the full path";
+
     private final Path file;
     private final List<FrontDoor> doors;
     private final List<ConfigKey<?>> keys;
     private final Section top;
     private final List<Problem> problems = new ArrayList<>();
+    private final List<String> warnings = new ArrayList<>();
     private final Map<String, Object> values = new HashMap<>();
 
     private ConfigFile(Path file, List<FrontDoor> doors, Node.Mapping root) {
@@ -89,7 +95,13 @@ public final class ConfigFile {
                     .map(yaml::explain)
                     .toList());
         }
-        return new ServerConfig(absolute, members, doors, config.values);
+        return new ServerConfig(
+                absolute,
+                members,
+                doors,
+                config.values,
+                Stream.concat(yaml.warnings().stream(), config.warnings.stream())
+                        .toList());
     }
 
     private List<MemberConfig> read() {
@@ -126,21 +138,55 @@ public final class ConfigFile {
     /** Makes paths absolute, and checks that the node can read the files that are set. */
     private Object resolve(ConfigKey<?> key, Object value) {
         if (value instanceof Path path) {
-            return file.resolveSibling(path).normalize();
+            return absolute(key, folderOfEarlierVersions(key).orElse(path));
         }
         if (value instanceof Optional<?> optional && optional.orElse(null) instanceof Path path) {
-            Path found = file.resolveSibling(path).normalize();
+            Path found = absolute(key, path);
             boolean isOutput = key.equals(ConfigKeys.AUDIT_FILE);
             if (!isOutput && !Files.isReadable(found)) {
-                top.refuse(key.name(), key.limit() + "; " + found + " cannot be read");
+                top.refuse(
+                        key.name(),
+                        key.limit() + "; " + found + " cannot be read" + (isForShell(path) ? ". " + NO_EXPANSION : ""));
             }
             return Optional.of(found);
         }
         return value;
     }
 
+    /**
+     * Expanding a path would give root and the service different folders, and would hide the data of a running node.
+     */
+    private Path absolute(ConfigKey<?> key, Path path) {
+        Path found = file.resolveSibling(path).normalize();
+        if (isForShell(path)) {
+            warnings.add(key + " is " + path + ", which names " + found + ". " + NO_EXPANSION
+                    + ". If the node has run, stop it and move its files first");
+        }
+        return found;
+    }
+
+    private static boolean isForShell(Path path) {
+        return SHELL_WORD.matcher(path.toString()).find();
+    }
+
+    /**
+     * Version 0.5 and earlier took the name of an alias for its value. The data that they stored there must be found.
+     */
+    private Optional<Path> folderOfEarlierVersions(ConfigKey<?> key) {
+        if (top.find(key.name()).orElse(null) instanceof Node.Scalar scalar
+                && !scalar.alias().isEmpty()
+                && !scalar.alias().equals(scalar.text())
+                && Files.exists(file.resolveSibling(scalar.alias()).resolve("identity"))) {
+            warnings.add(key + " is the alias *" + scalar.alias()
+                    + ", but an earlier version has put the data into the folder " + file.resolveSibling(scalar.alias())
+                    + ", which stays in use; write that path");
+            return Optional.of(Path.of(scalar.alias()));
+        }
+        return Optional.empty();
+    }
+
     private <T> T value(ConfigKey<T> key) {
-        return new ServerConfig(file, List.of(), doors, values).get(key);
+        return new ServerConfig(file, List.of(), doors, values, List.of()).get(key);
     }
 
     private void checkCombinations() {
@@ -158,7 +204,7 @@ public final class ConfigFile {
                 "at least tick.max-interval, which is " + interval.toMillis() + "ms",
                 ConfigKeys.TICK_MAX_INTERVAL);
         Map<HostPort, String> used = new HashMap<>();
-        new ServerConfig(file, List.of(), doors, values).listening().forEach((key, address) -> {
+        new ServerConfig(file, List.of(), doors, values, List.of()).listening().forEach((key, address) -> {
             String other = used.putIfAbsent(address, key);
             if (other != null) {
                 refuse(key, "different from " + other, other);
@@ -196,7 +242,7 @@ public final class ConfigFile {
      * not switch protection off. Any other blank key has its default.
      */
     private void refuseBlankProtection() {
-        new ServerConfig(file, List.of(), doors, values).listening().forEach((bind, port) -> {
+        new ServerConfig(file, List.of(), doors, values, List.of()).listening().forEach((bind, port) -> {
             if (port.isLoopback()
                     || bind.equals(ConfigKeys.BIND_RAFT.name())
                     || bind.equals(ConfigKeys.BIND_METRICS.name())) {
@@ -289,22 +335,29 @@ public final class ConfigFile {
     /** Reads a member. No other member can have the same id or one of its addresses. */
     private static Optional<MemberConfig> member(Section section, Map<String, String> used) {
         for (ConfigKey<?> key : ConfigKeys.OF_MEMBER) {
-            section.read(key).ifPresent(value -> {
-                String other = used.putIfAbsent(value.toString(), section.prefix + key);
-                if (other != null) {
-                    section.report(
-                            section.lineOf(key.name()),
-                            key.name(),
-                            "is " + value + ", and so is " + other + "; each must have its own");
-                }
-            });
+            section.read(key)
+                    .filter(value -> !key.equals(ConfigKeys.MEMBER_PRIORITY))
+                    .ifPresent(value -> {
+                        String other = used.putIfAbsent(value.toString(), section.prefix + key);
+                        if (other != null) {
+                            section.report(
+                                    section.lineOf(key.name()),
+                                    key.name(),
+                                    "is " + value + ", and so is " + other + "; each must have its own");
+                        }
+                    });
         }
         section.refuseUnknownKeys(
                 ConfigKeys.OF_MEMBER.stream().map(ConfigKey::name).toList());
         return section.parse(ConfigKeys.MEMBER_ID)
                 .flatMap(id -> section.parse(ConfigKeys.MEMBER_CLIENT)
-                        .flatMap(client ->
-                                section.parse(ConfigKeys.MEMBER_RAFT).map(raft -> new MemberConfig(id, client, raft))));
+                        .flatMap(client -> section.parse(ConfigKeys.MEMBER_RAFT)
+                                .map(raft -> new MemberConfig(
+                                        id,
+                                        client,
+                                        raft,
+                                        section.parse(ConfigKeys.MEMBER_PRIORITY)
+                                                .orElse(0)))));
     }
 
     private Optional<MemberConfig> self(List<MemberConfig> members) {

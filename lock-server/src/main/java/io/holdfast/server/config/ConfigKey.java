@@ -22,7 +22,7 @@ public record ConfigKey<T>(
         Function<String, Optional<T>> parser,
         Function<String, Optional<String>> hint) {
     /** {@return the default; empty if the key is required, or if its default follows from other keys} */
-    Optional<T> defaultValue() {
+    public Optional<T> defaultValue() {
         return parser.apply(defaultText);
     }
 

@@ -45,7 +45,9 @@ public final class ConfigKeys {
     static final ConfigKey<HostPort> MEMBER_CLIENT =
             hostPort("client", "", "The address for clients and the other members (gRPC).");
     static final ConfigKey<HostPort> MEMBER_RAFT = hostPort("raft", "", "The address for replication between members.");
-    static final List<ConfigKey<?>> OF_MEMBER = List.of(MEMBER_ID, MEMBER_CLIENT, MEMBER_RAFT);
+    static final ConfigKey<Integer> MEMBER_PRIORITY =
+            count("priority", "0", 0, 100, "The highest one leads (docs/operators/network.md). Default: 0.");
+    static final List<ConfigKey<?>> OF_MEMBER = List.of(MEMBER_ID, MEMBER_CLIENT, MEMBER_RAFT, MEMBER_PRIORITY);
 
     public static final ConfigKey<HostPort> BIND_CLIENT =
             add(hostPort("bind.client", "this member's client", "For clients and requests of other members."));
@@ -71,6 +73,17 @@ public final class ConfigKeys {
     public static final ConfigKey<Duration> ELECTION_TIMEOUT_MAX =
             add(duration("raft.election-timeout-max", "750ms", "100ms", "60s", """
             Must be more than election-timeout-min. If that is 750ms or more, the default is twice as much."""));
+
+    public static final ConfigKey<Duration> PRIORITY_DELAY =
+            add(duration("raft.priority-delay", "1m", "1s", "1h", """
+            How long a member with a higher priority than the leader must have been healthy before it asks for the
+            leadership. Each further attempt waits four times as long, until the member has led for an hour or is stopped
+            on purpose."""));
+
+    public static final ConfigKey<Duration> DEAD_PEER_TIMEOUT =
+            add(duration("network.dead-peer-timeout", "2m", "10s", "1h", """
+            The node closes a connection, at any of its ports, if the host at the other end has answered nothing for this
+            time. An idle client on a running host stays connected."""));
 
     public static final ConfigKey<Duration> TICK_MAX_INTERVAL =
             add(duration("tick.max-interval", "1s", "100ms", "10s", """
@@ -118,8 +131,7 @@ public final class ConfigKeys {
             lease that is renewed several times is then written once."""));
 
     public static final ConfigKey<Integer> SNAPSHOT_KEEP = add(count("snapshot.keep", "3", 2, 16, """
-            Number of snapshots to keep. They share unchanged files. A follower that is far behind receives one of them,
-            and the transfer must end before that snapshot is deleted."""));
+            Number of snapshots to keep. They share unchanged files. One that a follower is receiving is kept in addition."""));
 
     public static final ConfigKey<Long> DISK_RESERVE = add(size("disk.reserve", "64MiB", "0B", "1024GiB", """
             With less free space than this, a leader transfers leadership to another node, and the node reports the
@@ -152,8 +164,8 @@ public final class ConfigKeys {
 
     public static final ConfigKey<Duration> FORWARD_TIMEOUT =
             add(duration("grpc.forward-timeout", "10s", "100ms", "30s", """
-            How long a request that was forwarded to the leader can take, in addition to its wait time, before it is
-            answered with OUTCOME_UNKNOWN. Its own deadline can be shorter."""));
+            How long a request that was forwarded to the leader can get no byte of its answer, in addition to its wait
+            time, before it is answered with OUTCOME_UNKNOWN. Its own deadline can be shorter."""));
 
     public static final ConfigKey<Integer> MAX_PAGE_SIZE = add(count("reads.max-page-size", "1000", 1, 10_000, """
             Maximum number of locks in one answer of ListLocks, and of sessions in one of ListSessions."""));

@@ -28,6 +28,9 @@ public final class ConfigText {
                     .append(quoted(member.client().toString()))
                     .append('\n');
             text.append("    raft: ").append(quoted(member.raft().toString())).append('\n');
+            if (member.priority() != 0) {
+                text.append("    priority: ").append(member.priority()).append('\n');
+            }
         }
         return text.toString();
     }

@@ -15,13 +15,20 @@ import java.util.Optional;
  * @param members the members of the cluster
  * @param doors the front doors of the node, also those without an address
  * @param values the value of each key in {@link ConfigKeys} by its name, including defaults
+ * @param warnings a sentence for each value that probably does not mean what its author intended
  */
-public record ServerConfig(Path file, List<MemberConfig> members, List<FrontDoor> doors, Map<String, Object> values) {
+public record ServerConfig(
+        Path file,
+        List<MemberConfig> members,
+        List<FrontDoor> doors,
+        Map<String, Object> values,
+        List<String> warnings) {
     /** Copies the collections. */
     public ServerConfig {
         members = List.copyOf(members);
         doors = List.copyOf(doors);
         values = Map.copyOf(values);
+        warnings = List.copyOf(warnings);
     }
 
     /**

@@ -3,7 +3,6 @@ package io.holdfast.server.config;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.dataformat.yaml.YAMLFactory;
 import io.holdfast.protocol.InvisibleCharacters;
 import io.holdfast.server.config.ConfigException.Problem;
 import java.io.IOException;
@@ -14,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -26,6 +26,8 @@ final class YamlFile {
 
     private final Path file;
     private final String text;
+    private final Map<String, Node> anchors = new HashMap<>();
+    private final List<String> warnings = new ArrayList<>();
 
     private YamlFile(Path file, String text) {
         this.file = file;
@@ -37,8 +39,12 @@ final class YamlFile {
         /** {@return the line where it begins, counted from 1} */
         int line();
 
-        /** A single value, as written in the file. */
-        record Scalar(int line, String text) implements Node {}
+        /**
+         * A single value, as written in the file.
+         *
+         * @param alias the name of the alias that stands for it at this place; empty if there is none
+         */
+        record Scalar(int line, String text, String alias) implements Node {}
 
         /** A key without a value: either blank, or with {@code null} or {@code ~}. */
         record Nothing(int line, boolean isBlank) implements Node {}
@@ -97,7 +103,7 @@ final class YamlFile {
      * @throws ConfigException if it is not YAML, does not consist of a single mapping, or contains a key twice
      */
     Node.Mapping parse() throws ConfigException {
-        try (JsonParser parser = new YAMLFactory().createParser(text)) {
+        try (AnchorParser parser = AnchorParser.of(text)) {
             return document(parser);
         } catch (JsonProcessingException e) {
             int line = e.getLocation() == null ? 0 : e.getLocation().getLineNr();
@@ -114,7 +120,7 @@ final class YamlFile {
         }
     }
 
-    private Node.Mapping document(JsonParser parser) throws IOException, ConfigException {
+    private Node.Mapping document(AnchorParser parser) throws IOException, ConfigException {
         JsonToken first = parser.nextToken();
         if (first == null || first == JsonToken.VALUE_NULL) {
             throw problem(file, 0, "the file is empty");
@@ -129,16 +135,42 @@ final class YamlFile {
         return root;
     }
 
-    private Node node(JsonParser parser) throws IOException, ConfigException {
+    private Node node(AnchorParser parser) throws IOException, ConfigException {
+        if (parser.isCurrentAlias()) {
+            return aliased(parser.getText(), line(parser));
+        }
+        Optional<String> anchor = parser.anchor();
+        Node node = value(parser);
+        anchor.ifPresent(name -> anchors.put(name, node));
+        return node;
+    }
+
+    private Node aliased(String name, int line) {
+        Node node = anchors.get(name);
+        if (node == null) {
+            // Version 0.5 and earlier read each alias like this, so such a file must keep working.
+            warnings.add("line " + line + " has the alias *" + name + ", but no earlier line has the anchor &" + name
+                    + ", so its value is the text " + name);
+            return new Node.Scalar(line, name, "");
+        }
+        return node instanceof Node.Scalar scalar ? new Node.Scalar(line, scalar.text(), name) : node;
+    }
+
+    /** {@return what {@link #parse} has found that is no error, but probably a mistake} */
+    List<String> warnings() {
+        return warnings;
+    }
+
+    private Node value(AnchorParser parser) throws IOException, ConfigException {
         return switch (parser.currentToken()) {
             case START_OBJECT -> mapping(parser);
             case START_ARRAY -> items(parser);
             case VALUE_NULL -> new Node.Nothing(line(parser), parser.getText().isEmpty());
-            default -> new Node.Scalar(line(parser), InvisibleCharacters.strip(parser.getText()));
+            default -> new Node.Scalar(line(parser), InvisibleCharacters.strip(parser.getText()), "");
         };
     }
 
-    private Node.Mapping mapping(JsonParser parser) throws IOException, ConfigException {
+    private Node.Mapping mapping(AnchorParser parser) throws IOException, ConfigException {
         int line = line(parser);
         Map<String, Node> entries = new LinkedHashMap<>();
         while (parser.nextToken() != JsonToken.END_OBJECT) {
@@ -152,7 +184,7 @@ final class YamlFile {
         return new Node.Mapping(line, entries);
     }
 
-    private Node.Items items(JsonParser parser) throws IOException, ConfigException {
+    private Node.Items items(AnchorParser parser) throws IOException, ConfigException {
         int line = line(parser);
         List<Node> items = new ArrayList<>();
         while (parser.nextToken() != JsonToken.END_ARRAY) {

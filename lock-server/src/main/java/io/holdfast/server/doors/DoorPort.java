@@ -96,7 +96,7 @@ public final class DoorPort implements AutoCloseable {
         int maxConnections = config.get(ConfigKeys.maxConnections(door));
         ChannelFactory<ServerChannel> limited =
                 () -> LimitedServerChannel.create(maxConnections, port, access.limits(), tls);
-        Supplier<Progress> progress = () -> progress(endpoint, access, services.cluster());
+        Supplier<Progress> progress = () -> progress(access, services.cluster());
         Duration leaderWait = config.get(ConfigKeys.LEADER_WAIT);
         notifier = new DoorNotifier(door, opened, endpoint.localReplies());
         localReplies = endpoint.localReplies();
@@ -138,12 +138,13 @@ public final class DoorPort implements AutoCloseable {
         notifier.execute(task);
     }
 
-    private static Progress progress(DoorEndpoint endpoint, AccessControl access, DoorCluster cluster) {
-        boolean hasCaughtUp = endpoint.hasCaughtUp();
+    private static Progress progress(AccessControl access, DoorCluster cluster) {
         if (access.knowsPermissions()) {
-            return hasCaughtUp ? Progress.CAUGHT_UP : Progress.KNOWS_PERMISSIONS;
+            return Progress.KNOWS_PERMISSIONS;
         }
-        return cluster.leaderId().isPresent() ? Progress.CATCHES_UP : Progress.SEEKS_LEADER;
+        return cluster.leaderId()
+                .map(leader -> leader.equals(cluster.nodeId()) ? Progress.APPLIES_OWN_LOG : Progress.CATCHES_UP)
+                .orElse(Progress.SEEKS_LEADER);
     }
 
     /** Starts to listen. {@link #onApplied} must get log entries before, so that no subscriber misses a message. */

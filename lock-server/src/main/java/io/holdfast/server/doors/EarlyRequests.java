@@ -11,9 +11,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Holds back what a client sends to a node that has started and does not know the permissions yet. A door would have to
- * refuse it (invariant I9), and the clients of other protocols do not repeat a request. A client that gets no answer
- * waits, or moves to another node. Used only by the thread of the connection.
+ * Holds back what a client sends to a node that does not know the permissions. A door would have to refuse it
+ * (invariant I9), and the clients of other protocols do not repeat a request. If the node needs long to catch up with
+ * its leader, the connection is closed: that is the one signal on which all clients move to another node. Used only by
+ * the thread of the connection.
  */
 final class EarlyRequests extends ChannelInboundHandlerAdapter {
     static final long POLL_MILLIS = 20;
@@ -21,42 +22,43 @@ final class EarlyRequests extends ChannelInboundHandlerAdapter {
     /** Up to this size, the connection is read, so that the requests of a client that has left are dropped. */
     static final int MAX_BYTES = 64 << 10;
 
-    /** How far the node has come since its start. */
+    /** How far the node has come. */
     enum Progress {
         SEEKS_LEADER,
+        /** Another node leads, and can serve the client. */
         CATCHES_UP,
-        /** It can be without a leader. If it then finds one, it must still catch up. */
-        KNOWS_PERMISSIONS,
-        CAUGHT_UP
+        /** This node leads. No node can serve until it has applied its log. */
+        APPLIES_OWN_LOG,
+        KNOWS_PERMISSIONS
     }
 
     private final Supplier<Progress> node;
     private final ConnectionLimits limits;
-    private final long pollsWithoutLeader;
+    private final long maxPolls;
     private final Deque<ByteBuf> held = new ArrayDeque<>(1);
     private long heldBytes;
+    private long pollsWhileCatchingUp;
 
     /**
      * Creates it for a new connection.
      *
-     * @param leaderWait how long requests wait while the node knows no leader. The door then refuses them
+     * @param leaderWait how long requests wait while the node knows no leader, after which the door refuses them. They
+     *     wait for the same time while the node catches up
      */
     EarlyRequests(Supplier<Progress> node, ConnectionLimits limits, Duration leaderWait) {
         this.node = node;
         this.limits = limits;
-        this.pollsWithoutLeader = leaderWait.toMillis() / POLL_MILLIS;
+        this.maxPolls = leaderWait.toMillis() / POLL_MILLIS;
     }
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
         if (held.isEmpty() && !mustWait(0)) {
-            if (node.get() == Progress.CAUGHT_UP) {
-                context.pipeline().remove(this);
-            }
             context.fireChannelRead(message);
             return;
         }
         if (held.isEmpty()) {
+            pollsWhileCatchingUp = 0;
             pollLater(context, 1);
         }
         ByteBuf bytes = (ByteBuf) message;
@@ -77,9 +79,9 @@ final class EarlyRequests extends ChannelInboundHandlerAdapter {
 
     private boolean mustWait(long polls) {
         return switch (node.get()) {
-            case SEEKS_LEADER -> polls < pollsWithoutLeader;
-            case CATCHES_UP -> true;
-            case KNOWS_PERMISSIONS, CAUGHT_UP -> false;
+            case SEEKS_LEADER -> polls < maxPolls;
+            case CATCHES_UP, APPLIES_OWN_LOG -> true;
+            case KNOWS_PERMISSIONS -> false;
         };
     }
 
@@ -89,6 +91,10 @@ final class EarlyRequests extends ChannelInboundHandlerAdapter {
 
     private void poll(ChannelHandlerContext context, long polls) {
         if (held.isEmpty()) {
+            return;
+        }
+        if (node.get() == Progress.CATCHES_UP && ++pollsWhileCatchingUp >= maxPolls) {
+            var unused = context.close();
             return;
         }
         if (mustWait(polls)) {

@@ -233,8 +233,8 @@ public final class GrpcDoor {
                 // Close connections whose client is gone or never finishes the handshake.
                 .handshakeTimeout(DeferringServerChannel.HANDSHAKE_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
                 .addTransportFilter(connections)
-                .keepAliveTime(30, TimeUnit.SECONDS)
-                .keepAliveTimeout(10, TimeUnit.SECONDS)
+                .keepAliveTime(access.limits().deadPeers().probeAfter().toMillis(), TimeUnit.MILLISECONDS)
+                .keepAliveTimeout(access.limits().deadPeers().probeTimeout().toMillis(), TimeUnit.MILLISECONDS)
                 .permitKeepAliveTime(1, TimeUnit.SECONDS)
                 .permitKeepAliveWithoutCalls(true)
                 // A client that opens and cancels calls in a loop costs the server more than itself (CVE-2023-44487).

@@ -51,6 +51,8 @@ public record Trouble(Kind kind, String message) {
         WRONG_PEER,
         /** The leader cannot connect to the client port of a member that runs. */
         MEMBER_UNREACHABLE,
+        /** The link from the leader to a member is so slow that the member stays behind. */
+        LINK_SLOW,
         /** The members in the configuration file are not those of the cluster. */
         MEMBERS_DIFFER,
         /** A front door for another protocol has failed to execute a command or to notify its clients. */

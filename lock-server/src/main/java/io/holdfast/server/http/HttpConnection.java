@@ -737,7 +737,11 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     /** Closes a connection that nobody uses, or on which nothing more arrives. */
     @Override
     public void userEventTriggered(ChannelHandlerContext client, Object event) {
-        if (event instanceof IdleStateEvent && !isBusy) {
+        // Netty sends the first event also while a large response is being written, and later ones only if that has
+        // stopped.
+        if (event instanceof IdleStateEvent idle
+                && !isBusy
+                && (!idle.isFirst() || client.channel().isWritable())) {
             if (!hasSentRequest) {
                 counts().tooSlow().increment();
             }

@@ -116,7 +116,6 @@ public final class HttpDoor implements AutoCloseable {
                         security.access().limits(),
                         security.certificates().map(NodeCertificates::httpServerContext)))
                 .childOption(ChannelOption.TCP_NODELAY, true)
-                .childOption(ChannelOption.SO_KEEPALIVE, true)
                 .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
                 .childHandler(new ChannelInitializer<Channel>() {
                     @Override
@@ -143,7 +142,7 @@ public final class HttpDoor implements AutoCloseable {
                 .account(client, site.security().access().limits().memory());
         client.attr(HttpConnection.MEMORY).set(new ConnectionMemory(answers, ClientChannel.outputSlices(client)));
         ChannelPipeline handlers = client.pipeline();
-        handlers.addLast(new IdleStateHandler(0, 0, IDLE_SECONDS))
+        handlers.addLast(new IdleStateHandler(/* observeOutput= */ true, 0, 0, IDLE_SECONDS, TimeUnit.SECONDS))
                 .addLast(new WriteTimeoutHandler(WRITE_TIMEOUT_SECONDS))
                 .addLast(new ByteCounter(connection, answers))
                 .addLast(new StrictRequestDecoder(new HttpDecoderConfig()

@@ -7,6 +7,7 @@ import io.holdfast.server.metrics.StatusPages.Page;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
@@ -32,6 +33,15 @@ public final class MetricsPort implements AutoCloseable {
             answer(exchange, pages.page(exchange.getRequestURI().getPath()).orElse(NOT_FOUND));
         });
         server.start();
+    }
+
+    /**
+     * Makes the port close a connection whose request or response takes longer than this. The server of the JDK closes
+     * only idle ones by itself, and reads these settings once for the whole process.
+     */
+    public static void limitExchanges(Duration timeout) {
+        System.setProperty("sun.net.httpserver.maxReqTime", Long.toString(timeout.toSeconds()));
+        System.setProperty("sun.net.httpserver.maxRspTime", Long.toString(timeout.toSeconds()));
     }
 
     private static void answer(HttpExchange exchange, Page page) throws IOException {

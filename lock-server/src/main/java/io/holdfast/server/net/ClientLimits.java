@@ -9,6 +9,7 @@ import io.holdfast.server.overload.RequestMemory;
 import io.holdfast.v1.ErrorReason;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.InetAddress;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -37,6 +38,7 @@ public final class ClientLimits {
     private final NodeMemory memory;
     private final RequestMemory requestMemory;
     private final MemoryGuard memoryGuard;
+    private final DeadPeers deadPeers;
     private final ThreadPoolExecutor handshakeThreads;
     private final Map<InetAddress, Integer> connections = new ConcurrentHashMap<>();
     private final Map<String, Second> requests = new ConcurrentHashMap<>();
@@ -92,6 +94,21 @@ public final class ClientLimits {
     /** Creates limits with this size of the {@link NodeMemory}. */
     public ClientLimits(
             Optional<Integer> maxConnections, Optional<Integer> maxRequests, long memoryBytes, LongSupplier nanoTime) {
+        this(
+                maxConnections,
+                maxRequests,
+                memoryBytes,
+                ConfigKeys.DEAD_PEER_TIMEOUT.defaultValue().orElseThrow(),
+                nanoTime);
+    }
+
+    private ClientLimits(
+            Optional<Integer> maxConnections,
+            Optional<Integer> maxRequests,
+            long memoryBytes,
+            Duration deadPeerTimeout,
+            LongSupplier nanoTime) {
+        this.deadPeers = new DeadPeers(deadPeerTimeout);
         this.maxConnections = maxConnections;
         this.maxRequests = maxRequests;
         this.nanoTime = nanoTime;
@@ -119,6 +136,7 @@ public final class ClientLimits {
                 config.get(ConfigKeys.MAX_CONNECTIONS_PER_ADDRESS),
                 config.get(ConfigKeys.MAX_REQUESTS_PER_SECOND),
                 memoryFor(Runtime.getRuntime().maxMemory(), raisedBytes),
+                config.get(ConfigKeys.DEAD_PEER_TIMEOUT),
                 System::nanoTime);
     }
 
@@ -193,6 +211,11 @@ public final class ClientLimits {
     /** {@return the connections that are within the limits} */
     public ClientRegistry registry() {
         return registry;
+    }
+
+    /** {@return what closes the connections of hosts that have vanished} */
+    public DeadPeers deadPeers() {
+        return deadPeers;
     }
 
     LongSupplier nanoTime() {

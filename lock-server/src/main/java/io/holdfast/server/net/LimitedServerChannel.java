@@ -120,6 +120,7 @@ public class LimitedServerChannel extends NioServerSocketChannel {
             return;
         }
         connection.closeFuture().addListener(closed -> forget(socket));
+        clients.deadPeers().watch(socket, connection);
         clients.registry()
                 .register(
                         port,

@@ -14,6 +14,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import java.util.function.IntConsumer;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -108,7 +109,11 @@ public final class ForegroundNode {
         try {
             ServerConfig config = StartCheck.configuration(file);
             // Only warnings, because the file can be checked on another machine than that of the node.
-            Stream.concat(PortChecks.missingAddresses(config).stream(), PortChecks.loopbackName(config).stream())
+            Stream.of(
+                            config.warnings().stream(),
+                            PortChecks.missingAddresses(config).stream(),
+                            PortChecks.loopbackName(config).stream())
+                    .flatMap(Function.identity())
                     .forEach(problem -> err.println("holdfast: warning: " + problem));
             int members = config.members().size();
             out.println(config.file() + " is valid: node " + config.node() + " of cluster " + config.cluster()
@@ -158,7 +163,8 @@ public final class ForegroundNode {
             print(e, err);
             return NOT_STARTED;
         }
-        // For other signals, such as SIGHUP.
+        ServiceManager.reportStarted();
+        // For other reasons for which the JVM exits.
         Thread hook = new Thread(node::close, "holdfast-stop");
         Runtime.getRuntime().addShutdownHook(hook);
         try {
@@ -213,6 +219,7 @@ public final class ForegroundNode {
         switch (ending) {
             case Ending.Signal signal -> {
                 LOG.info("Received SIG{}: stopping the node; a second signal ends it at once", signal.name());
+                node.expectPlannedStop();
                 close(node);
                 return STOPPED;
             }
@@ -243,6 +250,11 @@ public final class ForegroundNode {
     }
 
     private void signalled(String name) {
+        if (name.equals("HUP")) {
+            LOG.info(
+                    "Received SIGHUP, which changes nothing: the node reads changed certificates and access tokens by itself");
+            return;
+        }
         if (signals.incrementAndGet() > 1) {
             halt.accept(name.equals("INT") ? 130 : 143);
         }

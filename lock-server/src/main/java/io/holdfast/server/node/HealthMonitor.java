@@ -88,7 +88,7 @@ final class HealthMonitor {
     Health poll() {
         peerTroubles.reloadIfChanged();
         conflicts.update(cluster.conflicts());
-        cluster.freshness().poll();
+
         stalledPorts.poll();
         probe.poll(cluster.view().leader().isPresent() && !isStopping.getAsBoolean(), isUpToDate());
         memberPorts.poll(answeringFollowers());
@@ -111,8 +111,9 @@ final class HealthMonitor {
                 new HealthRule.Observation(
                         isStopping.getAsBoolean(),
                         view,
-                        cluster.freshness().silenceMillis(),
-                        cluster.progress(),
+                        raft.catchUp().ageMillis(),
+                        raft.catchUp().progress(),
+                        raft.catchUp().failure(),
                         security.certificates()
                                 .flatMap(it -> it.notValidYet(now))
                                 .or(probe::trouble),
@@ -123,6 +124,8 @@ final class HealthMonitor {
                         Stream.of(
                                         stalledPorts.trouble().stream(),
                                         memberPorts.trouble().stream(),
+                                        raft.slowLinks().values().stream()
+                                                .map(it -> new Trouble(Trouble.Kind.LINK_SLOW, it)),
                                         cluster.memory().troubles(StoreMemory.heapMib()).stream(),
                                         conflicts.trouble().stream(),
                                         encryptionProblems().stream(),
@@ -137,10 +140,15 @@ final class HealthMonitor {
                         now));
     }
 
-    /** {@return whether Raft has lately brought this node the state of the cluster} */
+    /** {@return whether this node has lately caught up with the cluster} */
     boolean isUpToDate() {
-        OptionalLong silence = cluster.freshness().silenceMillis();
-        return silence.isPresent() && silence.getAsLong() <= HealthRule.MAX_AGE.toMillis();
+        OptionalLong age = raft.catchUp().ageMillis();
+        return age.isPresent() && age.getAsLong() <= HealthRule.MAX_AGE.toMillis();
+    }
+
+    /** {@return the priority of a member as the leader, as the configuration file has it now} */
+    int priorityOf(String nodeId) {
+        return peerTroubles.priorityOf(nodeId);
     }
 
     /**

@@ -16,10 +16,10 @@ import java.util.OptionalLong;
 /**
  * Decides whether a node is healthy, and lists its problems.
  *
- * <p>A node serves requests while it can answer them correctly: it takes part in the cluster, knows a leader, has
- * contact with it (or with a majority, if it is the leader itself), and its state was up to date at most a few seconds
- * ago. That is the state of Raft. The path of a request must work too: its ports run, its certificate is valid, and a
- * request has lately reached the leader.
+ * <p>A node serves requests while it can answer them correctly: it takes part in the cluster, knows a leader, and has
+ * {@linkplain io.holdfast.statemachine.ratis.CatchUp caught up} with a moment at most a few seconds ago. That is the
+ * state of Raft. The path of a request must work too: its ports run, its certificate is valid, and a request has lately
+ * reached the leader.
  */
 final class HealthRule {
     /** Longer than an election takes. */
@@ -36,7 +36,8 @@ final class HealthRule {
      * @param isStopping whether the node is stopping
      * @param view the state of the cluster
      * @param ageMillis maximum age of the node's state; empty if it was never up to date since the start
-     * @param heard the last known progress of the cluster
+     * @param heard the progress of the cluster, if the leader has lately named it
+     * @param leaderFailure why the leader has not named it at the last attempt
      * @param path what keeps requests from reaching the leader
      * @param dataFolder the data folder
      * @param disk the state of the disk
@@ -50,6 +51,7 @@ final class HealthRule {
             Cluster.View view,
             OptionalLong ageMillis,
             Optional<ClusterProgress> heard,
+            Optional<String> leaderFailure,
             Optional<Trouble> path,
             String dataFolder,
             DiskState disk,
@@ -108,7 +110,10 @@ final class HealthRule {
         if (isUnready || behind.isPresent()) {
             return Optional.of(new Trouble(Kind.CATCHING_UP, "the node is still catching up" + progress(behind)));
         }
-        return Optional.of(new Trouble(Kind.OUT_OF_TOUCH, "the node has heard nothing from the cluster" + age(seen)));
+        return Optional.of(new Trouble(
+                Kind.OUT_OF_TOUCH,
+                "the node has heard nothing from the cluster" + age(seen)
+                        + seen.leaderFailure().map(why -> ": " + why).orElse("")));
     }
 
     private static String progress(Optional<ClusterProgress> behind) {

@@ -15,6 +15,7 @@ import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.doors.DoorEndpoint;
 import io.holdfast.server.doors.DoorPort;
 import io.holdfast.server.grpc.GrpcDoor;
+import io.holdfast.server.health.Health;
 import io.holdfast.server.http.HttpDoor;
 import io.holdfast.server.metrics.MetricsPort;
 import io.holdfast.server.metrics.NodeMetrics;
@@ -38,6 +39,7 @@ import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
@@ -93,6 +95,7 @@ public final class Node implements AutoCloseable {
     private final GrpcDoor door;
     private final FeatureLevelRaiser levels;
     private @Nullable RaftNode raft;
+    private volatile @Nullable LeaderReturn leaderReturn;
     private @Nullable MetricsPort metricsPort;
     private @Nullable HttpDoor http;
 
@@ -203,6 +206,14 @@ public final class Node implements AutoCloseable {
                 new HealthMonitor(config, started, cluster, security, doorPorts, door.leaderPath(), isStopping::get);
         security.certificates().ifPresent(it -> it.acceptMembers(this::memberAddresses));
         operations.start(started, health::health);
+        started.usePriorities(health::priorityOf);
+        leaderReturn = new LeaderReturn(
+                config.data(),
+                config.get(ConfigKeys.PRIORITY_DELAY),
+                health::priorityOf,
+                () -> door.leaderPath().askForLeadership(config.node()),
+                task -> Thread.ofVirtual().name("holdfast-leader-return").start(task),
+                System::nanoTime);
         proposer.start();
         watchers.start();
         try {
@@ -223,6 +234,7 @@ public final class Node implements AutoCloseable {
         openHttp(statusPages, health);
         var unused = timer.scheduleWithFixedDelay(
                 () -> maintainSafely(started, permissions, health), 0, MAINTENANCE_MILLIS, TimeUnit.MILLISECONDS);
+        config.warnings().forEach(warning -> LOG.warn("Check the configuration: {}", warning));
         PortChecks.loopbackName(config)
                 .ifPresent(problem -> LOG.warn("Other hosts cannot reach this node: {}", problem));
         health.encryptionProblems().forEach(problem -> LOG.warn("The ports are not secure: {}", problem.message()));
@@ -394,6 +406,7 @@ public final class Node implements AutoCloseable {
             return;
         }
         try {
+            MetricsPort.limitExchanges(config.get(ConfigKeys.DEAD_PEER_TIMEOUT));
             metricsPort = new MetricsPort(listen.get(), pages);
         } catch (IOException e) {
             close();
@@ -439,9 +452,12 @@ public final class Node implements AutoCloseable {
         started.poll();
         security.certificates().ifPresent(NodeCertificates::reloadIfChanged);
         levels.poll();
-        door.setServing(health.poll().isServing());
+        Health present = health.poll();
+        door.setServing(present.isServing());
+        Objects.requireNonNull(leaderReturn).poll(present);
         security.access().recheckStreams();
         security.access().limits().registry().poll();
+        security.access().limits().deadPeers().poll();
         watchers.outOfTouch(
                 health.isUpToDate() ? Optional.empty() : Optional.of("this node has lost contact with the cluster"));
         if (!doorPorts.isEmpty()) {
@@ -474,6 +490,11 @@ public final class Node implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    /** Records that an operator stops this node, so that the stop does not delay the return of its leadership. */
+    void expectPlannedStop() {
+        Objects.requireNonNull(leaderReturn).forget();
     }
 
     private void stop() {
@@ -521,7 +542,8 @@ public final class Node implements AutoCloseable {
             // Distant nodes have longer election timeouts, and need longer for a transfer.
             long millis = Math.clamp(
                     config.get(ConfigKeys.ELECTION_TIMEOUT_MAX).toMillis(), MIN_TRANSFER_MILLIS, MAX_TRANSFER_MILLIS);
-            boolean isTransferred = raft.transferLeadership(Duration.ofMillis(millis));
+            boolean isTransferred =
+                    raft.transferLeadership(Duration.ofMillis(millis)).isDone();
             LOG.info(
                     "Leadership {}{}",
                     isTransferred ? "transferred" : "not transferred; the other members will elect a leader",

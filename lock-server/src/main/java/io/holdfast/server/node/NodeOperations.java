@@ -13,6 +13,7 @@ import io.holdfast.server.routing.Cluster;
 import io.holdfast.statemachine.ratis.RaftNode;
 import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
 import io.holdfast.statemachine.ratis.members.MembershipResult;
+import io.holdfast.statemachine.ratis.members.TransferResult;
 import io.holdfast.statemachine.snapshot.Checkpoint;
 import io.holdfast.statemachine.snapshot.PinnedState;
 import io.holdfast.statemachine.snapshot.StateFacts;
@@ -99,13 +100,16 @@ final class NodeOperations implements Operations, AutoCloseable {
     public CompletionStage<List<Cluster.Member>> removeMember(String id) {
         return change(() -> {
             RaftNode leading = leading();
-            if (id.equals(nodeId)) {
-                String leader = transfer(leading, Optional.empty());
+            MembershipResult result = leading.removeMember(id, REMOVAL_TIMEOUT);
+            if (id.equals(nodeId)
+                    && result instanceof MembershipResult.Refused refused
+                    && refused.reason() == MembershipResult.Reason.NOT_LEADER) {
+                String leader = transfer(leading(), Optional.empty());
                 throw new NoAnswerException(
                         NoAnswerException.Why.NOT_LEADER,
                         "node " + nodeId + " has transferred leadership to " + leader);
             }
-            return members(leading.removeMember(id, REMOVAL_TIMEOUT));
+            return members(result);
         });
     }
 
@@ -126,14 +130,11 @@ final class NodeOperations implements Operations, AutoCloseable {
             throw new OperationRefusedException(
                     Why.LAST_MEMBER, nodeId + " is the only member, so no other node can lead");
         }
-        boolean isDone = to.map(it -> leading.transferLeadership(it, TRANSFER_TIMEOUT))
+        TransferResult result = to.map(it -> leading.transferLeadership(it, TRANSFER_TIMEOUT))
                 .orElseGet(() -> leading.transferLeadership(TRANSFER_TIMEOUT));
         Optional<String> leader = cluster.view().leaderId();
-        if (!isDone && leader.filter(nodeId::equals).isPresent()) {
-            throw new OperationRefusedException(
-                    Why.NOT_READY,
-                    to.orElse("no other member")
-                            + " did not become leader; check that it runs and has caught up with the log");
+        if (!result.isDone() && leader.filter(nodeId::equals).isPresent()) {
+            throw new OperationRefusedException(Why.NOT_READY, result.failure().orElseThrow());
         }
         return leader.or(() -> to)
                 .orElseThrow(() -> new NoAnswerException(

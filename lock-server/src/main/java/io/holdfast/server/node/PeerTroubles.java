@@ -2,6 +2,7 @@ package io.holdfast.server.node;
 
 import io.holdfast.server.config.ConfigException;
 import io.holdfast.server.config.ConfigFile;
+import io.holdfast.server.config.MemberConfig;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.health.Trouble;
 import io.holdfast.server.routing.Cluster;
@@ -24,8 +25,8 @@ final class PeerTroubles {
     private final Path file;
     private final String nodeId;
 
-    /** The members in the configuration file, which the node will use at its next start. */
-    private volatile List<Cluster.Member> configured;
+    /** The configuration file, whose members the node will use at its next start. */
+    private volatile ServerConfig configured;
 
     // Only for the thread that calls reloadIfChanged().
     private Optional<FileTime> modified = Optional.empty();
@@ -33,7 +34,7 @@ final class PeerTroubles {
     PeerTroubles(ServerConfig config) {
         this.file = config.file();
         this.nodeId = config.node();
-        this.configured = members(config);
+        this.configured = config;
     }
 
     /** {@return the members in a configuration} */
@@ -44,12 +45,21 @@ final class PeerTroubles {
                 .toList();
     }
 
+    /** {@return the priority that the file gives to a member; 0 if the file lacks that member} */
+    int priorityOf(String memberId) {
+        return configured.members().stream()
+                .filter(it -> it.id().equals(memberId))
+                .mapToInt(MemberConfig::priority)
+                .findFirst()
+                .orElse(0);
+    }
+
     /** Reads the members again if the file has changed, so that a correction needs no restart. */
     void reloadIfChanged() {
         try {
             Optional<FileTime> now = Optional.of(Files.getLastModifiedTime(file));
             if (!now.equals(modified)) {
-                configured = members(ConfigFile.loadWithoutNode(file));
+                configured = ConfigFile.loadWithoutNode(file);
                 modified = now;
             }
         } catch (IOException | ConfigException e) {
@@ -64,7 +74,7 @@ final class PeerTroubles {
      * @param view the state of the cluster
      */
     List<Trouble> list(List<String> refusals, Cluster.View view) {
-        Set<String> inFile = describe(configured);
+        Set<String> inFile = describe(members(configured));
         List<Trouble> troubles = new ArrayList<>();
         if (!refusals.isEmpty()) {
             troubles.add(new Trouble(

@@ -16,6 +16,9 @@ import org.slf4j.LoggerFactory;
  * <p>It knows them when it has caught up with a leader. A node that finds no leader also knows them if it has data and
  * neither its state nor the rest of its log has ever had a principal. Such a cluster keeps its stale reads in an
  * outage.
+ *
+ * <p>A node that loses contact keeps the permissions that it has, for the same reason. But if it then finds a leader,
+ * and needs long for what it has missed, other nodes serve its clients better. It is closed until it has caught up.
  */
 final class PermissionKnowledge implements BooleanSupplier {
     private static final Logger LOG = LoggerFactory.getLogger(PermissionKnowledge.class);
@@ -43,15 +46,17 @@ final class PermissionKnowledge implements BooleanSupplier {
     /** {@return whether the node knows the permissions} Thread safe. */
     @Override
     public boolean getAsBoolean() {
-        return raft.catchUp().isComplete()
-                || (freeOfPermissionsUpTo != NONE && freeOfPermissionsUpTo == lastIndexIfAlone());
+        if (raft.catchUp().isComplete()) {
+            return !(raft.catchUp().lagsAfterOutage() && access.hasHadPrincipals());
+        }
+        return freeOfPermissionsUpTo != NONE && freeOfPermissionsUpTo == lastIndexIfAlone();
     }
 
     /** {@return the end of the log if the node has no leader and its state never had a principal; otherwise NONE} */
     private long lastIndexIfAlone() {
         Cluster.View view = cluster.view();
         return view.leaderId().isEmpty() && view.waiting().isEmpty() && !access.hasHadPrincipals()
-                ? raft.catchUp().lastIndex().orElse(NONE)
+                ? raft.logSearch().lastIndex().orElse(NONE)
                 : NONE;
     }
 
@@ -69,7 +74,7 @@ final class PermissionKnowledge implements BooleanSupplier {
 
     private void search(long last) {
         try {
-            if (!raft.catchUp().hasUnapplied(AccessKeyspace::isChange)) {
+            if (!raft.logSearch().hasUnapplied(AccessKeyspace::isChange)) {
                 freeOfPermissionsUpTo = last;
             }
         } catch (IOException | RuntimeException e) {

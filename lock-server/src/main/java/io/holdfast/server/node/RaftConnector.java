@@ -18,7 +18,6 @@ import io.holdfast.server.proposer.Replica;
 import io.holdfast.server.routing.Cluster;
 import io.holdfast.server.watch.WatchHub;
 import io.holdfast.statemachine.codec.Entry;
-import io.holdfast.statemachine.ratis.ClusterProgress;
 import io.holdfast.statemachine.ratis.FatalListener;
 import io.holdfast.statemachine.ratis.LockStateMachine;
 import io.holdfast.statemachine.ratis.RaftNode;
@@ -54,7 +53,7 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
     private final AccessControl access;
     private final FatalListener fatal;
     private final LockStateMachine stateMachine = new LockStateMachine(this, this);
-    private final Freshness freshness;
+
     private final KeyspaceFailures keyspaceFailures = new KeyspaceFailures(System::nanoTime);
     private volatile @Nullable RaftNode raft;
     private volatile @Nullable Proposer proposer;
@@ -81,7 +80,6 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
         this.doors = doors;
         this.access = access;
         this.fatal = fatal;
-        this.freshness = new Freshness(this::progress, config.get(ConfigKeys.ELECTION_TIMEOUT_MAX), System::nanoTime);
     }
 
     void connect(Proposer created) {
@@ -114,7 +112,8 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
                         config.get(ConfigKeys.SNAPSHOT_INTERVAL),
                         config.get(ConfigKeys.SNAPSHOT_KEEP)),
                 NodeKeyspaces.of(config.doors()),
-                tls);
+                tls,
+                config.get(ConfigKeys.DEAD_PEER_TIMEOUT));
     }
 
     /** From now on, it is normal that Raft stops. */
@@ -134,16 +133,6 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
 
     KeyspaceFailures keyspaceFailures() {
         return keyspaceFailures;
-    }
-
-    Freshness freshness() {
-        return freshness;
-    }
-
-    /** {@return how far the cluster and this node are in the log; empty if no leader is known} */
-    Optional<ClusterProgress> progress() {
-        RaftNode started = raft;
-        return started == null ? Optional.empty() : started.clusterProgress();
     }
 
     @Override
@@ -238,7 +227,8 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
 
     @Override
     public OptionalLong ageMillis() {
-        return freshness.ageMillis();
+        RaftNode started = raft;
+        return started == null ? OptionalLong.empty() : started.catchUp().ageMillis();
     }
 
     @Override

@@ -7,7 +7,7 @@ public interface StopSignals {
     /**
      * Passes signals to a handler instead of ending the process.
      *
-     * @param handler receives TERM or INT on any thread; must not block
+     * @param handler receives TERM, INT or HUP on any thread; must not block
      */
     void tell(Consumer<String> handler);
 }

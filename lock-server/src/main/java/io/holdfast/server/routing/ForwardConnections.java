@@ -47,6 +47,7 @@ public final class ForwardConnections {
     private final EventLoop thread;
     private final DoorSecurity security;
     private final int maxCalls;
+    private final Duration pingTimeout;
     private final List<Connection> connections = new CopyOnWriteArrayList<>();
 
     /**
@@ -54,7 +55,10 @@ public final class ForwardConnections {
      *
      * @param maxCallsPerConnection the limit of this node, which the other one is expected to have too
      */
-    ForwardConnections(String endpoint, EventLoop thread, DoorSecurity security, int maxCallsPerConnection) {
+    ForwardConnections(
+            String endpoint, ForwardRoute route, EventLoop thread, DoorSecurity security, int maxCallsPerConnection) {
+        // A ping waits behind up to 1 MiB of large requests.
+        this.pingTimeout = Duration.ofSeconds(route == ForwardRoute.BULK ? 10 : 3);
         this.endpoint = endpoint;
         this.thread = thread;
         this.security = security;
@@ -112,7 +116,9 @@ public final class ForwardConnections {
         private final AtomicLong reconnectedAt = new AtomicLong(System.nanoTime());
 
         private Connection() {
-            NettyChannelBuilder builder = NettyChannelBuilder.forTarget("dns:///" + endpoint)
+            // The path of a URI cannot contain the brackets of an IPv6 address.
+            NettyChannelBuilder builder = NettyChannelBuilder.forTarget("dns:///"
+                            + endpoint.replace("%", "%25").replace("[", "%5B").replace("]", "%5D"))
                     .eventLoopGroup(thread)
                     .channelType(NioSocketChannel.class)
                     .directExecutor()
@@ -121,7 +127,7 @@ public final class ForwardConnections {
                     .maxInboundMessageSize(MAX_RESPONSE_BYTES)
                     .maxInboundMetadataSize(MAX_ERROR_BYTES)
                     .keepAliveTime(10, TimeUnit.SECONDS)
-                    .keepAliveTimeout(3, TimeUnit.SECONDS)
+                    .keepAliveTimeout(pingTimeout.toSeconds(), TimeUnit.SECONDS)
                     // Clients whose own connection to the leader is dead come here, so this one must work.
                     .keepAliveWithoutCalls(true);
             security.secure(builder);

@@ -14,6 +14,7 @@ import io.holdfast.v1.ErrorReason;
 import io.holdfast.v1.GetNodeStatusRequest;
 import io.holdfast.v1.ListMembersRequest;
 import io.holdfast.v1.ListMembersResponse;
+import io.holdfast.v1.TransferLeadershipRequest;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -27,6 +28,8 @@ import java.util.function.LongSupplier;
 public final class LeaderPath implements RequestProbe.Path {
 
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
+
+    private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(10);
 
     private final LeaderRouter router;
     private final Cluster cluster;
@@ -79,6 +82,22 @@ public final class LeaderPath implements RequestProbe.Path {
                                 HealthCheckRequest.getDefaultInstance(),
                                 timeout)
                         .handle((answer, failure) -> failure == null && answer.getStatus() == ServingStatus.SERVING);
+    }
+
+    /** Asks the leader to transfer its leadership to this node. The result fails if it does not. */
+    public CompletionStage<?> askForLeadership(String ownId) {
+        Optional<Cluster.Member> leader = cluster.view().leader();
+        if (leader.isEmpty()) {
+            return CompletableFuture.failedFuture(ApiException.because(ErrorReason.NO_LEADER, "no leader is known"));
+        }
+        return router.ask(
+                leader.get(),
+                ClusterServiceGrpc.getTransferLeadershipMethod(),
+                TransferLeadershipRequest.newBuilder()
+                        .setNodeId(ownId)
+                        .setIfLeaderId(leader.get().id())
+                        .build(),
+                TRANSFER_TIMEOUT);
     }
 
     /**

@@ -1,5 +1,7 @@
 package io.holdfast.server.routing;
 
+import static io.holdfast.server.routing.PeerForwarder.NO_DEADLINE;
+
 import com.google.protobuf.MessageLite;
 import io.grpc.CallOptions;
 import io.grpc.Context;
@@ -64,8 +66,6 @@ public final class LeaderRouter {
 
     /** Percentage of a client's remaining time that a request can wait for a lock. The rest is for the response. */
     private static final int WAIT_PERCENT = 90;
-
-    private static final Duration NO_DEADLINE = Duration.ofDays(1);
 
     private final String nodeId;
     private final Cluster cluster;
@@ -401,7 +401,8 @@ public final class LeaderRouter {
                 call.request,
                 call.classification,
                 call.route(),
-                call.timeLeft(peers.timeout().plus(wait)),
+                call.timeLeft(NO_DEADLINE),
+                peers.timeout().plus(wait),
                 PeerForwarder.withOrigin(onBehalf, call.context));
     }
 

@@ -1,5 +1,6 @@
 package io.holdfast.server.routing;
 
+import com.google.protobuf.MessageLite;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -64,6 +65,9 @@ public final class PeerForwarder implements AutoCloseable {
             Metadata.Key.of("holdfast-wrong-node", Metadata.ASCII_STRING_MARSHALLER);
 
     private static final CallOptions.Key<String> ORIGIN = CallOptions.Key.create("holdfast-origin");
+
+    /** Stands for the time of a client that has set no deadline. */
+    static final Duration NO_DEADLINE = Duration.ofDays(1);
 
     private static final long STATUS_TIMEOUT_MILLIS = 1_000;
     private static final long CLOSE_NANOS = 300_000_000;
@@ -204,6 +208,8 @@ public final class PeerForwarder implements AutoCloseable {
     /**
      * Forwards a request.
      *
+     * @param timeLeft how long the client still waits; {@link #NO_DEADLINE} if it has not said that
+     * @param maxSilence the longest time without a byte of the response. A large request gets more time at first
      * @param options name the client of the request, see {@link io.holdfast.server.access.AccessControl#confirm}
      * @return the response; or a failure: the error of the other node, {@link ErrorReason#NO_LEADER} if the request was
      *     certainly not sent, or {@link ErrorReason#OUTCOME_UNKNOWN}
@@ -215,6 +221,7 @@ public final class PeerForwarder implements AutoCloseable {
             Classification classification,
             ForwardRoute route,
             Duration timeLeft,
+            Duration maxSilence,
             CallOptions options) {
         ForwardPeer peer = peer(member);
         ForwardConnections.Connection connection = peer.connections(route).enter();
@@ -226,7 +233,16 @@ public final class PeerForwarder implements AutoCloseable {
                 timeLeft,
                 options.withStreamTracerFactory(forwarded));
         peer.start(call, () -> ClientCalls.asyncUnaryCall(call, request, forwarded));
+        Runnable stopTimer = timeLeft.compareTo(maxSilence) <= 0
+                ? () -> {}
+                : SilenceTimer.start(
+                        thread(route),
+                        maxSilence,
+                        ((MessageLite) request).getSerializedSize(),
+                        () -> forwarded.receivedNanos,
+                        () -> call.cancel("no bytes for " + maxSilence.toMillis() + " ms", null));
         return forwarded.response.whenComplete((response, failure) -> {
+            stopTimer.run();
             peer.ended(call);
             connection.leave(forwarded.wasCancelled);
             if (failure instanceof StatusRuntimeException refusal
@@ -260,7 +276,9 @@ public final class PeerForwarder implements AutoCloseable {
                         .newCall(CallServiceGrpc.getCarryCallsMethod(), options),
                 member.id());
         CompletionStage<A> response = stream == null ? null : stream.send(method, request, timeLeft);
-        return response != null ? response : forward(member, method, request, classification, route, timeLeft, options);
+        return response != null
+                ? response
+                : forward(member, method, request, classification, route, timeLeft, timeLeft, options);
     }
 
     /** Like {@link #forward}, for a request to this very member. A change of leader does not cancel it. */
@@ -286,7 +304,11 @@ public final class PeerForwarder implements AutoCloseable {
             Duration timeLeft,
             CallOptions options) {
         return ClientInterceptors.intercept(channel, marker)
-                .newCall(method, options.withDeadlineAfter(timeLeft.toNanos(), TimeUnit.NANOSECONDS));
+                .newCall(
+                        method,
+                        timeLeft.equals(NO_DEADLINE)
+                                ? options
+                                : options.withDeadlineAfter(timeLeft.toNanos(), TimeUnit.NANOSECONDS));
     }
 
     /**
@@ -355,8 +377,8 @@ public final class PeerForwarder implements AutoCloseable {
     private ForwardPeer peer(Cluster.Member member) {
         return peers.computeIfAbsent(
                 member.endpoint(),
-                endpoint -> new ForwardPeer(
-                        route -> new ForwardConnections(endpoint, thread(route), security, maxCallsPerConnection)));
+                endpoint -> new ForwardPeer(route ->
+                        new ForwardConnections(endpoint, route, thread(route), security, maxCallsPerConnection)));
     }
 
     @Override
@@ -387,6 +409,7 @@ public final class PeerForwarder implements AutoCloseable {
         private volatile boolean wasSent;
 
         volatile boolean wasCancelled;
+        volatile long receivedNanos = System.nanoTime();
 
         /** Creates it for a member whose role in messages is "the leader" or "node". */
         Forwarded(String role, Cluster.Member member) {
@@ -400,6 +423,14 @@ public final class PeerForwarder implements AutoCloseable {
                 @Override
                 public void outboundHeaders() {
                     wasSent = true;
+                }
+
+                /** gRPC reports each part of a message as it arrives. */
+                @Override
+                public void inboundWireSize(long bytes) {
+                    if (bytes > 0) {
+                        receivedNanos = System.nanoTime();
+                    }
                 }
             };
         }

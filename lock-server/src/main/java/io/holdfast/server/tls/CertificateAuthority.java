@@ -49,7 +49,7 @@ public final class CertificateAuthority implements AutoCloseable {
         CertificateAuthority authority = new CertificateAuthority();
         try {
             // Clients that trust two authorities with the same name use only one of them.
-            String name = "Holdfast trial CA " + Integer.toHexString(new SecureRandom().nextInt());
+            String name = "Holdfast CA " + Integer.toHexString(new SecureRandom().nextInt());
             // Clients that verify strictly, such as Python 3.13, refuse an authority without a key usage.
             authority.keytool(AUTHORITY, name, AUTHORITY_DAYS, "-ext", "bc:c", "-ext", "ku:c=keyCertSign,cRLSign");
             authority.write(AUTHORITY, certificate, key);

@@ -1,5 +1,6 @@
 package io.holdfast.server.tls;
 
+import io.holdfast.protocol.PemCertificates;
 import java.io.ByteArrayInputStream;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
@@ -12,10 +13,11 @@ final class Pem {
 
     /** {@return the certificates in a text, at least one} */
     static X509Certificate[] certificates(byte[] text) throws CertificateException {
-        X509Certificate[] found =
-                CertificateFactory.getInstance("X.509").generateCertificates(new ByteArrayInputStream(text)).stream()
-                        .map(X509Certificate.class::cast)
-                        .toArray(X509Certificate[]::new);
+        X509Certificate[] found = CertificateFactory.getInstance("X.509")
+                .generateCertificates(new ByteArrayInputStream(PemCertificates.withoutKeys(text)))
+                .stream()
+                .map(X509Certificate.class::cast)
+                .toArray(X509Certificate[]::new);
         if (found.length == 0) {
             throw new CertificateException("no certificate was found");
         }

@@ -1,6 +1,7 @@
 package io.holdfast.server.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.assertj.core.api.Assertions.tuple;
 
@@ -51,6 +52,51 @@ class ConfigFileTest {
         assertThat(config.get(ConfigKeys.TICK_MAX_STEP)).isEqualTo(Duration.ofSeconds(2));
         assertThat(config.get(ConfigKeys.MAX_ENTRY_BYTES)).isEqualTo(256 * 1024);
         assertThat(config.values()).hasSize(ConfigKeys.all(Doors.ALL).size());
+    }
+
+    @Test
+    void members_can_have_the_same_priority() throws Exception {
+        String text = MINIMAL.replace("    raft:", "    priority: 7\n    raft:");
+
+        assertThat(load(text).members()).extracting(MemberConfig::priority).containsExactly(7, 7);
+        assertThatThrownBy(() -> load(text.replace("priority: 7", "priority: high")))
+                .hasMessageContaining("members[0].priority is \"high\"; it must be 0 to 100");
+    }
+
+    @Test
+    void an_alias_has_the_value_of_its_anchor() throws Exception {
+        ServerConfig config = load(MINIMAL.replace("node: n1", "node: &me n1")
+                        .replace("data: data", "data: *me")
+                        .replace("id: n1", "id: *me")
+                + "grpc: &few {max-connections: 5}\nhttp: *few\n");
+
+        assertThat(config.self().id()).isEqualTo("n1");
+        assertThat(config.data()).isEqualTo(folder.resolve("n1"));
+        assertThat(config.get(ConfigKeys.HTTP_MAX_CONNECTIONS)).isEqualTo(5);
+        assertThat(config.warnings()).isEmpty();
+    }
+
+    @Test
+    void data_that_an_earlier_version_has_stored_under_the_name_of_an_alias_is_found() throws Exception {
+        Files.createFile(Files.createDirectory(folder.resolve("me")).resolve("identity"));
+        String text = MINIMAL.replace("data: data", "data: *me");
+
+        for (String file : List.of(text, text.replace("node: n1", "node: &me n1"))) {
+            assertThat(load(file).data()).isEqualTo(folder.resolve("me"));
+            assertThat(load(file).warnings()).singleElement().asString().contains("the alias *me");
+        }
+    }
+
+    @Test
+    void a_path_for_a_shell_names_the_same_folder_as_before_and_gets_a_warning() throws Exception {
+        for (String path : List.of("~/hf", "${STATE_DIRECTORY}/data", "$HOME/data")) {
+            ServerConfig config = load(MINIMAL.replace("data: data", "data: " + path));
+
+            assertThat(config.data()).isEqualTo(folder.resolve(path));
+            assertThat(config.warnings()).singleElement().asString().contains("data is " + path, "does not expand");
+        }
+        assertThatThrownBy(() -> load(MINIMAL + "access: {tokens: ~/tokens}\n"))
+                .hasMessageContaining("does not expand");
     }
 
     @Test

@@ -116,7 +116,7 @@ class ReadyConfigurationsTest {
     private static String members() {
         StringBuilder text = new StringBuilder(comment("", GROUPS.getOrDefault(ConfigKeys.MEMBERS, "")));
         for (ConfigKey<?> key : ConfigKeys.OF_MEMBER) {
-            text.append("#   %-7s ".formatted(key.name()))
+            text.append("#   %-8s ".formatted(key.name()))
                     .append(key.explanation())
                     .append(" Allowed: ")
                     .append(key.limit())

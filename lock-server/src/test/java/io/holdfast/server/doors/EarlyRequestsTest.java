@@ -27,8 +27,23 @@ class EarlyRequestsTest {
     }
 
     @Test
-    void requests_wait_in_their_order_for_as_long_as_the_node_catches_up() {
+    void the_connection_is_closed_if_the_node_needs_long_to_catch_up_with_another_one() {
+        ByteBuf request = send(1);
+        pass(LEADER_WAIT.dividedBy(2));
         progress = Progress.CATCHES_UP;
+        pass(LEADER_WAIT.minusMillis(EarlyRequests.POLL_MILLIS));
+        assertThat(channel.isOpen()).isTrue();
+
+        pass(Duration.ofMillis(EarlyRequests.POLL_MILLIS));
+
+        assertThat(channel.isOpen()).isFalse();
+        assertThat(channel.inboundMessages()).isEmpty();
+        assertThat(request.refCnt()).isZero();
+    }
+
+    @Test
+    void requests_wait_in_their_order_for_as_long_as_a_leader_applies_its_log() {
+        progress = Progress.APPLIES_OWN_LOG;
         ByteBuf first = send(1);
         ByteBuf second = send(EarlyRequests.MAX_BYTES);
 
@@ -37,7 +52,7 @@ class EarlyRequestsTest {
         assertThat(channel.config().isAutoRead()).isFalse();
         assertThat(buffers.bytes()).isEqualTo(1 + EarlyRequests.MAX_BYTES);
 
-        progress = Progress.CAUGHT_UP;
+        progress = Progress.KNOWS_PERMISSIONS;
         ByteBuf third = send(3);
         pass(Duration.ofMillis(EarlyRequests.POLL_MILLIS));
         assertThat(channel.inboundMessages()).containsExactly(first, second, third);

@@ -106,6 +106,20 @@ class ForegroundNodeIT {
     }
 
     @Test
+    void a_hangup_neither_stops_the_node_nor_counts_as_a_first_signal() throws Exception {
+        ServerConfig config = TestNode.config(root, "n1", root.resolve("data"));
+        CompletableFuture<Integer> exit = run(config.file(), false);
+        await().atMost(PATIENCE).until(() -> isListening(config));
+
+        signals.get().accept("HUP");
+        signals.get().accept("HUP");
+        signals.get().accept("TERM");
+
+        assertThat(exit).succeedsWithin(PATIENCE).isEqualTo(0);
+        assertThat(halts).isEmpty();
+    }
+
+    @Test
     void a_second_signal_ends_the_process_at_once() throws Exception {
         CompletableFuture<Integer> exit = run(TestNode.file(root, "n1", root.resolve("data")), false);
         Consumer<String> signal = signals.get();

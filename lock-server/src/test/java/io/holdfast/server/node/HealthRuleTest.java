@@ -23,7 +23,8 @@ class HealthRuleTest {
     private boolean isStopping;
     private Cluster.View view = follower(Optional.of("n2"));
     private OptionalLong ageMillis = OptionalLong.of(40);
-    private Optional<ClusterProgress> heard = Optional.of(new ClusterProgress(40, 900, 900, true));
+    private Optional<ClusterProgress> heard = Optional.of(new ClusterProgress(900, 900));
+    private Optional<String> leaderFailure = Optional.empty();
     private Optional<Trouble> path = Optional.empty();
     private DiskState disk = GOOD_DISK;
     private Optional<String> snapshotFailure = Optional.empty();
@@ -49,14 +50,14 @@ class HealthRuleTest {
     @Test
     void a_node_that_is_stuck_at_the_beginning_of_the_log_does_not_serve() {
         ageMillis = OptionalLong.empty();
-        heard = Optional.of(new ClusterProgress(40, 900, -1, true));
+        heard = Optional.of(new ClusterProgress(900, -1));
 
         assertNotServing(Kind.CATCHING_UP, "the node is still catching up: it has applied log index 0 of 900");
     }
 
     @Test
     void a_node_that_is_far_behind_does_not_serve() {
-        heard = Optional.of(new ClusterProgress(40, 900, 700, true));
+        heard = Optional.of(new ClusterProgress(900, 700));
         assertThat(health().isServing()).as("a moment behind").isTrue();
 
         ageMillis = OptionalLong.of(5_001);
@@ -67,6 +68,8 @@ class HealthRuleTest {
     void a_node_without_contact_to_the_cluster_does_not_serve() {
         ageMillis = OptionalLong.of(7_900);
         assertNotServing(Kind.OUT_OF_TOUCH, "the node has heard nothing from the cluster for 7 s");
+        leaderFailure = Optional.of("the leader refuses");
+        assertNotServing(Kind.OUT_OF_TOUCH, "the node has heard nothing from the cluster for 7 s: the leader refuses");
 
         view = follower(Optional.empty());
         assertNotServing(Kind.NO_LEADER, "no leader is known");
@@ -166,6 +169,7 @@ class HealthRuleTest {
                         view,
                         ageMillis,
                         heard,
+                        leaderFailure,
                         path,
                         "/data",
                         disk,

@@ -481,8 +481,8 @@ class LeaderRouterTest {
     @Test
     void a_cancelled_request_keeps_its_place_on_a_connection() {
         EventLoopGroup threads = new NioEventLoopGroup(1);
-        ForwardConnections connections =
-                new ForwardConnections(leader.member().endpoint(), threads.next(), DoorSecurity.NONE, 4);
+        ForwardConnections connections = new ForwardConnections(
+                leader.member().endpoint(), ForwardRoute.SPARSE, threads.next(), DoorSecurity.NONE, 4);
         try {
             ForwardConnections.Connection first = connections.enter();
             first.leave(false);

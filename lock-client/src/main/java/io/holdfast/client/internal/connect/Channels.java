@@ -9,6 +9,7 @@ import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.okhttp.OkHttpChannelBuilder;
 import io.grpc.stub.MetadataUtils;
@@ -76,6 +77,9 @@ public final class Channels implements Endpoints {
      * The first calls of a connection do not use the shared stream: a short command ends before the stream would help.
      */
     private static final int SINGLE_CALLS = 8;
+
+    /** If so much has arrived during a read that took too long, its response can have been on its way. */
+    private static final int LARGE_RESPONSE_BYTES = 8 << 10;
 
     private final Map<String, Connection> open = new ConcurrentHashMap<>();
     private final Set<Connection> retired = ConcurrentHashMap.newKeySet();
@@ -167,8 +171,25 @@ public final class Channels implements Endpoints {
 
     @Override
     public <Q, R> R call(String endpoint, MethodDescriptor<Q, R> method, Q request, Duration limit) {
+        Connection connection = connection(endpoint);
+        long receivedBefore = connection.sockets.receivedBytes();
+        try {
+            return callWithin(endpoint, connection, method, request, limit);
+        } catch (StatusRuntimeException e) {
+            boolean mayBeLarge = method.isSafe()
+                    && e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED
+                    && connection.sockets.receivedBytes() - receivedBefore >= LARGE_RESPONSE_BYTES;
+            if (!mayBeLarge) {
+                throw e;
+            }
+            return LargeRead.call(connection.channel, method, request, limit);
+        }
+    }
+
+    private <Q, R> R callWithin(
+            String endpoint, Connection connection, MethodDescriptor<Q, R> method, Q request, Duration limit) {
         Lane lane = CallKind.of(method) == CallKind.RENEWAL ? Lane.RENEWALS : Lane.OTHERS;
-        SharedStream stream = connection(endpoint).stream(lane, token() + " " + clusterId);
+        SharedStream stream = connection.stream(lane, token() + " " + clusterId);
         long sentNanos = System.nanoTime();
         R response = null;
         if (stream != null) {

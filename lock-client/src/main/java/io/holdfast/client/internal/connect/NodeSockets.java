@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.ConnectException;
+import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -18,6 +19,7 @@ import java.net.UnknownHostException;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 import javax.net.SocketFactory;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +40,7 @@ final class NodeSockets extends SocketFactory {
 
     // Written by the thread that reads from the socket.
     private volatile long receivedNanos = System.nanoTime();
+    private final AtomicLong receivedBytes = new AtomicLong();
 
     // When the latest socket began to connect, or when this object was created.
     private volatile long connectingNanos = System.nanoTime();
@@ -59,6 +62,11 @@ final class NodeSockets extends SocketFactory {
         return receivedNanos;
     }
 
+    /** {@return how many bytes have arrived on all sockets} */
+    long receivedBytes() {
+        return receivedBytes.get();
+    }
+
     /** {@return how long ago the latest socket began to connect, in ns} */
     long ageNanos() {
         return System.nanoTime() - connectingNanos;
@@ -72,7 +80,7 @@ final class NodeSockets extends SocketFactory {
                 return new NameResolver() {
                     @Override
                     public String getServiceAuthority() {
-                        return host + ":" + port;
+                        return inFullForm(host) + ":" + port;
                     }
 
                     @Override
@@ -93,6 +101,17 @@ final class NodeSockets extends SocketFactory {
                 return "dns";
             }
         };
+    }
+
+    /** OkHttp compares an IPv6 address with those of a certificate as text, and Java writes these without "::". */
+    private static String inFullForm(String host) {
+        try {
+            return host.startsWith("[") && InetAddress.getByName(host) instanceof Inet6Address address
+                    ? "[" + InetAddress.getByAddress(address.getAddress()).getHostAddress() + "]"
+                    : host;
+        } catch (UnknownHostException e) {
+            return host; // the first connection reports it
+        }
     }
 
     /** gRPC passes no address, because it does not resolve the host name. */
@@ -171,7 +190,9 @@ final class NodeSockets extends SocketFactory {
 
                 @Override
                 public int read(byte[] into, int offset, int length) throws IOException {
-                    return received(super.read(into, offset, length));
+                    int count = super.read(into, offset, length);
+                    receivedBytes.addAndGet(Math.max(0, count));
+                    return received(count);
                 }
             };
         }
