@@ -8,7 +8,7 @@ set -eu
 
 [ $# -gt 0 ] || { echo "usage: sh configure.sh FILE..." >&2 && exit 2; }
 for file; do
-  host=$(sed -n 's/^ *certificate: *\([A-Za-z0-9][A-Za-z0-9._-]*\)\.pem.*/\1/p' "$file")
+  host=$(sed -n "s/^ *certificate: *[\"']\{0,1\}\([A-Za-z0-9][A-Za-z0-9._-]*\)\.pem.*/\1/p" "$file")
   [ -n "$host" ] || { echo "$file names no host: it needs a line 'certificate: HOST.pem'" >&2 && exit 2; }
   folder=$(ssh "$host" mktemp -d) # only this user can read the key there
   scp -q "$file" "$host:$folder/node.yaml"

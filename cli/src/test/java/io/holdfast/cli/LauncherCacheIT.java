@@ -57,6 +57,20 @@ class LauncherCacheIT {
     }
 
     @Test
+    void only_another_collector_replaces_the_options_for_g1() throws Exception {
+        for (String options : List.of("-XX:+UseContainerSupport -XX:MaxGCPauseMillis=50", "-XX:+UseG1GC")) {
+            assertThat(run("holdfast", "server", Map.of("HOLDFAST_SERVER_OPTS", options)))
+                    .contains("-XX:G1ReservePercent=25", "-XX:+ExplicitGCInvokesConcurrent", "-Xmx512m");
+        }
+        for (String variable : List.of("HOLDFAST_SERVER_OPTS", "JAVA_TOOL_OPTIONS")) {
+            assertThat(run("holdfast", "server", Map.of(variable, "-Da=b -XX:+UseZGC")))
+                    .doesNotContain("UseG1GC");
+        }
+        assertThat(run("holdfast", "server", Map.of("HOLDFAST_SERVER_OPTS", "-XX:MaxRAMPercentage=50")))
+                .doesNotContain("-Xmx");
+    }
+
+    @Test
     void each_path_to_the_launcher_finds_the_same_cache() throws Exception {
         assertThat(run("lib/../holdfast", "server", Map.of())).contains(USES_CACHE);
     }

@@ -142,6 +142,7 @@ final class MemberCommands {
             description = "Removes a member, running or not. Its node stops.",
             footer = {
                 "",
+                "A majority of the remaining members must run and have caught up.",
                 "The data folder of the node stays. To use the node again, start it with --rejoin and add it.",
                 "Exit code: 0 removed, 1 it cannot be removed, 3 no leader within --timeout.",
                 "",
@@ -166,6 +167,7 @@ final class MemberCommands {
             description = "Makes another member the leader.",
             footer = {
                 "",
+                "The new leader must have caught up. If it has not within 2 seconds, the present one continues.",
                 "Exit code: 0 done, 1 not possible, 3 no leader within --timeout.",
                 "",
                 "Examples:",
@@ -176,7 +178,7 @@ final class MemberCommands {
                 index = "0",
                 arity = "0..1",
                 paramLabel = "ID",
-                description = "The new leader (default: the member with the newest log).")
+                description = "The new leader (default: the member with the highest priority, then the nearest one).")
         private @Nullable String id;
 
         @Override

@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
             "",
             "config/holdfast.yaml shows all settings. $HOLDFAST_SERVER_OPTS contains more JVM options.",
             "A leader transfers its leadership before it stops, which takes less than 5 seconds. A second signal"
-                    + " stops it at once.",
+                    + " stops it at once. SIGHUP has no effect.",
             "If root runs a node in the folder of another user, that user gets the new files when the node stops.",
             "A node waits up to 2 minutes until this machine has its name and address.",
             "'holdfast doctor --config FILE' checks more than --check: also ports, disk and folder.",
@@ -84,6 +84,6 @@ public final class ServerCommand implements Callable<Integer> {
         }
         ProcessOutput.install();
         return ForegroundNode.run(
-                config, isRejoining, System.err, handler -> Signals.handle(List.of("TERM", "INT"), handler));
+                config, isRejoining, System.err, handler -> Signals.handle(List.of("TERM", "INT", "HUP"), handler));
     }
 }

@@ -116,15 +116,22 @@ final class ClusterDoctor {
         status.nodes().stream()
                 .filter(node -> !members.contains(node))
                 .forEach(node -> addTroubles(status, node, problems));
+        List<String> next = new ArrayList<>();
+        for (Node node : answering) {
+            if (has(node, "REQUESTS_FAIL") || has(node, "MEMBER_UNREACHABLE")) {
+                next.add(
+                        "on " + host(node) + ": check that " + node.id() + " reaches the client port of"
+                                + " each member (firewall, DNS, certificates, access.tokens); see docs/operators/troubleshooting.md");
+            }
+            if (has(node, "LINK_SLOW")) {
+                next.add("on " + host(node) + ": check bandwidth and packet loss to that member;"
+                        + " see docs/operators/network.md");
+            }
+        }
         return Finding.of(
                 "nodes",
                 problems,
-                answering.stream()
-                        .filter(node -> has(node, "REQUESTS_FAIL") || has(node, "MEMBER_UNREACHABLE"))
-                        .map(
-                                node -> "on " + host(node) + ": check that " + node.id() + " reaches the client port of"
-                                        + " each member (firewall, DNS, certificates, access.tokens); see docs/operators/troubleshooting.md")
-                        .toList(),
+                next,
                 answering.size() == status.nodes().size() ? "all nodes serve" : "all nodes that answer serve");
     }
 

@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
             "Checks majority, nodes, disks, clocks and certificates, and shows deadlocks and locks that are held long while others"
                     + " wait. Before an upgrade, it says what the new feature level changes. Changes nothing.",
             "A node that is slow has until --timeout to answer.",
-            "With --config, it needs no cluster: it checks whether a node with this configuration can start here.",
+            "With --config, it needs no cluster: it checks whether a node with this configuration can start here, also as the service holdfast of systemd.",
             "Exit code: 0 nothing needs attention, 1 something does, 2 bad configuration, 3 no leader is known.",
             "",
             "Examples:",

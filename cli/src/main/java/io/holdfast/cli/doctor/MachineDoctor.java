@@ -60,8 +60,12 @@ final class MachineDoctor {
         }
         List<Finding> findings = new ArrayList<>();
         findings.add(java());
-        findings.add(Finding.ok(
-                "configuration", config.file() + ": node " + config.node() + " of cluster " + config.cluster()));
+        findings.add(Finding.of(
+                "configuration",
+                config.warnings(),
+                List.of(),
+                config.file() + ": node " + config.node() + " of cluster " + config.cluster()));
+        ServiceCheck.check(config).ifPresent(findings::add);
         findings.add(Finding.of(
                 "certificates",
                 encryption,

@@ -223,8 +223,8 @@ class HostsIT {
         Machine host = bed.host(2);
         host.run("sudo systemctl stop holdfast\n"
                 + "log=$(sudo find " + DATA + " -name 'log_*' | sort | sed -n 1p)\n"
-                + "printf damage | sudo dd of=$log bs=1 seek=12 conv=notrunc\n"
-                + "sudo systemctl start holdfast");
+                + "printf damage | sudo dd of=$log bs=1 seek=12 conv=notrunc");
+        assertThat(host.attempt("sudo systemctl start holdfast").exitCode()).isNotZero();
         awaitRefusedStart(host, "Damaged data: " + DATA);
 
         follow(bed, Procedure.DAMAGED_FILE);
@@ -247,7 +247,8 @@ class HostsIT {
 
         host.run(runAsRoot);
         bed.type(CURL + "https://lock-2:7431/readyz");
-        host.run("sudo systemctl kill --signal KILL by-hand && sudo systemctl start holdfast");
+        host.run("sudo systemctl kill --signal KILL by-hand");
+        assertThat(host.attempt("sudo systemctl start holdfast").exitCode()).isNotZero();
         String repair = "sudo chown -R holdfast " + DATA;
         awaitRefusedStart(host, "belongs to root, but the node runs as holdfast. Repair this with: " + repair);
         for (String user : List.of("root", "holdfast")) {
