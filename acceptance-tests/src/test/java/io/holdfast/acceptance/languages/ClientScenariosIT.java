@@ -78,7 +78,7 @@ class ClientScenariosIT {
 
     @BeforeAll
     static void start() throws Exception {
-        Driver.shell(Driver.INTEGRATIONS.resolve("node"), "npm run --silent build");
+        Driver.buildForNode();
         otherCluster = startOneNode();
         database = new TestDatabase();
         execute("CREATE TABLE orders (id int PRIMARY KEY, state text)");

@@ -24,6 +24,8 @@ final class Driver implements AutoCloseable {
     /** Debian's, for which psycopg2 and the build tools are installed. */
     static final String PYTHON = System.getProperty("python", "/usr/bin/python3");
 
+    private static boolean isBuilt;
+
     enum Kind {
         JAVA,
         THREADS,
@@ -61,6 +63,14 @@ final class Driver implements AutoCloseable {
             process.inputReader(UTF_8).lines().forEach(answers::add);
             answers.add("the process has ended");
         });
+    }
+
+    /** Compiles the client and the driver for Node.js, once for all test classes. */
+    static synchronized void buildForNode() throws Exception {
+        if (!isBuilt) {
+            shell(INTEGRATIONS.resolve("node"), "npm run --silent build");
+            isBuilt = true;
+        }
     }
 
     private static JavaCommand javaWithTestClasses() {

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.client.Acquisition;
 import io.holdfast.client.ClientBuilder;
+import io.holdfast.client.ClientTls;
 import io.holdfast.client.HeldLock;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
@@ -42,6 +43,8 @@ final class JavaDriver {
                 .endpoints(List.of(System.getenv("HOLDFAST_ENDPOINTS").split(",", -1)))
                 .timeout(Duration.ofSeconds(Long.parseLong(System.getenv("TIMEOUT"))));
         Optional.ofNullable(System.getenv("HOLDFAST_ACCESS_TOKEN")).ifPresent(builder::accessToken);
+        Optional.ofNullable(System.getenv("HOLDFAST_TLS_CA"))
+                .ifPresent(ca -> builder.tls(ClientTls.trusting(Path.of(ca))));
         client = builder.build();
     }
 

@@ -37,18 +37,21 @@ record ClusterRule(String name, ToIntFunction<Evidence> count, Function<Evidence
             evidence -> byIndex(evidence).size() + evidence.after().replicas().size(),
             ClusterRule::differences);
 
-    /** After a fault, each node follows a leader again and catches up with its log within 30 seconds. */
-    static final Checker CATCH_UP = new ClusterRule(
-            "catch-up",
-            evidence -> evidence.after().replicas().size(),
-            evidence -> evidence.after().late());
+    /**
+     * After a fault, each node follows a leader again and catches up with its log within 30 seconds. It also does so
+     * behind a narrow link, unless another fault is present.
+     */
+    static final Checker CATCH_UP =
+            new ClusterRule("catch-up", evidence -> evidence.after().replicas().size(), ClusterRule::late);
 
     /** No node ends by itself or logs an error, unless its disk was faulty. */
     static final Checker SOUND_NODES = new ClusterRule(
             "sound-nodes", evidence -> evidence.after().replicas().size(), ClusterRule::complaints);
 
-    /** Nobody without permission is served. */
-    static final Checker PERMISSIONS = seenBy("permissions", Nemeses.PERMISSIONS);
+    /** Nobody without permission is served, and a ready node has the permissions from before its start. */
+    static final Checker PERMISSIONS = seenIn(
+            "permissions",
+            evidence -> evidence.faults().stream().filter(fault -> Nemeses.checksPermissions(fault.nemesis())));
 
     /** A store refuses new locks before its nodes run out of memory, and continues to renew, release and read. */
     static final Checker BOUNDED_STORE = seenBy("bounded-store", Nemeses.FULL_STORE);
@@ -105,6 +108,16 @@ record ClusterRule(String name, ToIntFunction<Evidence> count, Function<Evidence
                 evidence -> faults.apply(evidence)
                         .flatMap(fault -> fault.violations().stream())
                         .toList());
+    }
+
+    private static List<String> late(Evidence evidence) {
+        return Stream.concat(
+                        evidence.after().late().stream(),
+                        evidence.faults().stream()
+                                .filter(fault ->
+                                        fault.nemesis().equals(Nemeses.NARROW_LINK) && isAlone(fault, evidence))
+                                .flatMap(fault -> fault.violations().stream()))
+                .toList();
     }
 
     private static int locks(Evidence evidence) {

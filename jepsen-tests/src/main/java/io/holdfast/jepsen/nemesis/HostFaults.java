@@ -1,5 +1,6 @@
 package io.holdfast.jepsen.nemesis;
 
+import io.holdfast.jepsen.network.Network;
 import io.holdfast.jepsen.network.NetworkPath;
 import io.holdfast.jepsen.network.PortFilter;
 import io.holdfast.jepsen.process.NodeProcess;
@@ -8,6 +9,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 
 /** Faults in the surroundings of nodes that leave Raft itself working: a firewall, a certificate, a log. */
@@ -76,6 +78,36 @@ final class HostFaults {
         try (var wire = node.connect()) {
             return wire.status().isEmpty();
         }
+    }
+
+    /**
+     * The host of a node vanishes: nobody learns that its connections have ended, and new ones get no answer. At the
+     * end it returns with a new process. Until then the old one is only paused, because the system would close its
+     * sockets.
+     */
+    static Nemesis vanish() {
+        return (targets, random) -> {
+            List<NodeProcess> victims = (random.nextBoolean() ? Victims.LEADER : Victims.ANY).among(targets, random);
+            List<String> ids = victims.stream().map(NodeProcess::id).toList();
+            List<String> others = Stream.concat(targets.clientNames().stream(), targets.leaderFirst(random).stream())
+                    .filter(name -> !ids.contains(name))
+                    .toList();
+            List<NetworkPath> paths = Network.between(ids, others);
+            victims.forEach(NodeProcess::pause);
+            Fault silence = NetworkFaults.disturb(
+                    targets, "silenced", paths, targets.network()::silence, targets.network()::silence);
+            return new Fault("the host of " + ProcessFaults.names(victims) + " vanished", () -> {
+                        String effect = silence.end().get();
+                        for (NodeProcess node : victims) {
+                            if (node.isPaused()) { // otherwise another nemesis has repaired it
+                                node.kill();
+                                node.start();
+                            }
+                        }
+                        return effect;
+                    })
+                    .withAbsentNodes(ids);
+        };
     }
 
     /** Nobody reads the output of the nodes, and their pipes are full. Then the leader is killed or hands over. */

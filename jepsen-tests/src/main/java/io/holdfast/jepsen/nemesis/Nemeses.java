@@ -24,6 +24,12 @@ public final class Nemeses {
      */
     public static final String PERMISSIONS = "permissions-restart";
 
+    /** Needs the same. */
+    public static final String PERMISSIONS_BEHIND = "permissions-behind";
+
+    /** Checks that its follower catches up while the link is narrow. */
+    public static final String NARROW_LINK = "narrow-link";
+
     /** New locks are refused meanwhile. */
     public static final String FULL_STORE = "full-store";
 
@@ -209,6 +215,20 @@ public final class Nemeses {
                 PowerFaults.failEarly(),
                 1,
                 2);
+        add(NARROW_LINK, "a follower misses 6 MiB of log, and returns behind 8 Mbit/s", NarrowLink.catchUp(), 1, 2);
+        add(
+                PERMISSIONS_BEHIND,
+                "permissions are on; a follower misses the deletion of a principal, and returns behind 16 Mbit/s",
+                PermissionFaults.deleteBehindFollower(),
+                1,
+                2);
+        add("packet-loss", "2 % of the packets on each path are lost", NetworkFaults.losePackets());
+        add(
+                "vanished-host",
+                "the host of a node vanishes without closing its connections, and returns",
+                HostFaults.vanish(),
+                4,
+                12);
     }
 
     private Nemeses() {}
@@ -231,6 +251,11 @@ public final class Nemeses {
     /** {@return those of the names that are unknown} */
     public static List<String> unknown(Collection<String> names) {
         return names.stream().filter(name -> !ALL.containsKey(name)).toList();
+    }
+
+    /** {@return whether a nemesis needs a cluster with permissions, and checks them} */
+    public static boolean checksPermissions(String name) {
+        return name.equals(PERMISSIONS) || name.equals(PERMISSIONS_BEHIND);
     }
 
     /** {@return whether clients must be served soon although the fault is still present} */

@@ -22,6 +22,7 @@ import java.util.stream.Stream;
 /** Connections that break, stop, or become slow. */
 final class NetworkFaults {
     private static final int DELAY_MILLIS = 50;
+    private static final double LOSS_PERCENT = 2;
     private static final int BYTES_PER_SECOND = 64 * 1024;
     private static final long FLAP_NANOS = TimeUnit.MILLISECONDS.toNanos(700);
     private static final long EFFECT_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -149,6 +150,11 @@ final class NetworkFaults {
     /** The bandwidth is low. */
     static Nemesis throttle() {
         return conditions("throttled", PathConditions.throttled(BYTES_PER_SECOND), NetworkFaults::everywhere);
+    }
+
+    /** Packets are lost. */
+    static Nemesis losePackets() {
+        return conditions("lost packets on", PathConditions.lossy(LOSS_PERCENT), NetworkFaults::everywhere);
     }
 
     private static Nemesis conditions(String what, PathConditions conditions, Paths paths) {

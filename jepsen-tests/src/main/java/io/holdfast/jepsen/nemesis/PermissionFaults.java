@@ -28,6 +28,7 @@ final class PermissionFaults {
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration PAUSE = Duration.ofMillis(20);
     private static final String FORMER = "former";
+    private static final String ABSENT = "absent";
 
     private PermissionFaults() {}
 
@@ -43,7 +44,7 @@ final class PermissionFaults {
             TestPrincipals.createAdministrator(cluster, FORMER, removed);
             targets.heal();
             cluster.nodes().forEach(ClusterFaults::takeSnapshot);
-            TestPrincipals.delete(cluster, FORMER);
+            var unused = TestPrincipals.delete(cluster, FORMER);
             targets.heal();
 
             Set<String> served = new ConcurrentSkipListSet<>();
@@ -68,6 +69,49 @@ final class PermissionFaults {
                             intruders.forEach(Intruder::stop);
                         }
                         return refused.get() == 0 ? "" : refused + " requests without permission were refused";
+                    },
+                    served);
+        };
+    }
+
+    /**
+     * A principal is deleted while a follower is down. The follower returns behind 16 Mbit/s, and needs seconds to
+     * learn that. It must not serve the principal meanwhile, and must not be ready.
+     */
+    static Nemesis deleteBehindFollower() {
+        return (targets, random) -> {
+            RealCluster cluster = targets.cluster();
+            if (cluster.nodes().size() < 3) {
+                return Fault.none("the cluster needs each of its nodes");
+            }
+            String removed = "removed-token-" + Long.toHexString(random.nextLong());
+            targets.heal();
+            TestPrincipals.createAdministrator(cluster, ABSENT, removed);
+            NarrowLink link = new NarrowLink(targets, random);
+            long deletion = TestPrincipals.delete(cluster, ABSENT);
+
+            Set<String> served = new ConcurrentSkipListSet<>();
+            AtomicInteger refused = new AtomicInteger();
+            Intruder intruder = new Intruder(link.follower(), Optional.of(removed), served, refused);
+            link.startFollower(16);
+            boolean unused = link.awaitCatchUp(status -> {
+                // A status shows an index from before its health, so the index is read again.
+                if (status.getServing()
+                        && link.follower()
+                                .status()
+                                .filter(it -> it.getAppliedIndex() < deletion)
+                                .isPresent()) {
+                    served.add(status.getNodeId() + " was ready without the permissions from before its start");
+                }
+            });
+            return new Fault(
+                    "deleted a principal while " + link.follower().id() + " was down, which returned behind 16 Mbit/s",
+                    () -> {
+                        try {
+                            return link.end();
+                        } finally {
+                            intruder.stop();
+                        }
                     },
                     served);
         };

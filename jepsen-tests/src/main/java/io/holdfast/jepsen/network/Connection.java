@@ -67,8 +67,11 @@ class Connection {
 
     /** Sends data in pieces, each when the gate lets it pass. */
     final void send(Socket to, byte[] data, int length, Gate gate) throws InterruptedException {
-        for (int sent = 0; sent < length; sent += PIECE) {
-            int piece = Math.min(PIECE, length - sent);
+        for (int sent = 0, piece; sent < length; sent += piece) {
+            piece = Math.min(gate.pieceBytes(PIECE), length - sent);
+            if (to.isClosed()) {
+                return; // the rest must not use the bandwidth of other connections
+            }
             gate.pass(piece);
             if (!isLost) {
                 write(to, data, sent, piece);

@@ -87,7 +87,7 @@ public final class NamespaceNetwork implements Network {
 
     @Override
     public void set(NetworkPath path, PathConditions conditions) {
-        if (!conditions.delay().isZero() || conditions.bytesPerSecond() > 0) {
+        if (!conditions.delay().isZero() || conditions.bytesPerSecond() > 0 || conditions.lossPercent() > 0) {
             throw new UnsupportedOperationException("this network can only cut paths");
         }
         boolean isCut = rules(path.to()).contains(" " + address(path.from()) + " ");

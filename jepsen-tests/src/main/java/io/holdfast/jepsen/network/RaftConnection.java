@@ -16,7 +16,7 @@ import java.util.function.Supplier;
  * A connection to the Raft port of a node, on which single replies can be lost, delayed or repeated.
  *
  * <p>The node first sends four bytes. Then each side sends messages, each with its length in the four bytes before it.
- * The node answers one request after the other.
+ * The node answers one request after the other. While a request arrives slowly, it also sends empty messages.
  */
 final class RaftConnection extends Connection {
     static final int GREETING_BYTES = 4;
@@ -56,7 +56,7 @@ final class RaftConnection extends Connection {
         DataInputStream in = buffered(from);
         byte[] greeting = in.readNBytes(GREETING_BYTES);
         send(to, greeting, greeting.length, back);
-        for (byte[] frame = frame(in); frame.length > 0; frame = frame(in)) {
+        for (byte[] frame = reply(in, to, back); frame.length > 0; frame = reply(in, to, back)) {
             ReplyFault fault = faults.remove();
             if (fault.kind() != ReplyFault.Kind.NONE) {
                 back.countDisturbance();
@@ -73,11 +73,21 @@ final class RaftConnection extends Connection {
                     send(to, frame, frame.length, back);
                 }
                 case REPEATED -> {
-                    byte[] second = frame(in);
+                    byte[] second = reply(in, to, back);
                     send(to, second, second.length, back);
                 }
             }
         }
+    }
+
+    /** Forwards the empty messages before the next reply, and reads that. */
+    private byte[] reply(DataInputStream in, Socket to, Gate back) throws IOException, InterruptedException {
+        byte[] frame = frame(in);
+        while (frame.length == Integer.BYTES) {
+            send(to, frame, frame.length, back);
+            frame = frame(in);
+        }
+        return frame;
     }
 
     private static DataInputStream buffered(Socket from) throws IOException {

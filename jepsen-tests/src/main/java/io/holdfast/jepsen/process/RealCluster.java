@@ -7,6 +7,7 @@ import io.holdfast.jepsen.network.Network;
 import io.holdfast.jepsen.network.NodeAddress;
 import io.holdfast.jepsen.network.OpenNetwork;
 import io.holdfast.jepsen.network.Site;
+import io.holdfast.protocol.Loopback;
 import io.holdfast.server.config.Doors;
 import io.holdfast.statemachine.disk.Folders;
 import io.holdfast.statemachine.port.Ports;
@@ -154,20 +155,20 @@ public final class RealCluster implements AutoCloseable {
         Path file = home.resolve("config.yaml");
         StringBuilder config = new StringBuilder(
                 "cluster: harness\nnode: " + site.listens().id() + "\ndata: " + home.resolve("data") + "\nmembers:\n");
-        all.forEach(node -> config.append("  - id: " + node.id() + "\n    client: " + node.endpoint() + "\n    raft: "
-                + node.raftAddress() + "\n"));
-        config.append("bind:\n  client: " + site.listens().endpoint() + "\n  raft: "
-                + site.listens().raftAddress() + "\n");
+        all.forEach(node -> config.append("  - id: " + node.id() + "\n    client: " + yaml(node.endpoint())
+                + "\n    raft: " + yaml(node.raftAddress()) + "\n"));
+        config.append("bind:\n  client: " + yaml(site.listens().endpoint()) + "\n  raft: "
+                + yaml(site.listens().raftAddress()) + "\n");
         site.listens()
                 .doorPorts()
                 .keySet()
                 .forEach(door ->
-                        config.append("  " + door + ": " + site.listens().doorAddress(door) + "\n"));
+                        config.append("  " + door + ": " + yaml(site.listens().doorAddress(door)) + "\n"));
         Optional<String> http = freeAddress(site, nodeSettings.contains(WITH_HTTP_PORT));
-        http.ifPresent(address -> config.append("  http: " + address + "\n"));
+        http.ifPresent(address -> config.append("  http: " + yaml(address) + "\n"));
         Optional<String> metrics = freeAddress(site, nodeSettings.contains(WITH_METRICS_PORT));
-        metrics.ifPresent(address -> config.append("  metrics: " + address + "\n"));
-        if (!site.listens().host().equals("127.0.0.1")) {
+        metrics.ifPresent(address -> config.append("  metrics: " + yaml(address) + "\n"));
+        if (!Loopback.isAll(List.of(site.listens().endpoint()))) {
             config.append("tls:\n  raft: insecure\n"); // only this machine reaches its network namespaces
         }
         ChannelCredentials credentials = InsecureChannelCredentials.create();
@@ -175,7 +176,8 @@ public final class RealCluster implements AutoCloseable {
             Files.createDirectories(home);
             if (authority().isPresent()) {
                 NodeCertificateFiles files = new NodeCertificateFiles(folder);
-                config.append(files.issue(site.listens().id(), site.listens().host()));
+                config.append(
+                        files.issue(site.listens().id(), site.listens().host().replaceAll("[\\[\\]]", "")));
                 if (settings.contains(WITH_CLIENT_CERTIFICATES)) {
                     config.append(files.requireClientCertificates());
                 }
@@ -191,6 +193,11 @@ public final class RealCluster implements AutoCloseable {
                 new NodeProcess.Extras(http, metrics, credentials, pipe),
                 home,
                 java.running(MAIN, "server", "--config", file.toString()));
+    }
+
+    /** Without quotes, YAML takes an IPv6 address in brackets for a list. */
+    private static String yaml(String address) {
+        return address.startsWith("[") ? "'" + address + "'" : address;
     }
 
     private static Optional<String> freeAddress(Site site, boolean isWanted) {

@@ -13,6 +13,7 @@ import io.holdfast.v1.AccessRule;
 import io.holdfast.v1.AccessRule.Permission;
 import io.holdfast.v1.AccessServiceGrpc;
 import io.holdfast.v1.ChangeAccessRequest;
+import io.holdfast.v1.GetNodeStatusResponse;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -55,9 +56,14 @@ public final class TestPrincipals {
         return new WireCredentials(name, token, cluster.authority().map(ClientTlsLayer::new));
     }
 
-    /** Deletes a principal with its tokens. */
-    public static void delete(RealCluster cluster, String name) {
+    /** Deletes a principal with its tokens, and returns a log index that is not after that of the deletion. */
+    public static long delete(RealCluster cluster, String name) {
+        long before = cluster.leader()
+                .status()
+                .map(GetNodeStatusResponse::getAppliedIndex)
+                .orElse(0L);
         change(leaderOf(cluster), ChangeAccessRequest.newBuilder().setDeletePrincipal(name));
+        return before + 1;
     }
 
     private static Supplier<WireConnection> leaderOf(RealCluster cluster) {

@@ -100,7 +100,7 @@ public record Coverage(List<Workload> workloads, List<String> nemeses, int clien
 
     private List<String> rulesOf(String nemesis) {
         return switch (nemesis) {
-            case Nemeses.PERMISSIONS -> List.of("permissions");
+            case Nemeses.PERMISSIONS, Nemeses.PERMISSIONS_BEHIND -> List.of("permissions");
             case Nemeses.FULL_STORE -> List.of("bounded-store");
             case Nemeses.RESIZE -> List.of("member-changes");
             case Nemeses.BLOCKED_PORT, Nemeses.EXPIRED_CERTIFICATE -> List.of("doctor");

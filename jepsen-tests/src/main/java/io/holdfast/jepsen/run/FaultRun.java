@@ -171,7 +171,7 @@ public final class FaultRun {
             ProtectedResources resources,
             EvidenceFolder evidence)
             throws IOException, InterruptedException {
-        if (spec.nemeses().contains(Nemeses.PERMISSIONS)) {
+        if (spec.nemeses().stream().anyMatch(Nemeses::checksPermissions)) {
             TestPrincipals.requireCredentials(cluster);
         }
         long origin = System.nanoTime();

@@ -48,7 +48,8 @@ public final class WireConnection implements AutoCloseable {
 
     /** Does the same with other credentials for the channel, such as TLS. */
     public WireConnection(String endpoint, Optional<String> token, ChannelCredentials credentials) {
-        channel = Grpc.newChannelBuilder("dns:///" + endpoint, credentials)
+        channel = Grpc.newChannelBuilder(
+                        "dns:///" + endpoint.replace("[", "%5B").replace("]", "%5D"), credentials)
                 .disableRetry()
                 .intercept(token.map(HarnessToken::sending).stream().toList())
                 .build();

@@ -66,7 +66,13 @@ class FaultRunIT {
         "SEMAPHORE, idle-connections",
         // PowerFailureIT
         "LOCK, power-one power-all",
-        "LOCK, power-early"
+        "LOCK, power-early",
+        // NarrowLinkIT
+        "LOCK, narrow-link",
+        "LOCK, permissions-behind",
+        // LeaderRouterTest, ChannelsIT
+        "FENCED, packet-loss",
+        "FENCED, vanished-host"
     })
     void every_rule_is_kept_under_rarer_faults(Workload workload, String nemeses)
             throws IOException, InterruptedException {
