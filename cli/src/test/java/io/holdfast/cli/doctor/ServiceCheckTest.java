@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ServiceCheckTest {
     /** What {@code systemctl show} prints for our unit. */
     private static final String UNIT = """
-        ExecStart={ path=holdfast ; argv[]=holdfast server --config %s ; ignore_errors=no ; pid=0 ; status=0/0 }
+        ExecStart={ path=holdfast ; argv[]=holdfast server --config FILE ; ignore_errors=no ; pid=0 ; status=0/0 }
         User=holdfast
         AmbientCapabilities=
         PrivateTmp=yes
@@ -67,6 +67,6 @@ class ServiceCheckTest {
                 folder.resolve("node.yaml"),
                 "cluster: test\nnode: n1\nmembers: [{id: n1, client: '127.0.0.1:7401', raft: '127.0.0.1:7411'}]\n"
                         + settings));
-        return ServiceCheck.check(config, UNIT.formatted(config.file()) + change);
+        return ServiceCheck.check(config, UNIT.replace("FILE", config.file().toString()) + change);
     }
 }

@@ -18,13 +18,13 @@ class TcpTableTest {
     @Test
     void a_connection_counts_after_three_packets_or_probes_without_an_answer() {
         assumeTrue(ByteOrder.nativeOrder().equals(ByteOrder.LITTLE_ENDIAN));
-        InetSocketAddress client = new InetSocketAddress("127.0.0.77", 50_000);
+        InetSocketAddress client = address("127.0.0.77", 50_000);
 
         assertThat(TcpTable.unanswered(IPV4.formatted(2, 2))).isEmpty();
         assertThat(TcpTable.unanswered(IPV4.formatted(10, 0)))
-                .hasValue(new TcpTable.Ends(new InetSocketAddress("127.0.0.1", 7401), client));
+                .hasValue(new TcpTable.Ends(address("127.0.0.1", 7401), client));
         assertThat(TcpTable.unanswered(IPV6.formatted(0, 3)))
-                .hasValue(new TcpTable.Ends(new InetSocketAddress("::1", 7401), client));
+                .hasValue(new TcpTable.Ends(address("::1", 7401), client));
     }
 
     @Test
@@ -41,5 +41,9 @@ class TcpTableTest {
         }
 
         assertThat(found).isBetween(1, 4_999);
+    }
+
+    private static InetSocketAddress address(String host, int port) {
+        return new InetSocketAddress(host, port);
     }
 }

@@ -33,7 +33,7 @@ class CatchUpTest {
 
     @Test
     void the_age_of_a_busy_node_follows_the_entries_that_it_has_applied() {
-        for (int index = 20; index < 2_000; index += 10) {
+        for (long index = 20; index < 2_000; index += 10) {
             pass(250);
             applied = index - 5;
             ask(index, 0);

@@ -1,5 +1,6 @@
 package io.holdfast.statemachine.ratis.wire;
 
+import org.apache.ratis.util.function.CheckedSupplier;
 import java.io.BufferedInputStream;
 import java.io.Closeable;
 import java.io.DataInputStream;
@@ -139,11 +140,7 @@ public final class PeerConnection implements Closeable {
             throws IOException {
         channel.socket().setSoTimeout(0);
         deadline.write(out, frameOf(request), timeout);
-        byte[] message;
-        while ((message = deadline.read(in, Frames.LONGEST, timeout)).length == 0) {
-            sender.progressed();
-        }
-        return checked(message, sender);
+        return reply(() -> deadline.read(in, Frames.LONGEST, timeout), sender);
     }
 
     /** Sends a request without waiting for the reply. The node answers requests in their order. */
@@ -164,14 +161,15 @@ public final class PeerConnection implements Closeable {
     /** Waits for the next reply as {@link #ask} does, but without a timeout. */
     RaftNettyServerReplyProto receive(ReplyCheck sender) throws IOException {
         channel.socket().setSoTimeout(0);
-        byte[] message;
-        while ((message = Frames.read(in, Frames.LONGEST)).length == 0) {
-            sender.progressed();
-        }
-        return checked(message, sender);
+        return reply(() -> Frames.read(in, Frames.LONGEST), sender);
     }
 
-    private static RaftNettyServerReplyProto checked(byte[] message, ReplyCheck sender) throws IOException {
+    private static RaftNettyServerReplyProto reply(CheckedSupplier<byte[], IOException> next, ReplyCheck sender) throws IOException {
+        byte[] message = next.get();
+        while (message.length == 0) {
+            sender.progressed();
+            message = next.get();
+        }
         RaftNettyServerReplyProto reply = RaftNettyServerReplyProto.parseFrom(message);
         sender.check(reply);
         if (reply.hasExceptionReply()) {
