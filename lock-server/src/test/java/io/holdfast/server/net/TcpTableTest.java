@@ -23,8 +23,7 @@ class TcpTableTest {
         assertThat(TcpTable.unanswered(IPV4.formatted(2, 2))).isEmpty();
         assertThat(TcpTable.unanswered(IPV4.formatted(10, 0)))
                 .hasValue(new TcpTable.Ends(address("127.0.0.1", 7401), client));
-        assertThat(TcpTable.unanswered(IPV6.formatted(0, 3)))
-                .hasValue(new TcpTable.Ends(address("::1", 7401), client));
+        assertThat(TcpTable.unanswered(IPV6.formatted(0, 3))).hasValue(new TcpTable.Ends(address("::1", 7401), client));
     }
 
     @Test

@@ -1,6 +1,5 @@
 package io.holdfast.statemachine.ratis.wire;
 
-import org.apache.ratis.util.function.CheckedSupplier;
 import java.io.BufferedInputStream;
 import java.io.Closeable;
 import java.io.DataInputStream;
@@ -20,6 +19,7 @@ import javax.net.ssl.SSLSocket;
 import org.apache.ratis.proto.netty.NettyProtos.RaftNettyServerReplyProto;
 import org.apache.ratis.proto.netty.NettyProtos.RaftNettyServerRequestProto;
 import org.apache.ratis.util.NetUtils;
+import org.apache.ratis.util.function.CheckedSupplier;
 
 /**
  * Sends requests to the Raft port of another node and waits for the reply to each.
@@ -164,7 +164,8 @@ public final class PeerConnection implements Closeable {
         return reply(() -> Frames.read(in, Frames.LONGEST), sender);
     }
 
-    private static RaftNettyServerReplyProto reply(CheckedSupplier<byte[], IOException> next, ReplyCheck sender) throws IOException {
+    private static RaftNettyServerReplyProto reply(CheckedSupplier<byte[], IOException> next, ReplyCheck sender)
+            throws IOException {
         byte[] message = next.get();
         while (message.length == 0) {
             sender.progressed();
