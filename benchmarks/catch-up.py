@@ -59,7 +59,8 @@ class Relay:
         self.near, self.far = self.open_device("near"), self.open_device("far")
         self.inside = ["nsenter", "--net", "--target", str(follower_pid)]
         subprocess.run(["ip", "link", "set", "far", "netns", str(follower_pid)], check=True)
-        for prefix, device, host in ([], "near", HOSTS[1]), (self.inside, "far", HOSTS[3]):
+        ends: list[tuple[list[str], str, str]] = [([], "near", HOSTS[1]), (self.inside, "far", HOSTS[3])]
+        for prefix, device, host in ends:
             commands = f"link set lo up\naddr add {host}/24 dev {device}\nlink set {device} txqueuelen 10000 up"
             subprocess.run([*prefix, "ip", "-batch", "-"], input=commands, text=True, check=True)
         for source, sink in (self.near, self.far), (self.far, self.near):
