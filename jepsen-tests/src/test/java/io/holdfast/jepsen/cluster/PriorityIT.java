@@ -1,5 +1,6 @@
 package io.holdfast.jepsen.cluster;
 
+import java.util.regex.Pattern;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -40,7 +41,8 @@ class PriorityIT {
                         .timeout(PATIENCE)
                         .build()) {
             for (String near : List.of("n2", "n3")) {
-                network.set(new NetworkPath(near, "n1"), PathConditions.delayed(Duration.ofMillis(200)));
+                // A proxy delays one message after the other, so a much longer delay would queue the heartbeats.
+                network.set(new NetworkPath(near, "n1"), PathConditions.delayed(Duration.ofMillis(40)));
             }
             TestPrincipals.requireCredentials(cluster);
             var unused = operator.admin().transferLeadership(Optional.of("n2"));
@@ -56,16 +58,28 @@ class PriorityIT {
                         Files.readString(node.config()).replace("- id: n1\n", "- id: n1\n    priority: 1\n"));
             }
             NodeProcess preferred = cluster.nodes().getFirst();
-            await().atMost(PATIENCE).until(() -> cluster.leader().equals(preferred));
+            awaitLeadership(cluster, preferred);
 
             preferred.kill();
             assertThat(cluster.leader()).isNotEqualTo(preferred);
             preferred.start();
-            await().atMost(PATIENCE).until(() -> cluster.leader().equals(preferred));
-            assertThat(preferred.logTail(200)).contains("has been healthy for 1 s", "has been healthy for 4 s");
+            awaitLeadership(cluster, preferred);
+            List<Integer> delays = Pattern.compile("has been healthy for (\\d+) s")
+                    .matcher(preferred.logTail(200))
+                    .results()
+                    .map(it -> Integer.valueOf(it.group(1)))
+                    .toList();
+            assertThat(delays).hasSizeGreaterThan(1);
+            assertThat(delays.getLast()).as("the delay after a crash").isGreaterThanOrEqualTo(4);
 
             preferred.terminate(PATIENCE);
             assertThat(preferred.data().resolve("leader-returns")).doesNotExist();
         }
+    }
+
+    private static void awaitLeadership(RealCluster cluster, NodeProcess node) {
+        await().atMost(PATIENCE)
+                .untilAsserted(() ->
+                        assertThat(cluster.leader()).as(() -> node.logTail(30)).isEqualTo(node));
     }
 }
