@@ -8,6 +8,8 @@ import java.io.OutputStream;
 import java.net.ProtocolException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import org.apache.ratis.proto.netty.NettyProtos.RaftNettyServerRequestProto;
+import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 
@@ -16,7 +18,8 @@ import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
  *
  * <p>A sender cannot see whether its bytes move, because buffers on the way take them at once. So while a large request
  * arrives slowly, its receiver sends <em>progress notes</em>, which are empty messages. The request asks for them with
- * a field at its beginning. Nodes of version 0.5 and earlier neither send nor understand that field.
+ * a field at its beginning, right after the tag and length that name its kind. Nodes of version 0.5 and earlier neither
+ * send nor understand that field.
  */
 final class Frames {
     /** Requests with log entries or a piece of a snapshot have up to 4 MiB. A longer message is invalid. */
@@ -47,23 +50,50 @@ final class Frames {
 
     /** {@return the bytes of a message with its length} */
     static byte[] of(MessageLite message) throws IOException {
-        return of(new byte[0], message);
-    }
-
-    /** {@return the same for a request, whose sender must expect progress notes before the reply} */
-    static byte[] ofRequest(MessageLite request) throws IOException {
-        return request.getSerializedSize() < LARGE ? of(request) : of(WANTS_NOTES, request);
-    }
-
-    private static byte[] of(byte[] firstField, MessageLite message) throws IOException {
         int length = message.getSerializedSize();
-        int start = Integer.BYTES + firstField.length;
-        byte[] frame = new byte[start + length];
-        ByteBuffer.wrap(frame).putInt(firstField.length + length).put(firstField);
-        CodedOutputStream body = CodedOutputStream.newInstance(frame, start, length);
+        byte[] frame = new byte[Integer.BYTES + length];
+        ByteBuffer.wrap(frame).putInt(length);
+        CodedOutputStream body = CodedOutputStream.newInstance(frame, Integer.BYTES, length);
         message.writeTo(body);
         body.checkNoSpaceLeft();
         return frame;
+    }
+
+    /** {@return the same for a request, whose sender must expect progress notes before the reply} */
+    static byte[] ofRequest(RaftNettyServerRequestProto request) throws IOException {
+        if (request.getSerializedSize() < LARGE) {
+            return of(request);
+        }
+        byte[] plain = request.toByteArray();
+        CodedInputStream head = CodedInputStream.newInstance(plain);
+        int kind = head.readTag();
+        int innerLength = head.readUInt32() + WANTS_NOTES.length;
+        int rest = plain.length - head.getTotalBytesRead();
+        int length = CodedOutputStream.computeUInt32SizeNoTag(kind)
+                + CodedOutputStream.computeUInt32SizeNoTag(innerLength)
+                + WANTS_NOTES.length
+                + rest;
+        byte[] frame = new byte[Integer.BYTES + length];
+        ByteBuffer.wrap(frame).putInt(length);
+        CodedOutputStream body = CodedOutputStream.newInstance(frame, Integer.BYTES, length);
+        body.writeUInt32NoTag(kind);
+        body.writeUInt32NoTag(innerLength);
+        body.writeRawBytes(WANTS_NOTES);
+        body.writeRawBytes(plain, head.getTotalBytesRead(), rest);
+        body.checkNoSpaceLeft();
+        return frame;
+    }
+
+    /** {@return whether the part of a request that has arrived asks for progress notes} */
+    private static boolean wantsNotes(byte[] part, int length) {
+        CodedInputStream head = CodedInputStream.newInstance(part, 0, length);
+        try {
+            head.readTag();
+            head.readUInt32();
+            return Arrays.equals(head.readRawBytes(WANTS_NOTES.length), WANTS_NOTES);
+        } catch (IOException e) {
+            return false; // too few bytes have arrived, or the complete message will be refused
+        }
     }
 
     /**
@@ -100,7 +130,7 @@ final class Frames {
             count += part;
             if (length >= LARGE && System.nanoTime() - reportedNanos >= RequestSize.SLOW_ARRIVAL.toNanos()) {
                 reportedNanos = System.nanoTime();
-                slow.continues(Arrays.equals(message, 0, WANTS_NOTES.length, WANTS_NOTES, 0, WANTS_NOTES.length));
+                slow.continues(wantsNotes(message, count));
             }
         }
         return message;

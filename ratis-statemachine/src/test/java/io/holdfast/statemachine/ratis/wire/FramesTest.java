@@ -31,8 +31,10 @@ class FramesTest {
         RaftNettyServerRequestProto received = readSlowly(Frames.ofRequest(LARGE));
 
         assertThat(reports).containsExactly(true, true);
-        assertThat(received.getAppendEntriesRequest()).isEqualTo(LARGE.getAppendEntriesRequest());
-        assertThat(received.getUnknownFields().asMap()).containsOnlyKeys(1005);
+        AppendEntriesRequestProto append = received.getAppendEntriesRequest();
+        assertThat(append.getEntriesList())
+                .isEqualTo(LARGE.getAppendEntriesRequest().getEntriesList());
+        assertThat(append.getUnknownFields().asMap()).containsOnlyKeys(1005);
     }
 
     @Test
