@@ -1,5 +1,6 @@
 package io.holdfast.jepsen.cluster;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -25,7 +26,9 @@ import io.holdfast.v1.ListLocksRequest;
 import io.holdfast.v1.LockServiceGrpc;
 import io.holdfast.v1.TakeSnapshotRequest;
 import io.holdfast.v1.Trouble;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -129,6 +132,33 @@ class NarrowLinkIT {
         narrow(PathConditions.throttled(1_000_000));
         await().atMost(PATIENCE).until(() -> status(far).getServing());
         ballast.delete();
+    }
+
+    @Test
+    @Tag("extended") // CI has KnownPermissionsTest and CatchUpTest
+    void a_client_that_waits_at_a_node_that_lags_after_an_outage_is_sent_on() throws Exception {
+        try (Socket redis =
+                new Socket(far.listens().host(), far.listens().doorPorts().get("redis"))) {
+            redis.setSoTimeout((int) PATIENCE.toMillis());
+            BufferedReader replies = new BufferedReader(new InputStreamReader(redis.getInputStream(), UTF_8));
+            redis.getOutputStream().write(("AUTH " + HarnessToken.VALUE + "\r\nBLPOP jobs 0\r\n").getBytes(UTF_8));
+            assertThat(replies.readLine()).isEqualTo("+OK");
+            List<NetworkPath> fromFar =
+                    List.of(new NetworkPath(far.id(), leader.id()), new NetworkPath(far.id(), near.id()));
+            fromFar.forEach(path -> network.set(path, PathConditions.CUT));
+            narrow(PathConditions.CUT);
+            Ballast ballast = Ballast.write(cluster, 2 << 20);
+            await().atMost(PATIENCE)
+                    .during(Duration.ofSeconds(3))
+                    .until(() -> !status(far).getServing());
+
+            narrow(PathConditions.throttled(100_000));
+            fromFar.forEach(path -> network.set(path, PathConditions.CLEAR));
+
+            assertThat(replies.readLine()).as("the end of the connection").isNull();
+            network.clear();
+            ballast.delete();
+        }
     }
 
     @Test

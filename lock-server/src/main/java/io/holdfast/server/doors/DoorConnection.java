@@ -59,6 +59,8 @@ final class DoorConnection implements DoorClient {
     /** The common name of the client's certificate; empty if there is none, or if it names no principal here. */
     private final Supplier<Optional<String>> certificate;
 
+    private final KnownPermissions permissions;
+
     private boolean isInLogOrder;
 
     /** Other threads read it when they confirm an admission. */
@@ -80,7 +82,8 @@ final class DoorConnection implements DoorClient {
             ConnectionLimits limits,
             int maxCommandBytes,
             ClientEntry connection,
-            Supplier<Optional<String>> certificate) {
+            Supplier<Optional<String>> certificate,
+            KnownPermissions permissions) {
         this.endpoint = endpoint;
         this.reads = reads;
         this.access = access;
@@ -88,6 +91,7 @@ final class DoorConnection implements DoorClient {
         this.limits = limits;
         this.maxCommandBytes = maxCommandBytes;
         this.certificate = certificate;
+        this.permissions = permissions;
         this.credentials = ifKnown(this::withoutToken);
         this.connection = connection;
         this.commands = new OrderedCommands(endpoint, limits.buffers());
@@ -95,7 +99,8 @@ final class DoorConnection implements DoorClient {
 
     @Override
     public DoorClient fork() {
-        return new DoorConnection(endpoint, reads, access, address, limits, maxCommandBytes, connection, certificate);
+        return new DoorConnection(
+                endpoint, reads, access, address, limits, maxCommandBytes, connection, certificate, permissions);
     }
 
     @Override
@@ -104,7 +109,7 @@ final class DoorConnection implements DoorClient {
     }
 
     private Supplier<Optional<Caller>> ifKnown(Supplier<Optional<Caller>> caller) {
-        return () -> access.knowsPermissions() ? caller.get() : Optional.empty();
+        return () -> permissions.check() ? caller.get() : Optional.empty();
     }
 
     /** As at the client port, a certificate does not replace a token that is not valid. */

@@ -127,7 +127,8 @@ public final class DoorPort implements AutoCloseable {
                                 limits,
                                 services.maxCommandBytes(),
                                 ClientEntry.of(client),
-                                certificate::get);
+                                certificate::get,
+                                new KnownPermissions(access::knowsPermissions, client::close));
                         client.pipeline().addLast(new EarlyRequests(progress, limits, leaderWait));
                         opened.serve(client, connection);
                     }

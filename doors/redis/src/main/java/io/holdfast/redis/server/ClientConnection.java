@@ -413,8 +413,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
     private void run(String command, List<String> words) {
         checkWords(command, words);
         if (commands.isLoading() && !command.equals("quit")) {
-            throw new CommandException(
-                    "LOADING this node has not caught up with a leader since its start; try again later");
+            throw new CommandException("LOADING this node has not caught up with a leader; try again later");
         }
         // The connection can be older than the node's knowledge that no password is needed.
         authenticated = authenticated || commands.isAuthenticated();
