@@ -86,7 +86,7 @@ network:
   # The node closes a connection, at any of its ports, if the host at the other end has answered nothing for this time.
   # An idle client on a running host stays connected.
   # Default: 2m. Allowed: 10s to 1h.
-  dead-peer-timeout: 2m
+  dead-peer-timeout: 1m
 
 tick:
   # While leases exist, the leader commits the lease time at least this often. A change of the leader can extend leases

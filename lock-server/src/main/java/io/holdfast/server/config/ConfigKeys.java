@@ -81,7 +81,7 @@ public final class ConfigKeys {
             on purpose."""));
 
     public static final ConfigKey<Duration> DEAD_PEER_TIMEOUT =
-            add(duration("network.dead-peer-timeout", "2m", "10s", "1h", """
+            add(duration("network.dead-peer-timeout", "1m", "10s", "1h", """
             The node closes a connection, at any of its ports, if the host at the other end has answered nothing for this
             time. An idle client on a running host stays connected."""));
 
