@@ -57,7 +57,12 @@ final class LeaderQuestions implements AutoCloseable {
     private void run() {
         try {
             while (!isClosed) {
-                Duration pause = askOnce();
+                Duration pause = AFTER_FAILURE;
+                try {
+                    pause = askOnce();
+                } catch (RuntimeException e) {
+                    catchUp.failed("the leader cannot be asked: " + StartChecks.reason(e));
+                }
                 boolean unused = Thread.interrupted();
                 LockSupport.parkNanos(pause.toNanos());
             }
