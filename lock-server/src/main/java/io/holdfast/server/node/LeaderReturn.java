@@ -45,7 +45,6 @@ final class LeaderReturn {
             Kind.DISK_STALLED,
             Kind.DISK_SLOW,
             Kind.SNAPSHOT_FAILED,
-            Kind.HEAP_TOO_SMALL,
             Kind.CERTIFICATE_INVALID);
 
     private final Path file;

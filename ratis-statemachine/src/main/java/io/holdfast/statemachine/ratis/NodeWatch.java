@@ -86,7 +86,7 @@ final class NodeWatch {
         TermIndex last = division.getRaftLog().getLastEntryTermIndex();
         disk = diskGuard.check(
                 last == null ? -1 : last.getIndex(), division.getRaftLog().getFlushIndex());
-        if (info.isLeader() && diskGuard.startTransfer()) {
+        if (info.isLeaderReady() && diskGuard.startTransfer()) {
             Thread.ofPlatform().name("holdfast-hand-over").daemon().start(transferLeadership);
         }
     }

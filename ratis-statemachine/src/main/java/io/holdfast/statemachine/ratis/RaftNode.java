@@ -43,6 +43,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
@@ -216,6 +217,7 @@ public final class RaftNode implements AutoCloseable {
                 stateMachine::pin,
                 config.deadPeerTimeout(),
                 new AtomicLong(),
+                new AtomicBoolean(),
                 stateMachine::awaitsCommits);
         RaftServer server = RaftServer.newBuilder()
                 .setServerId(RaftPeerId.valueOf(config.nodeId()))
@@ -489,6 +491,7 @@ public final class RaftNode implements AutoCloseable {
         }
         port.rounds().endIfConfirmed();
         watch.poll();
+        port.hasBadDisk().set(watch.disk().isBad());
         leaderWatch.poll();
         if (waiting().isEmpty()) {
             removal.poll();

@@ -81,6 +81,20 @@ class FullDiskIT {
     }
 
     @Test
+    void a_transfer_avoids_a_member_with_a_small_disk_whatever_its_priority() {
+        replicas.get(SMALL).node().poll();
+        RaftNode leader = replicas.get("n1").node();
+        leader.usePriorities(id -> id.equals(SMALL) ? 1 : 0);
+
+        // The first transfer can come before the heartbeat that tells about the disk.
+        await().atMost(PATIENCE).until(() -> {
+            replicas.lead("n1");
+            return leader.transferLeadership(PATIENCE).isDone()
+                    && replicas.leader().id().equals("n2");
+        });
+    }
+
+    @Test
     void a_follower_with_a_full_disk_confirms_no_entries() throws Exception {
         disk.fill();
         writeUntilFatal(replicas.get(SMALL));

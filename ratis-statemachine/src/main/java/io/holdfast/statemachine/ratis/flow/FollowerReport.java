@@ -9,10 +9,16 @@ import java.util.Optional;
  * @param storedIndex log index up to which it has the leader's entries; negative if it has confirmed none
  * @param acceptedNanos when the leader sent the last request that it has accepted, by {@link System#nanoTime}
  * @param roundTripNanos 0 if it is not known
+ * @param hasBadDisk whether its disk is nearly full or stalled, as it has last said
  * @param linkProblem see {@link LinkMeter#problem}
  */
 public record FollowerReport(
-        String nodeId, long storedIndex, long acceptedNanos, long roundTripNanos, Optional<String> linkProblem) {
+        String nodeId,
+        long storedIndex,
+        long acceptedNanos,
+        long roundTripNanos,
+        boolean hasBadDisk,
+        Optional<String> linkProblem) {
     /** {@return how far the follower is behind this commit index, as a clause} */
     public String describeLag(long commitIndex) {
         long entries = Math.max(0, commitIndex - storedIndex);

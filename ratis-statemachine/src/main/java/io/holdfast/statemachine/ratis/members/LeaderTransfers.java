@@ -64,7 +64,7 @@ public final class LeaderTransfers {
     }
 
     /**
-     * Chooses among the current members the one with the highest priority, and then the nearest one.
+     * Chooses among the current members by their disks, then by their priorities, and then the nearest one.
      *
      * @param timeout the longest time to wait, for all members together
      */
@@ -96,7 +96,8 @@ public final class LeaderTransfers {
     /** {@return the ids of the other members, the best first} Those that seem to be down come last. */
     private List<String> ranked(RaftServer.Division self) {
         List<String> accepting = followers.accepting().stream()
-                .sorted(Comparator.<FollowerReport>comparingInt(it -> -priorities.applyAsInt(it.nodeId()))
+                .sorted(Comparator.comparing(FollowerReport::hasBadDisk)
+                        .thenComparingInt(it -> -priorities.applyAsInt(it.nodeId()))
                         .thenComparingLong(it -> it.roundTripNanos() == 0 ? Long.MAX_VALUE : it.roundTripNanos()))
                 .map(FollowerReport::nodeId)
                 .toList();

@@ -86,6 +86,8 @@ final class PeerAppender extends LogAppenderBase {
     /** When the last request that the follower has accepted was sent. */
     private volatile long acceptedNanos = lastReplyNanos - SILENCE.toNanos();
 
+    private volatile boolean hasBadDisk;
+
     /** A node that is being added first gets the snapshot, if there is one. */
     private volatile boolean hasOfferedSnapshot;
 
@@ -209,6 +211,7 @@ final class PeerAppender extends LogAppenderBase {
                 Math.min(getFollower().getMatchIndex(), getFollower().getNextIndex() - 1),
                 acceptedNanos,
                 roundTrip.nanos(),
+                hasBadDisk,
                 meter.problem());
     }
 
@@ -524,6 +527,9 @@ final class PeerAppender extends LogAppenderBase {
                     awaitedCommit = reply.getMatchIndex();
                 }
                 sequence.accepted();
+                if (answered.isHeartbeat()) {
+                    hasBadDisk = PeerHeader.hasBadDisk(reply);
+                }
                 acceptedNanos = System.nanoTime() - tookNanos;
                 confirmCommitted(
                         Math.min(reply.getFollowerCommit(), Math.min(answered.commitIndex, answered.lastIndex())));

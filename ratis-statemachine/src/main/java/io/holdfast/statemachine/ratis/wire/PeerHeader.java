@@ -25,6 +25,12 @@ public record PeerHeader(String node, Optional<ClusterId> clusterId, OptionalLon
     private static final int FORWARD_TRIP = 1004;
     // Frames uses 1005.
     private static final int READ_INDEX = 1006;
+    private static final int BAD_DISK = 1007;
+
+    /** The fields of a reply to a heartbeat whose sender should not lead, because of its disk. */
+    static final UnknownFieldSet WITH_BAD_DISK = UnknownFieldSet.newBuilder()
+            .addField(BAD_DISK, UnknownFieldSet.Field.newBuilder().addVarint(1).build())
+            .build();
 
     /** The fields of a reply to log entries whose sender wants to learn at once that they are committed. */
     static final UnknownFieldSet AWAITING_COMMITS = UnknownFieldSet.newBuilder()
@@ -32,6 +38,11 @@ public record PeerHeader(String node, Optional<ClusterId> clusterId, OptionalLon
                     AWAITS_COMMITS,
                     UnknownFieldSet.Field.newBuilder().addVarint(1).build())
             .build();
+
+    /** {@return whether a reply has {@link #WITH_BAD_DISK}} */
+    static boolean hasBadDisk(Message reply) {
+        return reply.getUnknownFields().hasField(BAD_DISK);
+    }
 
     /** {@return whether a reply has {@link #AWAITING_COMMITS}} */
     static boolean awaitsCommits(Message reply) {

@@ -7,6 +7,7 @@ import io.holdfast.statemachine.ratis.identity.LogCopy;
 import io.holdfast.statemachine.ratis.identity.NodeIdentity;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -47,6 +48,7 @@ public final class PeerRpc implements RpcType {
      * @param pinSnapshot protects a snapshot from deletion until the returned action has run
      * @param deadPeerTimeout after this time without a request, an accepted connection is closed
      * @param forwardTripNanos receives from the leader how long the commands of this follower are in the network
+     * @param hasBadDisk whether this node should not lead because of its disk; the leader is told
      * @param awaitsCommits tells quickly whether a client of this node waits for the next entry to be applied
      */
     public record Settings(
@@ -65,6 +67,7 @@ public final class PeerRpc implements RpcType {
             Function<TermIndex, Runnable> pinSnapshot,
             Duration deadPeerTimeout,
             AtomicLong forwardTripNanos,
+            AtomicBoolean hasBadDisk,
             BooleanSupplier awaitsCommits) {}
 
     /** Only for Ratis. Other classes use {@link #choose}. */

@@ -5,6 +5,7 @@ import io.holdfast.statemachine.ratis.flow.HeartbeatRounds;
 import io.holdfast.statemachine.ratis.identity.LogCopy;
 import java.io.IOException;
 import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import org.apache.ratis.client.impl.ClientProtoUtils;
@@ -63,6 +64,7 @@ final class RaftRequestHandler {
     private final ReplicationGate replication;
     private final BooleanSupplier awaitsCommits;
     private final AtomicLong forwardTripNanos;
+    private final AtomicBoolean hasBadDisk;
     private final RaftGroupId groupId;
     private final LogCopy copy;
     private final HeartbeatRounds rounds;
@@ -79,6 +81,7 @@ final class RaftRequestHandler {
         this.groupId = settings.groupId();
         this.awaitsCommits = settings.awaitsCommits();
         this.forwardTripNanos = settings.forwardTripNanos();
+        this.hasBadDisk = settings.hasBadDisk();
         this.local = LocalLog.of(server, settings.groupId());
         this.replication = new ReplicationGate(server, local, folders, settings.log());
     }
@@ -198,6 +201,11 @@ final class RaftRequestHandler {
         }
         if (request.getEntriesCount() == 0 && reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS) {
             PeerHeader.forwardTripOf(request).ifPresent(forwardTripNanos::set);
+            if (hasBadDisk.get()) {
+                return reply.toBuilder()
+                        .setUnknownFields(PeerHeader.WITH_BAD_DISK)
+                        .build();
+            }
         }
         return request.getEntriesCount() > 0 && awaitsCommits.getAsBoolean()
                 ? reply.toBuilder()
