@@ -482,6 +482,9 @@ public final class ConfigFile {
         }
 
         private static String suggestion(String name, boolean hasDot, List<String> known) {
+            if (name.endsWith("<<")) {
+                return "; YAML 1.2 has no merge keys, so repeat the keys, or use an alias for each value";
+            }
             if (hasDot && known.contains(name)) {
                 int dot = name.indexOf('.');
                 return "; write " + name.substring(dot + 1) + ", indented, under " + name.substring(0, dot) + ":";

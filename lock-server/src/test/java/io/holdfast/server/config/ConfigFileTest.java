@@ -210,6 +210,7 @@ class ConfigFileTest {
                 "node: n1       | node: a b        | 2 | node is \"a b\"; it must be the id of a member",
                 "cluster: test  | cluster: {a: b}  | 1 | cluster is a group of keys; it must be 1 to 64 letters",
                 "cluster: test  | clutser: test    | 1 | clutser is not a known key; did you mean cluster?",
+                "cluster: test  | <<: {cluster: a} | 1 | << is not a known key; YAML 1.2 has no merge keys",
                 "data: data     | data:            | 3 | data is missing; it must be a folder",
                 "data: data     | data: \"a\\0b\"  | 3 | data is ",
                 "data: data     | date: data       | 3 | date is not a known key; did you mean data?",
