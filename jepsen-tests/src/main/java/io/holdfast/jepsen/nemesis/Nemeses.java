@@ -148,7 +148,7 @@ public final class Nemeses {
         add(
                 "idle-connections",
                 "300 idle connections to each port of each follower, then kill -9 of the leader",
-                IdleConnections.thenKillLeader(),
+                PeerFaults.idleConnectionsThenKillLeader(),
                 20,
                 24);
         add(

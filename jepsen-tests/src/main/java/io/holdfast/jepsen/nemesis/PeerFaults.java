@@ -1,5 +1,7 @@
 package io.holdfast.jepsen.nemesis;
 
+import io.holdfast.jepsen.network.IdleConnections;
+import io.holdfast.jepsen.network.Network;
 import io.holdfast.jepsen.network.NetworkPath;
 import io.holdfast.jepsen.network.PeerRequest;
 import io.holdfast.jepsen.network.ReplyFault;
@@ -15,11 +17,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 
 /** Faults of the connections between nodes. */
 final class PeerFaults {
     /** One reply in so many is disturbed, except for pieces of a snapshot. */
     private static final int ONE_REPLY_IN = 10;
+
+    /** After the death of the leader, its connections to the other nodes are replaced by idle ones, too. */
+    private static final int FILLED_AFTERWARDS = 3;
 
     /** Longer than a node waits for most replies. */
     private static final int MAX_DELAY_MILLIS = 5_000;
@@ -144,6 +150,38 @@ final class PeerFaults {
                 String effect = fault.end().get();
                 silencing.stop();
                 return effect;
+            });
+        };
+    }
+
+    /**
+     * All ports of the followers have many idle connections when the leader is killed. They must elect a leader all the
+     * same.
+     */
+    static Nemesis idleConnectionsThenKillLeader() {
+        return (targets, random) -> {
+            targets.requireCaughtUp();
+            List<NodeProcess> victims = Victims.LEADER.among(targets, random);
+            List<IdleConnections> ports = targets.cluster().nodes().stream()
+                    .filter(node -> !victims.contains(node))
+                    .flatMap(node -> Stream.of(
+                            node.listens().clientPort(), node.listens().raftPort()))
+                    .map(IdleConnections::new)
+                    .toList();
+            // Followers may still have the connections of an earlier election. After an upgrade they have none.
+            List<String> followers =
+                    targets.leaderFirst(random).stream().skip(1).toList();
+            Network.between(followers, followers).forEach(targets.network()::reset);
+            ports.forEach(IdleConnections::fill);
+            victims.forEach(NodeProcess::kill);
+            for (int i = 0; i < FILLED_AFTERWARDS; i++) {
+                ports.forEach(IdleConnections::fill);
+            }
+            int count = ports.stream().mapToInt(IdleConnections::count).sum();
+            return new Fault("opened " + count + " idle connections and killed " + ProcessFaults.names(victims), () -> {
+                ports.forEach(IdleConnections::close);
+                victims.stream().filter(node -> !node.isAlive()).forEach(NodeProcess::start);
+                return count == 0 ? "" : count + " connections were open";
             });
         };
     }
