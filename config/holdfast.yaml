@@ -85,7 +85,7 @@ raft:
 network:
   # The node closes a connection, at any of its ports, if the host at the other end has answered nothing for this time.
   # An idle client on a running host stays connected.
-  # Default: 2m. Allowed: 10s to 1h.
+  # Default: 1m. Allowed: 10s to 1h.
   dead-peer-timeout: 1m
 
 tick:
