@@ -75,8 +75,8 @@ class OperationsTest {
 
         assertThat(add(follower, it -> it).stream().map(Member::getNodeId)).containsExactly("n1", "n4");
 
-        // Minus the time reserved for the response.
-        assertThat(leader.operations.asked).singleElement().asString().startsWith("add n4 h4:7401 h4:7411 within PT4M");
+        // The client has set no deadline, so the follower adds none.
+        assertThat(leader.operations.asked).containsExactly("add n4 h4:7401 h4:7411 within PT5M");
         assertThat(follower.operations.asked).isEmpty();
     }
 
