@@ -128,7 +128,9 @@ public final class DoorPort implements AutoCloseable {
                                 services.maxCommandBytes(),
                                 ClientEntry.of(client),
                                 certificate::get,
-                                new KnownPermissions(access::knowsPermissions, client::close));
+                                new KnownPermissions(access::knowsPermissions, () -> {
+                                    var unused = client.close();
+                                }));
                         client.pipeline().addLast(new EarlyRequests(progress, limits, leaderWait));
                         opened.serve(client, connection);
                     }
