@@ -14,7 +14,7 @@ final class Gate {
     /** The shortest time after which Linux sends a packet again. It doubles with each further loss. */
     private static final long RETRANSMISSION_NANOS = 200_000_000;
 
-    /** A thread that wakes up so much too late does not lower the bandwidth. */
+    /** A thread can wake up late by this time without lowering the bandwidth. */
     private static final long BURST_NANOS = 20_000_000;
 
     private PathConditions conditions = PathConditions.CLEAR; // guarded by lock

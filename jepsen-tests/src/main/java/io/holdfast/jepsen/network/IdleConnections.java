@@ -22,7 +22,7 @@ public final class IdleConnections {
     private final InetSocketAddress port;
     private final List<SocketChannel> open = new ArrayList<>();
 
-    /** Opens no connection to this port of the loopback address yet. */
+    /** Creates an empty set of connections to this port of the loopback address. */
     public IdleConnections(int port) {
         this.port = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
     }

@@ -50,7 +50,7 @@ final class TcpTable {
         return all;
     }
 
-    /** {@return the connection in a line of the table, if it is such a one} */
+    /** {@return the connection in a line of the table, if its last packets were not confirmed} */
     static Optional<Ends> unanswered(String line) {
         Matcher fields = LINE.matcher(line);
         return fields.lookingAt()

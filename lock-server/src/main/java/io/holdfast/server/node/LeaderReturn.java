@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * Asks for the leadership when this node has a higher priority than the leader, and has been healthy for a while. One
  * thread polls.
  *
- * <p>Each attempt makes the next delay four times as long, so a node that keeps failing soon stops to cause elections.
+ * <p>Each attempt makes the next delay four times as long, so a node that keeps failing soon causes no more elections.
  * A file keeps the count across crashes. The priorities of Ratis have no such delay, and would also refuse votes.
  */
 final class LeaderReturn {

@@ -28,7 +28,7 @@ final class LeaderQuestions implements AutoCloseable {
     private volatile boolean isClosed;
 
     /**
-     * Does not ask yet.
+     * Creates the object. The first question follows the first {@link #poll}.
      *
      * @param leader returns the leader, which can be this node; empty if there is none, or this node is not a member
      * @param readIndex asks it once. An interrupt ends the wait

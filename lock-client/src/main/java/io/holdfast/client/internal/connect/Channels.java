@@ -78,7 +78,7 @@ public final class Channels implements Endpoints {
      */
     private static final int SINGLE_CALLS = 8;
 
-    /** If so much has arrived during a read that took too long, its response can have been on its way. */
+    /** If this many bytes have arrived during a read that timed out, they can be a part of its response. */
     private static final int LARGE_RESPONSE_BYTES = 8 << 10;
 
     private final Map<String, Connection> open = new ConcurrentHashMap<>();

@@ -21,7 +21,7 @@ final class LargeRead extends ClientStreamTracer {
     private LargeRead() {}
 
     /**
-     * Sends a request without a deadline, at which the node would stop to send.
+     * Sends a request without a deadline, because the node would stop sending at a deadline.
      *
      * @param maxSilence the longest time without a byte of the response
      * @throws io.grpc.StatusRuntimeException as {@link io.holdfast.client.spi.Endpoints#call} does

@@ -64,7 +64,7 @@ public final class LeaderTransfers {
     }
 
     /**
-     * Chooses among the current members by their disks, then by their priorities, and then the nearest one.
+     * Chooses among the current members. It prefers a good disk, then a high priority, then a short round trip.
      *
      * @param timeout the longest time to wait, for all members together
      */
