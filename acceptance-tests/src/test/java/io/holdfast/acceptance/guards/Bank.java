@@ -5,6 +5,7 @@ import static io.holdfast.acceptance.guards.Steps.PAUSE;
 import static io.holdfast.acceptance.guards.Steps.claim;
 import static io.holdfast.acceptance.guards.Steps.fenced;
 import static io.holdfast.acceptance.guards.Steps.lock;
+import static io.holdfast.acceptance.guards.Steps.lockUntilEnd;
 import static io.holdfast.acceptance.guards.Steps.read;
 import static io.holdfast.acceptance.guards.Steps.record;
 import static io.holdfast.acceptance.guards.Steps.sql;
@@ -44,6 +45,7 @@ final class Bank {
     private final List<Integer> accounts;
     private final String prefix;
     private final AtomicInteger lastRequest = new AtomicInteger();
+    private final AtomicInteger explicitBlocks = new AtomicInteger();
     private final Queue<Finished> finished = new ConcurrentLinkedQueue<>();
 
     /** A request that has no amount is an unrelated write. */
@@ -77,10 +79,30 @@ final class Bank {
         Object[] end = fails ? new Object[] {FAIL} : new Object[0];
         Object[] work = guarded(from, to, moves(from, to, amount, entry));
         // A block inside the transaction is the form that Django's ATOMIC_REQUESTS and @Transactional lead to.
-        Object program = random.nextBoolean()
-                ? lock(names(from, to), STEADY_TTL, transaction(join(work, end)))
-                : transaction(join(new Object[] {lock(names(from, to), STEADY_TTL, work)}, end));
+        Object program = switch (random.nextInt(guard.keepsLock() ? 4 : 2)) {
+            case 0 -> lock(names(from, to), STEADY_TTL, transaction(join(work, end)));
+            case 1 -> transaction(join(new Object[] {lock(names(from, to), STEADY_TTL, work)}, end));
+            case 2 -> transaction(join(new Object[] {untilEnd(from, to, work)}, end));
+            default -> transaction(join(inTwoBlocks(from, to, amount, entry), end));
+        };
         finish(new Request(entry, from, to, amount, Set.of(fails ? "Failed" : ""), driver.start(guard, program)));
+    }
+
+    private Object untilEnd(int from, int to, Object... body) {
+        explicitBlocks.incrementAndGet();
+        return lockUntilEnd(names(from, to), STEADY_TTL, Duration.ZERO, body);
+    }
+
+    /** {@return a transfer without a guard, so that only the lock protects it between its two blocks} */
+    private Object[] inTwoBlocks(int from, int to, int amount, String entry) {
+        return new Object[] {
+            untilEnd(from, to, read(from), read(to)),
+            untilEnd(from, to, store(from, -amount), store(to, amount), record(entry))
+        };
+    }
+
+    int explicitBlocks() {
+        return explicitBlocks.get();
     }
 
     /** Starts a transfer that pauses with its lock, either in its transaction after the reads, or before it. */

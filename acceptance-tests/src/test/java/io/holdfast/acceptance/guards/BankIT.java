@@ -3,6 +3,7 @@ package io.holdfast.acceptance.guards;
 import static io.holdfast.acceptance.guards.Steps.PAUSE;
 import static io.holdfast.acceptance.guards.Steps.lock;
 import static io.holdfast.acceptance.guards.Steps.read;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.acceptance.guards.Bank.Request;
 import io.holdfast.acceptance.guards.Combination.Language;
@@ -27,8 +28,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Each {@link Combination} runs a {@link Bank}: concurrent transfers through a pool, unrelated writes beside them,
- * transactions that roll back, and holders that freeze beyond their TTL. The balances agree with the ledger, no
- * acknowledged write vanishes, and no holder gets an error from the database.
+ * transactions that roll back or take their lock twice, holders that freeze beyond their TTL, and a leader that is
+ * killed. The balances agree with the ledger, no acknowledged write vanishes, and no holder gets an error from the
+ * database.
  *
  * <p>A nightly run makes five rounds with all combinations, instead of one round with some.
  */
@@ -45,7 +47,7 @@ class BankIT {
 
     @BeforeAll
     static void start(@TempDir Path folder) throws Exception {
-        servers = new GuardServers(folder);
+        servers = new GuardServers(folder, 3);
     }
 
     @AfterAll
@@ -86,6 +88,9 @@ class BankIT {
                     "%s: %s transfers, unrelated writes, rollbacks and late holders; %d faults%n",
                     bank.guard, bank.counts(), faults.size());
             each.assertThat(faults).as("%s", bank.guard).isEmpty();
+            each.assertThat(bank.explicitBlocks() > 0)
+                    .as("explicit locks of %s", bank.guard)
+                    .isEqualTo(bank.guard.keepsLock());
             each.assertThat(bank.counts()).as("%s", bank.guard).doesNotContain(0L);
         }));
     }
@@ -123,6 +128,8 @@ class BankIT {
         freezing.signal("CONT");
         frozen.keySet().forEach(it -> it.run().proceed());
         frozen.forEach((request, bank) -> bank.finish(request));
+        assertThat(workers).as("requests at the death of the leader").anyMatch(it -> !it.isDone());
+        servers.killLeader();
         for (Future<?> worker : workers) {
             worker.get();
         }

@@ -91,6 +91,11 @@ record Combination(Language language, String library, String title, Server serve
         return chosen().stream().filter(Combination::isPostgres).toList();
     }
 
+    /** {@return the chosen combinations whose library reports the end of its transactions} */
+    static List<Combination> reporting() {
+        return chosen().stream().filter(Combination::keepsLock).toList();
+    }
+
     boolean isPostgres() {
         return server == Server.POSTGRESQL;
     }

@@ -50,8 +50,9 @@ final class GuardDriver implements AutoCloseable {
      *
      * @param error empty, {@code Failed}, the name of an error of the client, or {@code Other}
      * @param token and {@code newest} are the fields of a stale token
+     * @param tokens what the steps {@link Steps#REPORT_TOKEN} have reported
      */
-    record Ending(String error, String message, String token, String newest) {}
+    record Ending(String error, String message, String token, String newest, List<Long> tokens) {}
 
     /** A running program. */
     final class Run {
@@ -80,7 +81,11 @@ final class GuardDriver implements AutoCloseable {
                     end.path("error").asText(),
                     end.path("message").asText(),
                     end.path("token").asText(),
-                    end.path("newest").asText());
+                    end.path("newest").asText(),
+                    end.path("tokens")
+                            .valueStream()
+                            .map(it -> Long.valueOf(it.asText()))
+                            .toList());
         }
 
         /** Waits for the end, which must have this error. */

@@ -20,83 +20,13 @@ import io.holdfast.acceptance.guards.Combination.Language;
 import io.holdfast.acceptance.guards.Combination.Server;
 import io.holdfast.acceptance.guards.GuardDriver.Ending;
 import io.holdfast.acceptance.guards.GuardDriver.Run;
-import java.lang.annotation.Retention;
-import java.lang.annotation.RetentionPolicy;
-import java.nio.file.Path;
-import java.sql.SQLException;
-import java.time.Duration;
 import java.util.ArrayList;
-import java.util.EnumMap;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.Callable;
-import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * The rules of a guard. Each {@link Combination} of language, library and database must keep all of them. Without
- * {@code -Dholdfast.nightly=true} or {@code -Dguards.only=.}, only some combinations run.
- */
-class GuardScenariosIT {
-    /** As after a restore; a floating-point number would not tell it from its neighbours. */
-    private static final long TOKEN = (1L << 60) + 5;
-
-    private static final Map<Language, GuardDriver> DRIVERS = new EnumMap<>(Language.class);
-    private static GuardServers servers;
-
-    @Retention(RetentionPolicy.RUNTIME)
-    @ParameterizedTest(name = "{0}")
-    @MethodSource("io.holdfast.acceptance.guards.Combination#chosen")
-    @interface ForEachGuard {}
-
-    @Retention(RetentionPolicy.RUNTIME)
-    @ParameterizedTest(name = "{0}", allowZeroInvocations = true)
-    @MethodSource("io.holdfast.acceptance.guards.Combination#withPostgres")
-    @interface ForEachFencedTransaction {}
-
-    @BeforeAll
-    static void start(@TempDir Path folder) throws Exception {
-        servers = new GuardServers(folder);
-    }
-
-    @AfterAll
-    static void stop() throws SQLException {
-        DRIVERS.values().forEach(GuardDriver::close);
-        servers.close();
-    }
-
-    private static Run run(Combination guard, Object... steps) {
-        return DRIVERS.computeIfAbsent(guard.language(), it -> new GuardDriver(it, servers))
-                .start(guard, steps);
-    }
-
-    private static int newAccount(Combination guard) {
-        return servers.newAccount(guard.server());
-    }
-
-    private static long change(Combination guard, int account) {
-        return servers.change(guard.server(), account);
-    }
-
-    /** {@return a new name for locks and resources, which is also a prefix for entries of the ledger} */
-    private static String newName(Combination guard) {
-        return "name-" + newAccount(guard) + "/";
-    }
-
-    private static void await(Callable<Boolean> condition) {
-        Awaitility.await()
-                .atMost(Duration.ofMinutes(1))
-                .pollDelay(Duration.ZERO)
-                .pollInterval(Duration.ofMillis(10))
-                .until(condition);
-    }
-
+/** The rules of a guard. Each {@link Combination} of language, library and database must keep all of them. */
+class GuardScenariosIT extends GuardScenarios {
     @ForEachGuard
     void an_older_token_is_refused_and_the_error_states_only_what_the_guard_knows(Combination guard) {
         int account = newAccount(guard);
@@ -277,89 +207,6 @@ class GuardScenariosIT {
         updates.forEach(it -> assertThat(it.ends("Other").message()).contains("lock timeout"));
         transactions.forEach(it -> assertThat(it.ends("Other").message()).containsPattern("pid \\d+"));
         frozen.forEach(it -> it.proceed().succeeds());
-    }
-
-    @ForEachGuard
-    void a_lock_lasts_until_the_commit_or_the_client_warns(Combination guard) {
-        int account = newAccount(guard);
-        String name = newName(guard);
-        // A client warns once, so this scenario needs a new process.
-        try (GuardDriver driver = new GuardDriver(guard.language(), servers)) {
-            driver.start(guard, lock(name, transaction(add(account, 1))), lock(name, add(account, 1)))
-                    .succeeds();
-            assertThat(driver.warnings).isEmpty();
-
-            Run early = driver.start(guard, transaction(lock(name, add(account, 1)), PAUSE))
-                    .awaitPause();
-
-            assertThat(servers.isLocked(name)).isEqualTo(guard.keepsLock());
-            if (!guard.keepsLock()) {
-                await(() -> !driver.warnings.isEmpty());
-            }
-            early.proceed().succeeds();
-            await(() -> !servers.isLocked(name));
-            assertThat(driver.warnings).hasSize(guard.keepsLock() ? 0 : 1);
-            assertThat(change(guard, account)).isEqualTo(3);
-        }
-    }
-
-    @ForEachGuard
-    void a_lock_also_lasts_until_the_commit_of_a_row_that_the_guard_has_not_found(Combination guard) {
-        String name = newName(guard);
-        // A client warns once, so this scenario needs a new process.
-        try (GuardDriver driver = new GuardDriver(guard.language(), servers)) {
-            Run creating = driver.start(guard, transaction(lock(name, ignoringErrors(claim(-1)), record(name)), PAUSE))
-                    .awaitPause();
-
-            assertThat(servers.isLocked(name)).isEqualTo(guard.keepsLock());
-            await(() -> driver.warnings.size() == (guard.keepsLock() ? 0 : 1));
-            creating.proceed().succeeds();
-            await(() -> !servers.isLocked(name));
-            assertThat(servers.ledger(guard.server(), name)).containsExactly(name);
-        }
-    }
-
-    @ForEachGuard
-    void a_rollback_frees_a_lock_that_has_waited_for_the_commit(Combination guard) {
-        String name = newName(guard);
-        Object write = guard.isPostgres() ? fenced(name, record(name)) : add(newAccount(guard), 1);
-
-        Run failing = run(guard, transaction(lock(name, write), PAUSE, FAIL)).awaitPause();
-
-        assertThat(servers.isLocked(name)).isEqualTo(guard.keepsLock());
-        failing.proceed().ends("Failed");
-        await(() -> !servers.isLocked(name));
-    }
-
-    @Test
-    void a_transaction_can_take_the_same_lock_twice() {
-        List<Runnable> checks = new ArrayList<>();
-        for (Combination guard : Combination.chosen()) {
-            int account = newAccount(guard);
-            Object block = lock(newName(guard), addWhere("id", account, 1, true));
-            Run twice = run(guard, transaction(block, block));
-            checks.add(twice::succeeds);
-            checks.add(() -> assertThat(change(guard, account)).isEqualTo(2));
-        }
-
-        checks.forEach(Runnable::run);
-    }
-
-    @Test
-    void locks_that_wait_for_two_commits_do_not_deadlock() {
-        List<Run> runs = new ArrayList<>();
-        for (Combination guard : Combination.chosen()) {
-            String name = newName(guard);
-            for (List<String> order : List.of(List.of("a", "b"), List.of("b", "a"))) {
-                Object first = lock(List.of(name + order.get(0)), Duration.ofSeconds(8), claim(newAccount(guard)));
-                runs.add(run(guard, transaction(first, PAUSE, lock(name + order.get(1))))
-                        .awaitPause());
-            }
-        }
-
-        runs.forEach(Run::proceed);
-
-        runs.forEach(Run::succeeds);
     }
 
     @Test

@@ -10,6 +10,7 @@ import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RealCluster;
 import io.holdfast.jepsen.resource.TestDatabase;
 import io.holdfast.v1.GetLockRequest;
+import io.holdfast.v1.GetLockResponse;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -27,25 +28,31 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
-/** A node, PostgreSQL and MariaDB. Both databases have accounts with the setup of the manual, and a ledger. */
+/** Nodes, PostgreSQL and MariaDB. Both databases have accounts with the setup of the manual, and a ledger. */
 final class GuardServers implements AutoCloseable {
     static final Path MANUAL = Path.of("../docs/developers/guards.md");
     static final long FIRST_BALANCE = 1_000;
 
     private final RealCluster cluster;
-    private final NodeProcess node;
+
     private final TestDatabase postgres;
     private final MariaDb maria;
     private final Map<Server, Connection> connections = new EnumMap<>(Server.class);
     private final AtomicInteger lastAccount = new AtomicInteger();
 
     GuardServers(Path folder) throws IOException, InterruptedException, SQLException {
+        this(folder, 1);
+    }
+
+    GuardServers(Path folder, int nodes) throws IOException, InterruptedException, SQLException {
         if (Combination.chosen().stream().anyMatch(it -> it.language() == Language.NODE)) {
             var unused = run("npm", "run", "--silent", "--prefix", GuardDriver.INTEGRATIONS + "/node", "build");
         }
-        cluster = RealCluster.start(folder.resolve("node"), 1, ClassArchive.quickJava(), RealCluster.WITH_HTTP_PORT);
-        node = cluster.leader();
+        cluster =
+                RealCluster.start(folder.resolve("node"), nodes, ClassArchive.quickJava(), RealCluster.WITH_HTTP_PORT);
+
         postgres = new TestDatabase(500);
         maria = new MariaDb(Files.createDirectory(folder.resolve("maria")));
         connections.put(Server.POSTGRESQL, DriverManager.getConnection(postgres.address()));
@@ -74,7 +81,9 @@ final class GuardServers implements AutoCloseable {
         Map<String, String> variables = program.environment();
         variables.keySet().removeIf(name -> name.startsWith("HOLDFAST_"));
         variables.put("HOLDFAST_ENDPOINTS", cluster.endpoints());
-        variables.put("HOLDFAST_HTTP_ENDPOINTS", node.httpAddress());
+        variables.put(
+                "HOLDFAST_HTTP_ENDPOINTS",
+                cluster.nodes().stream().map(NodeProcess::httpAddress).collect(Collectors.joining(",")));
         variables.put("DATABASE_URL", url(Server.POSTGRESQL));
         variables.put("MYSQL_URL", url(Server.MARIADB));
         variables.put("PYTHONPATH", GuardDriver.INTEGRATIONS + "/python/src");
@@ -144,10 +153,26 @@ final class GuardServers implements AutoCloseable {
     }
 
     boolean isLocked(String name) {
-        return node.wire()
+        return look(name).hasLock();
+    }
+
+    int waiters(String name) {
+        return look(name).getLock().getWaiterCount();
+    }
+
+    private GetLockResponse look(String name) {
+        return cluster.leader()
+                .wire()
                 .locks(Duration.ofMinutes(1))
-                .getLock(GetLockRequest.newBuilder().setName(name).build())
-                .hasLock();
+                .getLock(GetLockRequest.newBuilder().setName(name).build());
+    }
+
+    /** Kills the leader, and starts it again when there is a new one. */
+    void killLeader() {
+        NodeProcess leader = cluster.leader();
+        leader.kill();
+        var unused = cluster.leader();
+        leader.start();
     }
 
     long number(Server server, String sql) {

@@ -17,6 +17,12 @@ final class Steps {
     /** Releases the hold, which later guards still get. */
     static final Object RELEASE = List.of("release");
 
+    /** Throws {@code LockLost} unless the hold is held. */
+    static final Object CHECK = List.of("check");
+
+    /** Adds the token of the hold to {@link GuardDriver.Ending#tokens}. */
+    static final Object REPORT_TOKEN = List.of("report-token");
+
     private Steps() {}
 
     /** {@return a block with a lock whose TTL is so long that only a release frees it} */
@@ -26,6 +32,16 @@ final class Steps {
 
     static Object lock(List<String> names, Duration ttl, Object... body) {
         return List.of("lock", names, ttl.toMillis(), List.of(body));
+    }
+
+    /** {@return a block whose lock lasts until the end of the transaction that a guard would use there} */
+    static Object lockUntilEnd(String name, Object... body) {
+        return lockUntilEnd(List.of(name), Duration.ofMinutes(10), Duration.ZERO, body);
+    }
+
+    /** As the other form. A {@code maxHold} of zero sets no limit. */
+    static Object lockUntilEnd(List<String> names, Duration ttl, Duration maxHold, Object... body) {
+        return List.of("lock-until", names, ttl.toMillis(), maxHold.toMillis(), List.of(body));
     }
 
     static Object token(long token, Object... body) {
@@ -40,6 +56,11 @@ final class Steps {
     /** {@return a transaction of the guard for PostgreSQL} */
     static Object fenced(String resource, Object... body) {
         return List.of("fenced", resource, List.of(body));
+    }
+
+    /** {@return a transaction of the guard that is told whether to commit} */
+    static Object fencedWithCommit(String resource, boolean commits, Object... body) {
+        return List.of("fenced-commit", resource, commits, List.of(body));
     }
 
     /** {@return a block whose guards get a home-made object that passes statements on to the pool} */

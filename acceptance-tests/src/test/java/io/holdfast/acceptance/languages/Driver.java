@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
@@ -127,8 +128,12 @@ final class Driver implements AutoCloseable {
     }
 
     String answer() {
+        return answer(Duration.ofMinutes(2));
+    }
+
+    String answer(Duration limit) {
         try {
-            String answer = answers.poll(2, TimeUnit.MINUTES);
+            String answer = answers.poll(limit.toSeconds(), TimeUnit.SECONDS);
             assertThat(answer).as("the answer of %s to '%s'", kind, lastCommand).isNotNull();
             return answer;
         } catch (InterruptedException e) {

@@ -1,0 +1,121 @@
+package io.holdfast.acceptance.languages;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.holdfast.acceptance.languages.Driver.Kind;
+import io.holdfast.client.HeldLock;
+import io.holdfast.client.HoldfastClient;
+import io.holdfast.client.LockRequest;
+import io.holdfast.jepsen.process.ClassArchive;
+import io.holdfast.jepsen.process.NodeProcess;
+import io.holdfast.jepsen.process.RealCluster;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Each client keeps I10 and I11 while a crowd of virtual threads, threads, tasks or promises calls it.
+ *
+ * <p>A {@link Driver} has these commands for it. {@code rush} starts callers, each of which tries its own free lock and
+ * keeps it. {@code rush-end} waits for them, and answers how many got their lock, and how many of these have lost it.
+ * {@code on-loss} creates a file when the loss of a lock is reported, and {@code hang-on-loss} adds a listener that
+ * never returns.
+ *
+ * <p>{@code -Dcrowd.callers} sets the size of the crowd, which is 100,000 in a nightly run. {@code -Dcrowd.only}
+ * chooses clients with a regular expression.
+ */
+class ClientCrowdIT {
+    private static final int CALLERS =
+            Integer.getInteger("crowd.callers", Boolean.getBoolean("holdfast.nightly") ? 100_000 : 3_000);
+    private static final Duration OLDER_TTL = Duration.ofSeconds(5);
+    private static final Duration LONGEST_RUSH = Duration.ofMinutes(15);
+
+    private static RealCluster cluster;
+
+    @BeforeAll
+    static void start(@TempDir Path folder) throws Exception {
+        Driver.buildForNode();
+        cluster = RealCluster.start(folder, 1, ClassArchive.quickJava(), RealCluster.WITH_HTTP_PORT);
+    }
+
+    @AfterAll
+    static void stop() {
+        cluster.close();
+    }
+
+    static List<Kind> kinds() {
+        Pattern only = Pattern.compile(System.getProperty("crowd.only", ""), Pattern.CASE_INSENSITIVE);
+        return Stream.of(Kind.values())
+                .filter(it -> only.matcher(it.name()).find())
+                .toList();
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void a_crowd_costs_no_lock_and_delays_no_report_of_a_loss(Kind kind, @TempDir Path folder) throws Exception {
+        String http = cluster.nodes().stream().map(NodeProcess::httpAddress).collect(Collectors.joining(","));
+        Map<String, String> settings =
+                Map.of("HOLDFAST_ENDPOINTS", cluster.endpoints(), "HOLDFAST_HTTP_ENDPOINTS", http, "TIMEOUT", "900");
+        try (Driver driver = new Driver(kind, settings)) {
+            assertThat(driver.call("lock older* ttl=" + OLDER_TTL.toSeconds())).matches("\\d+");
+
+            no_lock_is_lost_beside_a_crowd(driver);
+            a_loss_is_reported_before_the_next_grant(driver, folder.resolve("lost"));
+        }
+    }
+
+    private static void no_lock_is_lost_beside_a_crowd(Driver driver) {
+        long start = System.nanoTime();
+        assertThat(driver.call("rush first* " + CALLERS + " ttl=60")).isEqualTo("ok");
+        driver.send("rush-end first*");
+
+        String grantedAndLost = driver.answer(LONGEST_RUSH);
+
+        System.out.printf(
+                "%s: %d callers; granted and lost: %s; %d ms%n",
+                driver, CALLERS, grantedAndLost, (System.nanoTime() - start) / 1_000_000);
+        assertThat(grantedAndLost).isEqualTo(CALLERS + " 0");
+        assertThat(driver.call("held older*")).isEqualTo("true");
+    }
+
+    /** The listener of another lock hangs, and a second crowd waits for the frozen cluster. */
+    private static void a_loss_is_reported_before_the_next_grant(Driver driver, Path lost) throws Exception {
+        assertThat(driver.call("lock hung* ttl=2")).matches("\\d+");
+        assertThat(driver.call("hang-on-loss hung*")).isEqualTo("ok");
+        assertThat(driver.call("on-loss older* " + lost)).isEqualTo("ok");
+        NodeProcess node = cluster.leader();
+        long frozenMillis = System.currentTimeMillis();
+
+        node.pause();
+        try {
+            driver.send("rush second* " + CALLERS + " ttl=60");
+            Thread.sleep(OLDER_TTL.plusSeconds(1));
+        } finally {
+            node.resume();
+        }
+
+        try (HoldfastClient next = HoldfastClient.builder()
+                        .endpoints(List.of(cluster.endpoints()))
+                        .timeout(Duration.ofMinutes(1))
+                        .build();
+                HeldLock lock =
+                        next.locks().hold(LockRequest.of(driver.own("older")).withMaxWait(Duration.ofMinutes(1)))) {
+            assertThat(lost)
+                    .as("the report of the loss, at token %d", lock.token())
+                    .exists();
+        }
+        System.out.printf(
+                "%s: the loss was reported %d ms after the freeze, with a TTL of %d ms%n",
+                driver, Files.getLastModifiedTime(lost).toMillis() - frozenMillis, OLDER_TTL.toMillis());
+    }
+}
