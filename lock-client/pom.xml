@@ -106,7 +106,7 @@
             <id>lint-main</id>
             <configuration>
               <compilerArgs combine.children="append">
-                <arg>-Xdoclint/package:-io.holdfast.client.internal.*</arg>
+                <arg>-Xdoclint/package:-io.holdfast.client.internal.*,-io.holdfast.guard.internal</arg>
               </compilerArgs>
             </configuration>
           </execution>
@@ -116,7 +116,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-javadoc-plugin</artifactId>
         <configuration>
-          <excludePackageNames>io.holdfast.client.internal.*</excludePackageNames>
+          <excludePackageNames>io.holdfast.client.internal.*:io.holdfast.guard.internal</excludePackageNames>
         </configuration>
       </plugin>
       <plugin>

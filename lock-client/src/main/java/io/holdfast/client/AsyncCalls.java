@@ -2,11 +2,9 @@ package io.holdfast.client;
 
 import com.google.errorprone.annotations.CheckReturnValue;
 import io.holdfast.client.internal.acquire.LockAcquirer;
-import io.holdfast.client.internal.lease.KeptLock;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
 import java.util.concurrent.FutureTask;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -26,15 +24,6 @@ public final class AsyncCalls {
     AsyncCalls(HoldfastClient client, Executor executor) {
         this.client = client;
         this.executor = executor;
-    }
-
-    /** Creates the default threads. They start on demand, end when they are idle, and do not keep the process alive. */
-    static Executor threads() {
-        return Executors.newCachedThreadPool(task -> {
-            Thread thread = new Thread(task, "holdfast-calls");
-            thread.setDaemon(true);
-            return thread;
-        });
     }
 
     /**
@@ -92,7 +81,7 @@ public final class AsyncCalls {
     /** Runs a call in another thread. If the future was cancelled meanwhile, {@code undo} gets the result. */
     private <R, T> CompletableFuture<T> call(Callable<R> call, Function<R, T> convert, Consumer<R> undo) {
         Call<T> future = new Call<>();
-        Callable<R> forCaller = KeptLock.onBehalfOfThisThread(call);
+        Callable<R> forCaller = TransactionLocks.onBehalfOfThisThread(call);
         FutureTask<Void> task = new FutureTask<>(() -> {
             try {
                 R result = forCaller.call();

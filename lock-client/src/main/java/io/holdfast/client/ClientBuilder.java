@@ -6,6 +6,7 @@ import io.holdfast.client.internal.connect.Channels;
 import io.holdfast.client.internal.connect.Namespace;
 import io.holdfast.client.internal.connect.Router;
 import io.holdfast.client.internal.connect.TokenFile;
+import io.holdfast.client.internal.lease.Reports;
 import io.holdfast.client.internal.protocol.RequestFields;
 import io.holdfast.client.spi.Agenda;
 import io.holdfast.client.spi.ClientClock;
@@ -22,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import java.util.function.Supplier;
 import org.slf4j.LoggerFactory;
 
@@ -90,7 +92,7 @@ public final class ClientBuilder {
 
     /**
      * Sets the threads for listeners and asynchronous calls. Each asynchronous call that waits for a lock uses one
-     * thread.
+     * thread. If all of them are busy, a listener waits, but {@link HeldLock#lostFuture} and interrupts do not.
      *
      * @param threads shut it down after the client; by default, the client has its own threads
      * @return this
@@ -218,21 +220,32 @@ public final class ClientBuilder {
             LoggerFactory.getLogger(ClientBuilder.class)
                     .warn("The access token is sent to {} without encryption; set the authority for TLS", endpoints);
         }
-        Executor threads = executor.orElseGet(AsyncCalls::threads);
+        Executor threads = executor.orElseGet(() -> daemonThreads("holdfast-calls"));
+        Executor own = ports.map(ClientPorts::listeners).orElseGet(() -> daemonThreads("holdfast-reports"));
         ClientPorts used = ports.orElseGet(() -> new ClientPorts(
                 ClientClock.SYSTEM,
                 Agenda.thread(),
                 new Channels(
                         tls.map(ClientTls::credentials).orElseGet(InsecureChannelCredentials::create), accessToken),
-                threads));
+                executor.orElse(own)));
         Endpoints connections =
                 namespace.isEmpty() ? used.endpoints() : new Namespace(namespace).apply(used.endpoints());
         return new HoldfastClient(
                 new Router(endpoints, connections, used.clock(), timeout.orElse(DEFAULT_TIMEOUT), timeout.isPresent()),
                 used,
                 threads,
+                new Reports(own, used.listeners()),
                 drift,
                 observers.isEmpty() ? ClientObserver.NONE : new ObserverGroup(List.copyOf(observers)));
+    }
+
+    /** The threads start on demand, end when they are idle, and do not keep the process alive. */
+    static Executor daemonThreads(String name) {
+        return Executors.newCachedThreadPool(task -> {
+            Thread thread = new Thread(task, name);
+            thread.setDaemon(true);
+            return thread;
+        });
     }
 
     private static void requireEndpoint(String endpoint) {

@@ -22,7 +22,7 @@ public final class Grant implements FencingHold {
     private final LocalLease lease;
     private final UncommittedWrites writes;
 
-    // Set if the application has closed the lock, and the release waits for a transaction.
+    // Set if the application has closed the lock. The release can come later, after a transaction.
     private volatile boolean isClosed;
 
     Grant(Holder hold, LocalHold local, List<LocalHold> set, LocalLease lease) {
@@ -42,6 +42,14 @@ public final class Grant implements FencingHold {
         this.local = local;
         this.set = set;
         this.lease = local.leaseOfGrant(lease);
+    }
+
+    /** {@return the same grants for another block of the application, which can close them independently} */
+    static List<Grant> forNextBlock(List<Grant> grants, UncommittedWrites earlier) {
+        UncommittedWrites writes = earlier.forNextBlock();
+        return grants.stream()
+                .map(it -> new Grant(it.hold, it.local, it.set, it.lease, writes))
+                .toList();
     }
 
     /** Ends the grant because it is about to be released. A late response to a renewal does not change that. */

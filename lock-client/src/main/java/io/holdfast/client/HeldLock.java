@@ -1,7 +1,5 @@
 package io.holdfast.client;
 
-import io.holdfast.client.internal.acquire.Uninterruptibly;
-import io.holdfast.client.internal.lease.KeptLock;
 import io.holdfast.guard.FencingHold;
 import io.holdfast.guard.UncommittedWrites;
 import java.time.Duration;
@@ -9,8 +7,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A lock that is held, or several locks as one. The client renews it until it is closed. Any thread may use and close
@@ -30,28 +26,50 @@ import org.slf4j.LoggerFactory;
  * warning. Only the {@link #token} protects a resource from a late write.
  */
 public final class HeldLock implements AutoCloseable, FencingHold {
-    private static final Logger LOG = LoggerFactory.getLogger(HeldLock.class);
-
+    final RenewedLock lock;
     private final List<Grant> grants;
-    private final KeepAlive keepAlive;
-    private final Uninterruptibly.Call<ReleaseResult> release;
-    private final boolean throwsIfLost;
+    private final TransactionLocks transactions;
+    private final Closing closing;
     private final AtomicBoolean isClosed = new AtomicBoolean();
 
+    /** What {@link #close} does. */
+    private enum Closing {
+        LEAVES,
+        LEAVES_AND_THROWS_LOSS,
+        /** The transaction is the user of the lock. */
+        ONLY_THROWS_LOSS;
+
+        static Closing leaving(boolean throwsIfLost) {
+            return throwsIfLost ? LEAVES_AND_THROWS_LOSS : LEAVES;
+        }
+    }
+
     /**
-     * Creates a lock.
+     * Creates the first user of a lock.
      *
      * @param throwsIfLost whether {@link #close} reports a loss as an exception
      */
-    HeldLock(
-            List<Grant> grants,
-            KeepAlive keepAlive,
-            Uninterruptibly.Call<ReleaseResult> release,
-            boolean throwsIfLost) {
-        this.grants = List.copyOf(grants);
-        this.keepAlive = keepAlive;
-        this.release = release;
-        this.throwsIfLost = throwsIfLost;
+    HeldLock(RenewedLock lock, TransactionLocks transactions, boolean throwsIfLost) {
+        this(lock, lock.grants, transactions, Closing.leaving(throwsIfLost));
+    }
+
+    private HeldLock(RenewedLock lock, List<Grant> grants, TransactionLocks transactions, Closing closing) {
+        this.lock = lock;
+        this.grants = grants;
+        this.transactions = transactions;
+        this.closing = closing;
+    }
+
+    /** {@return a further user of the same lock, which must be closed too} */
+    HeldLock share(boolean throwsIfLost) {
+        lock.join();
+        return new HeldLock(
+                lock, Grant.forNextBlock(grants, grants.get(0).writes()), transactions, Closing.leaving(throwsIfLost));
+    }
+
+    /** {@return an object in the place of this one, whose use of the lock has passed to a transaction} */
+    HeldLock forTransaction() {
+        return new HeldLock(lock, grants, transactions, Closing.ONLY_THROWS_LOSS);
     }
 
     /** {@return the grant of each lock, at least one; all have the same lease and token} */
@@ -102,11 +120,8 @@ public final class HeldLock implements AutoCloseable, FencingHold {
      */
     @Override
     public void check() {
-        keepAlive.loss().ifPresent(lost -> {
-            throw new HoldfastException.LeaseLost(lost);
-        });
         if (!isHeld()) {
-            throw lost(Loss.NOT_RENEWED, "it was closed, its deadline has passed, or this machine was suspended");
+            throw lock.loss();
         }
     }
 
@@ -117,17 +132,17 @@ public final class HeldLock implements AutoCloseable, FencingHold {
      */
     public void progress() {
         check();
-        keepAlive.progress();
+        lock.keepAlive.progress();
     }
 
     /** {@return a new future that completes when the lock is lost; see {@link KeepAlive#lostFuture}} */
     public CompletableFuture<HoldfastException.LeaseLost> lostFuture() {
-        return keepAlive.lostFuture();
+        return lock.keepAlive.lostFuture();
     }
 
     /** {@return a new future that completes when the lock is being revoked; see {@link KeepAlive#noticeFuture}} */
     public CompletableFuture<Notice> noticeFuture() {
-        return keepAlive.noticeFuture();
+        return lock.keepAlive.noticeFuture();
     }
 
     @Override
@@ -138,9 +153,10 @@ public final class HeldLock implements AutoCloseable, FencingHold {
     /**
      * Releases the lock. An interrupt does not stop this, and a second call does nothing.
      *
-     * <p>If a guard was given this lock and has written in a transaction of Spring that is still open, the lock ends
-     * for the application now, but the client renews it until that transaction ends. If it is a transaction of plain
-     * JDBC or JPA, the client releases the lock and logs a warning.
+     * <p>A lock from {@link Locks#holdForTransaction} is not released here, but when its transaction ends. If a guard
+     * was given another lock, and has written in a transaction of Spring that is still open, the lock ends for the
+     * application now, but the client renews it until that transaction ends, for 30 s at most. If it is a transaction
+     * of plain JDBC or JPA, the client releases the lock and logs a warning.
      *
      * <p>If no node answers, the client logs a warning, and the lock becomes free when its lease expires. That is not
      * an error, because the work is done.
@@ -151,66 +167,19 @@ public final class HeldLock implements AutoCloseable, FencingHold {
      */
     @Override
     public void close() {
+        if (closing == Closing.ONLY_THROWS_LOSS) {
+            if (lock.users() > 0) {
+                lock.requireProtection();
+            }
+            return;
+        }
         if (!isClosed.compareAndSet(false, true)) {
             return;
         }
-        UncommittedWrites writes = grants.get(0).writes();
-        if (isHeld()) {
-            if (!writes.reportingThreads().isEmpty()) {
-                grants.forEach(Grant::close);
-                keepAlive.stopInterrupts();
-                KeptLock.keep(grants.get(0).set(), writes, () -> end(false));
-                return;
-            }
-            KeptLock.warnIfUncommitted(grants.get(0).name(), writes);
+        boolean mayKeep = isHeld() && lock.users() == 1;
+        grants.forEach(Grant::close);
+        if (!mayKeep || !transactions.keep(lock, grants.get(0).writes())) {
+            lock.leave(closing == Closing.LEAVES_AND_THROWS_LOSS);
         }
-        end(throwsIfLost);
-    }
-
-    private void end(boolean throwsLoss) {
-        keepAlive.close();
-        // Closing the client frees no lock. So the work was protected if it has ended before the deadline.
-        boolean isOnlyUnrenewed = keepAlive.isEndedByClient()
-                && !remaining().isZero()
-                && grants.get(0).lease().isValid();
-        boolean wasHeld = grants.stream().allMatch(Grant::isValid) || isOnlyUnrenewed;
-        grants.forEach(Grant::end); // before the request is sent: from then on, another client can get the lock
-        boolean isReleased = release(wasHeld);
-        Optional<HoldfastException.LeaseLost> lost = isOnlyUnrenewed ? Optional.empty() : keepAlive.loss();
-        if (lost.isEmpty() && !isReleased) {
-            lost = Optional.of(
-                    wasHeld
-                            ? lost(Loss.NOT_HELD, "the lease has ended in the cluster")
-                            : lost(Loss.NOT_RENEWED, "its deadline had passed"));
-            LOG.warn("{}", lost.get().getMessage()); // an earlier loss was logged when it happened
-        }
-        if (lost.isPresent() && throwsLoss) {
-            throw new HoldfastException.LeaseLost(lost.get());
-        }
-    }
-
-    /** {@return whether the lock was held until now, as far as is known} */
-    private boolean release(boolean wasHeld) {
-        if (keepAlive.loss().isPresent() && grants.get(0).lease().remaining().isZero()) {
-            return false;
-        }
-        String name = grants.get(0).name();
-        try {
-            // If the cluster still has this hold, no other client had the lock meanwhile, even after the deadline.
-            return Uninterruptibly.run(release) instanceof ReleaseResult.Released;
-        } catch (HoldfastException.ClientClosed e) {
-            LOG.warn(
-                    "{} is not released, because the client was closed first: it stays locked until its lease expires"
-                            + " in {} ms. Close locks before the client",
-                    name,
-                    remaining().toMillis());
-        } catch (HoldfastException e) {
-            LOG.warn("{} is not released: it stays locked until its lease expires. {}", name, e.getMessage());
-        }
-        return wasHeld;
-    }
-
-    private HoldfastException.LeaseLost lost(Loss reason, String why) {
-        return new HoldfastException.LeaseLost(grants.get(0).name(), token(), reason, why);
     }
 }

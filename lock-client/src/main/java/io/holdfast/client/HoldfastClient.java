@@ -7,8 +7,8 @@ import io.holdfast.client.internal.admin.ClusterSurvey;
 import io.holdfast.client.internal.connect.RequestTags;
 import io.holdfast.client.internal.connect.Router;
 import io.holdfast.client.internal.lease.HoldRegistry;
-import io.holdfast.client.internal.lease.KeptLock;
 import io.holdfast.client.internal.lease.LeaseStream;
+import io.holdfast.client.internal.lease.Reports;
 import io.holdfast.client.internal.lease.Watchdog;
 import io.holdfast.client.internal.protocol.ResponseReader;
 import io.holdfast.client.spi.ClientClock;
@@ -57,9 +57,16 @@ public final class HoldfastClient implements AutoCloseable {
     private final Sessions sessions;
     private final Executor executor;
     private final Watchdog watchdog;
+    private final TransactionLocks transactions;
     private final Locks locks;
 
-    HoldfastClient(Router router, ClientPorts ports, Executor executor, double drift, ClientObserver observer) {
+    HoldfastClient(
+            Router router,
+            ClientPorts ports,
+            Executor executor,
+            Reports reports,
+            double drift,
+            ClientObserver observer) {
         this.router = router;
         this.clock = ports.clock();
         this.executor = executor;
@@ -73,12 +80,13 @@ public final class HoldfastClient implements AutoCloseable {
         this.watchdog = new Watchdog(
                 clock,
                 ports.agenda(),
-                ports.listeners(),
-                LeaseStream.forAll(router, clock, ports.agenda(), observer),
+                reports,
+                LeaseStream.forAll(router, clock, ports.agenda(), observer, reports),
                 observer,
                 registry);
         this.sessions = new Sessions(router, clock, drift, watchdog);
-        this.locks = new Locks(this, watchdog);
+        this.transactions = new TransactionLocks(watchdog);
+        this.locks = new Locks(this, watchdog, transactions);
     }
 
     /**
@@ -198,6 +206,7 @@ public final class HoldfastClient implements AutoCloseable {
     /** Acquires a lock, with a result that can be undone. */
     LockAcquirer.Result send(LockRequest request, Duration search, Consumer<Holder> waiting)
             throws InterruptedException {
+        transactions.releaseBefore(Locks.wantsOf(request));
         return acquirer.acquire(request, atMostTimeout(search), waiting);
     }
 
@@ -243,6 +252,7 @@ public final class HoldfastClient implements AutoCloseable {
     /** Acquires several locks, with a result that can be undone. */
     LockAcquirer.Result sendAll(LockSetRequest request, Duration search, Consumer<Holder> waiting)
             throws InterruptedException {
+        transactions.releaseBefore(request.wants());
         return acquirer.acquireAll(request, atMostTimeout(search), waiting);
     }
 
@@ -274,7 +284,7 @@ public final class HoldfastClient implements AutoCloseable {
      * @throws InterruptedException if the thread is interrupted; the lock becomes free when its lease expires
      */
     public ReleaseResult release(Grant grant) throws InterruptedException {
-        KeptLock.warnIfUncommitted(grant.name(), grant.writes());
+        transactions.warnIfUncommitted(grant.name(), grant.writes());
         grant.end(); // before the request is sent: from then on, another client can get the lock
         return release(grant.name(), grant.owner(), OptionalLong.of(grant.token()));
     }

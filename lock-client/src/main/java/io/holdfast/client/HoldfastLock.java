@@ -1,21 +1,18 @@
 package io.holdfast.client;
 
 import com.google.errorprone.annotations.CheckReturnValue;
+import io.holdfast.client.ThreadHolds.Hold;
 import io.holdfast.client.internal.acquire.Uninterruptibly;
 import io.holdfast.client.spi.ClientClock;
 import io.holdfast.guard.FencingHold;
 import io.holdfast.guard.UncommittedWrites;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.Lock;
-import java.util.stream.Collectors;
 
 /**
  * A lock, or several locks as one, as a {@link Lock}: reentrant for each thread, fair, and renewed while it is held.
@@ -26,8 +23,8 @@ import java.util.stream.Collectors;
  *
  * <p>There are two differences to the locks of the JDK. Methods that lock throw {@link HoldfastException.Unavailable}
  * if no leader answers in time. {@link #unlock} throws {@link HoldfastException.LeaseLost} if the lock was lost; the
- * thread can lock it again afterwards. A thread that is interrupted in {@link #lock} keeps waiting, but at the end of
- * the queue.
+ * thread can lock it again afterwards. It can also skip {@code unlock} if a method of this lock has reported the loss.
+ * A thread that is interrupted in {@link #lock} keeps waiting, but at the end of the queue.
  */
 public final class HoldfastLock implements Lock, FencingHold {
     private final ThreadHolds holds;
@@ -41,60 +38,6 @@ public final class HoldfastLock implements Lock, FencingHold {
         HeldLock acquire(Duration maxWait) throws InterruptedException;
     }
 
-    /** The locks that the threads of a client hold. Thread safe. */
-    static final class ThreadHolds {
-        private final Map<Key, Hold> holds = new ConcurrentHashMap<>();
-
-        private record Key(String name, Thread thread) {}
-
-        void put(Hold hold) {
-            Thread thread = Thread.currentThread();
-            hold.names.forEach(name -> holds.put(new Key(name, thread), hold));
-            // A thread that has ended does not unlock. The renewal notices that.
-            var unused = hold.lock.lostFuture().thenAccept(lost -> {
-                if (lost.reason() == Loss.HOLDER_DIED) {
-                    remove(hold, thread);
-                }
-            });
-        }
-
-        void remove(Hold hold, Thread thread) {
-            hold.names.forEach(name -> holds.remove(new Key(name, thread), hold));
-        }
-
-        /** {@return what the current thread holds with this name} */
-        Optional<Hold> get(String name) {
-            return Optional.ofNullable(holds.get(new Key(name, Thread.currentThread())));
-        }
-    }
-
-    /** A lock that one thread holds, and how often the thread has entered it. */
-    private static final class Hold {
-        final HeldLock lock;
-        final List<String> names;
-        final boolean isShared;
-        int exclusive;
-        int shared;
-
-        Hold(HeldLock lock, List<String> names, boolean isShared) {
-            this.lock = lock;
-            this.names = names;
-            this.isShared = isShared;
-        }
-
-        int count(boolean ofShared) {
-            return ofShared ? shared : exclusive;
-        }
-
-        void add(boolean toShared, int change) {
-            if (toShared) {
-                shared += change;
-            } else {
-                exclusive += change;
-            }
-        }
-    }
-
     HoldfastLock(ThreadHolds holds, ClientClock clock, List<String> names, boolean isShared, Acquire acquire) {
         this.holds = holds;
         this.clock = clock;
@@ -106,8 +49,8 @@ public final class HoldfastLock implements Lock, FencingHold {
     /**
      * Waits until the current thread holds the lock.
      *
-     * @throws HoldfastException.LeaseLost if the thread already holds the lock and has lost it, because its next steps
-     *     would not be protected
+     * @throws HoldfastException.LeaseLost if the thread has entered the lock and lost it, and no method of this lock
+     *     has told it so, because its earlier steps were not protected. The next call takes the lock again
      * @throws HoldfastException.NotAcquired if the thread would wait for itself, or the name is a semaphore
      * @throws HoldfastException.Unavailable if no leader answers in time
      */
@@ -157,10 +100,10 @@ public final class HoldfastLock implements Lock, FencingHold {
         }
         hold.add(isShared, -1);
         if (hold.exclusive + hold.shared > 0) {
-            hold.lock.check();
+            hold.check();
         } else {
-            holds.remove(hold, Thread.currentThread());
-            hold.lock.close();
+            holds.remove(hold);
+            hold.close();
         }
     }
 
@@ -189,10 +132,12 @@ public final class HoldfastLock implements Lock, FencingHold {
     }
 
     /**
-     * {@return how often the current thread has entered the lock without leaving it; 0 if it does not hold the lock}
+     * Tells whether the current thread has entered the lock, and may still rely on it. Needs no network.
+     *
+     * @return false after a loss. The thread then need not call {@link #unlock}, and can take the lock again
      */
     public boolean isHeldByCurrentThread() {
-        return holdCount() > 0 && mine().lock.isHeld();
+        return holdCount() > 0 && mine().isHeld();
     }
 
     /**
@@ -211,6 +156,7 @@ public final class HoldfastLock implements Lock, FencingHold {
      * @throws HoldfastException.LeaseLost if the lock was lost
      */
     public void progress() {
+        check();
         mine().lock.progress();
     }
 
@@ -222,7 +168,7 @@ public final class HoldfastLock implements Lock, FencingHold {
      */
     @Override
     public void check() {
-        mine().lock.check();
+        mine().check();
     }
 
     @Override
@@ -268,9 +214,7 @@ public final class HoldfastLock implements Lock, FencingHold {
             Duration left = isForever ? maxWait : maxWait.minusNanos(clock.nanoTime() - start);
             try {
                 if (!enterAgain()) {
-                    Hold hold = new Hold(acquire.acquire(left.isNegative() ? Duration.ZERO : left), names, isShared);
-                    hold.add(isShared, 1);
-                    holds.put(hold);
+                    holds.add(acquire.acquire(left.isNegative() ? Duration.ZERO : left), names, isShared);
                 }
                 return true;
             } catch (HoldfastException.NotAcquired no) {
@@ -297,17 +241,13 @@ public final class HoldfastLock implements Lock, FencingHold {
 
     /** Enters the lock again if the current thread holds it. */
     private boolean enterAgain() {
-        Set<Hold> found =
-                names.stream().flatMap(name -> holds.get(name).stream()).collect(Collectors.toSet());
+        List<Hold> found = holds.inTheWay(names);
         if (found.isEmpty()) {
             return false;
         }
-        Hold hold = found.iterator().next();
-        if (found.size() > 1 || !hold.names.equals(names)) {
-            throw waitsForItself();
-        }
-        hold.lock.check();
-        if (hold.isShared && !isShared) {
+        Hold hold = found.get(0);
+        found.forEach(Hold::check);
+        if (found.size() > 1 || !hold.names.equals(names) || (hold.isShared && !isShared)) {
             throw waitsForItself();
         }
         hold.add(isShared, 1);
@@ -320,7 +260,7 @@ public final class HoldfastLock implements Lock, FencingHold {
     }
 
     private Optional<Hold> found() {
-        return holds.get(names.get(0)).filter(it -> it.names.equals(names));
+        return holds.find(names);
     }
 
     private Hold mine() {

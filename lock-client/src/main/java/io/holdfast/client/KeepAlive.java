@@ -4,6 +4,8 @@ import io.holdfast.client.internal.lease.HoldEnd;
 import io.holdfast.client.internal.lease.HoldKeeper;
 import io.holdfast.client.internal.lease.ListenerNotifier;
 import io.holdfast.client.internal.lease.LocalHold;
+import io.holdfast.client.internal.lease.Reports;
+import io.holdfast.client.internal.lease.Signal;
 import io.holdfast.client.internal.lease.Watchdog;
 import io.holdfast.client.spi.ClientClock;
 import java.time.Duration;
@@ -35,11 +37,12 @@ public final class KeepAlive implements AutoCloseable {
     private final RenewalTerms terms;
     private final LeaseListener listener;
     private final ClientObserver observer;
+    private final Reports reports;
     private final ListenerNotifier notifier;
     private final HoldKeeper keeper;
     private final long startNanos;
-    private final CompletableFuture<HoldfastException.LeaseLost> lostFuture = new CompletableFuture<>();
-    private final CompletableFuture<Notice> noticeFuture = new CompletableFuture<>();
+    private final Signal<HoldfastException.LeaseLost> lostSignal;
+    private final Signal<Notice> noticeSignal;
     private final AtomicBoolean hasNotice = new AtomicBoolean();
 
     // When the application last reported progress. Written by any thread.
@@ -61,7 +64,10 @@ public final class KeepAlive implements AutoCloseable {
                 terms.interruptsHolder() && terms.holder().isEmpty() ? terms.withHolder(Thread.currentThread()) : terms;
         this.listener = listener;
         this.observer = watchdog.observer();
-        this.notifier = new ListenerNotifier(grant.name(), watchdog.listeners());
+        this.reports = watchdog.reports();
+        this.notifier = reports.notifier(grant.name());
+        this.lostSignal = reports.signal();
+        this.noticeSignal = reports.signal();
         this.startNanos = clock.nanoTime();
         this.progressNanos = startNanos;
         this.keeper = new HoldKeeper(watchdog, grant.local(), grant.set(), needsAll, grant.lease(), new KeeperEvents());
@@ -94,13 +100,14 @@ public final class KeepAlive implements AutoCloseable {
     }
 
     /**
-     * Returns a future that completes when the lock is lost, at the deadline at the latest.
+     * Returns a future that completes when the lock is lost, at the deadline at the latest. It waits for no listener,
+     * and does not use the executor of {@link ClientBuilder#executor}.
      *
      * @return a new future, which never fails. If the lock is not lost before this is closed, the future never
      *     completes
      */
     public CompletableFuture<HoldfastException.LeaseLost> lostFuture() {
-        return lostFuture.copy();
+        return lostSignal.newFuture();
     }
 
     /**
@@ -109,7 +116,7 @@ public final class KeepAlive implements AutoCloseable {
      * @return a new future, which never fails. It does not complete if the lock ends without a grace period
      */
     public CompletableFuture<Notice> noticeFuture() {
-        return noticeFuture.copy();
+        return noticeSignal.newFuture();
     }
 
     /** {@return how the lock was lost; empty if it is not lost} */
@@ -131,6 +138,11 @@ public final class KeepAlive implements AutoCloseable {
         return keeper.end()
                 .filter(it -> it.kind() == HoldEnd.Kind.CLIENT_CLOSED)
                 .isPresent();
+    }
+
+    /** Ends the lock, because the application was told that it is not held. */
+    void giveUp() {
+        keeper.lose(Loss.NOT_RENEWED, "its deadline has passed, or this machine was suspended");
     }
 
     /** From now on, a loss does not interrupt the holder. */
@@ -175,29 +187,30 @@ public final class KeepAlive implements AutoCloseable {
 
         @Override
         public void renewed() {
-            if (listener != NO_LISTENER) {
-                notifier.submit(() -> listener.renewed(grant));
-            }
+            tell(() -> listener.renewed(grant));
         }
 
         @Override
         public void revoking(LocalHold hold, Notice notice) {
             if (hasNotice.compareAndSet(false, true)) {
-                notifier.submit(() -> listener.revoking(grant, notice));
-                notifier.submit(() -> noticeFuture.complete(notice));
+                tell(() -> listener.revoking(grant, notice));
+                noticeSignal.report(notice);
             }
         }
 
         @Override
         public void atRisk(Duration remaining, String why) {
-            LOG.debug("Cannot renew {}, {} ms are left: {}", grant.name(), remaining.toMillis(), why);
-            notifier.submit(() -> listener.atRisk(grant, remaining));
+            if (LOG.isDebugEnabled()) {
+                reports.record(() ->
+                        LOG.debug("Cannot renew {}, {} ms are left: {}", grant.name(), remaining.toMillis(), why));
+            }
+            tell(() -> listener.atRisk(grant, remaining));
         }
 
         @Override
         public void ended(HoldEnd end) {
-            reportEnd();
             if (end.kind() == HoldEnd.Kind.RELEASED) {
+                reportEnd();
                 return;
             }
             HoldfastException.LeaseLost lost = lossOf(end);
@@ -207,10 +220,19 @@ public final class KeepAlive implements AutoCloseable {
                     terms.holder().ifPresent(Thread::interrupt);
                 }
             }
-            observer.lost(grant.name(), end.reason());
-            LOG.warn("{}", lost.getMessage());
-            notifier.submit(() -> listener.lost(grant, keeper.describe(end)));
-            notifier.submit(() -> lostFuture.complete(lost));
+            tell(() -> listener.lost(grant, keeper.describe(end)));
+            lostSignal.report(lost);
+            reports.record(() -> {
+                reportEnd();
+                observer.lost(grant.name(), end.reason());
+                LOG.warn("{}", lost.getMessage());
+            });
+        }
+
+        private void tell(Runnable call) {
+            if (listener != NO_LISTENER) {
+                notifier.submit(call);
+            }
         }
     }
 }

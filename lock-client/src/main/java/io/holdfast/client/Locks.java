@@ -6,6 +6,9 @@ import io.holdfast.client.spi.ClientClock;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -24,12 +27,17 @@ public final class Locks {
     /** A busy node can need this time for a response. */
     private static final Duration MIN_SEARCH = Duration.ofSeconds(1);
 
+    private static final long POLL_NANOS = 5_000_000;
+
     private final HoldfastClient client;
     private final ClientClock clock;
     private final Watchdog watchdog;
-    private final HoldfastLock.ThreadHolds holds = new HoldfastLock.ThreadHolds();
+    private final TransactionLocks transactions;
+    private final ThreadHolds holds = new ThreadHolds();
+    private final AtomicInteger releasing = new AtomicInteger();
 
-    Locks(HoldfastClient client, Watchdog watchdog) {
+    Locks(HoldfastClient client, Watchdog watchdog, TransactionLocks transactions) {
+        this.transactions = transactions;
         this.client = client;
         this.clock = watchdog.clock();
         this.watchdog = watchdog;
@@ -201,6 +209,10 @@ public final class Locks {
     private HeldLock hold(LockRequest request, RenewalTerms terms, LeaseListener listener, Duration search)
             throws InterruptedException {
         requireOneShot(request.owner());
+        Optional<HeldLock> own = ownLock(wantsOf(request), request.requestId(), terms, listener, true);
+        if (own.isPresent()) {
+            return own.get();
+        }
         Acquisition result = client.acquire(request, search, holder -> {});
         if (result instanceof Acquisition.NotGranted no) {
             throw new HoldfastException.NotAcquired(request.name(), no);
@@ -219,6 +231,10 @@ public final class Locks {
     HeldLock tryHold(LockRequest request, RenewalTerms terms, LeaseListener listener, boolean throwsIfLost)
             throws InterruptedException {
         requireOneShot(request.owner());
+        Optional<HeldLock> own = ownLock(wantsOf(request), request.requestId(), terms, listener, throwsIfLost);
+        if (own.isPresent()) {
+            return own.get();
+        }
         long start = clock.nanoTime();
         Duration left = request.maxWait();
         boolean isForever = left.compareTo(LockRequest.FOREVER) >= 0;
@@ -261,6 +277,10 @@ public final class Locks {
     private HeldLock holdAll(LockSetRequest request, RenewalTerms terms, LeaseListener listener, Duration search)
             throws InterruptedException {
         requireOneShot(request.owner());
+        Optional<HeldLock> own = ownLock(request.wants(), request.requestId(), terms, listener, true);
+        if (own.isPresent()) {
+            return own.get();
+        }
         LockSetAcquisition result = client.acquireAll(request, search, holder -> {});
         if (result instanceof LockSetAcquisition.NotGranted no) {
             String names =
@@ -270,11 +290,111 @@ public final class Locks {
         return renewed(((LockSetAcquisition.Granted) result).grant().grants(), terms, listener, true);
     }
 
+    /**
+     * Takes a lock until the current transaction of Spring ends, by commit or rollback. Needs no guard.
+     *
+     * <pre>{@code
+     * // in a method with @Transactional
+     * HeldLock lock = client.locks().holdForTransaction(LockRequest.of("accounts/1").withMaxWait(ofSeconds(5)));
+     * }</pre>
+     *
+     * <p>If the transaction or its thread asks again, it gets the same lock at once, with the same token. If the lock
+     * is lost, the commit fails with {@link HoldfastException.LeaseLost}, and Spring rolls back. Only a guard also
+     * refuses a holder that freezes during its commit.
+     *
+     * @param request as in {@link #hold(LockRequest)}
+     * @return the lock. It need not be closed; {@link HeldLock#close} only reports a loss
+     * @throws IllegalStateException if this thread has no transaction of Spring. With plain JDBC or JPA, use
+     *     {@link #hold(LockRequest)}, and commit inside the lock
+     * @throws HoldfastException.NotAcquired if the lock is not available, or if the thread would wait for itself: an
+     *     outer transaction has the lock, or this one has only a part of what the request asks for
+     * @throws HoldfastException if no leader answers in time, or the request is invalid
+     * @throws CancellationException if the thread is interrupted; it stays so. After a checked exception, Spring would
+     *     commit
+     */
+    public HeldLock holdForTransaction(LockRequest request) {
+        return holdForTransaction(request, RenewalTerms.PLAIN);
+    }
+
+    /**
+     * As {@link #holdForTransaction(LockRequest)}, but renews the lock only as long as the terms permit.
+     *
+     * @param request as in {@link #hold(LockRequest)}
+     * @param terms for example a longest hold time. If the thread already holds the lock, its terms do not change
+     * @return the lock
+     */
+    public HeldLock holdForTransaction(LockRequest request, RenewalTerms terms) {
+        return holdForTransaction(wantsOf(request), () -> hold(request, terms));
+    }
+
+    /**
+     * As {@link #holdForTransaction(LockRequest, RenewalTerms)}, for several locks, all or none.
+     *
+     * @param request as in {@link #holdAll}
+     * @param terms until when to renew the locks
+     * @return the locks
+     */
+    public HeldLock holdForTransaction(LockSetRequest request, RenewalTerms terms) {
+        return holdForTransaction(request.wants(), () -> holdAll(request, terms, KeepAlive.NO_LISTENER));
+    }
+
+    private HeldLock holdForTransaction(List<LockSetRequest.Want> wants, TransactionLocks.Taking taking) {
+        try {
+            return transactions.holdForTransaction(wants, () -> {
+                Optional<HeldLock> entered = holds.share(wants);
+                return entered.isPresent() ? entered.get() : taking.take();
+            });
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new CancellationException(
+                    "interrupted while waiting for " + wants.get(0).name());
+        }
+    }
+
+    /**
+     * Waits until the threads of this process have released the locks that this client renews, or have lost them. Call
+     * this before {@link HoldfastClient#close}, which releases nothing.
+     *
+     * @param limit how long to wait
+     * @return false if some locks are still in use
+     * @throws InterruptedException if the thread is interrupted
+     */
+    public boolean awaitReleases(Duration limit) throws InterruptedException {
+        long start = clock.nanoTime();
+        // In this order, because a release counts before its renewal stops.
+        while (watchdog.holds().renewsLocks() || releasing.get() > 0) {
+            if (Duration.ofNanos(clock.nanoTime() - start).compareTo(limit) >= 0) {
+                return false;
+            }
+            clock.sleep(POLL_NANOS);
+        }
+        return true;
+    }
+
+    static List<LockSetRequest.Want> wantsOf(LockRequest request) {
+        return List.of(new LockSetRequest.Want(request.name(), request.terms()));
+    }
+
+    /** {@return the lock that a transaction of the caller's thread has, so that a request would wait for itself} */
+    private Optional<HeldLock> ownLock(
+            List<LockSetRequest.Want> wants,
+            Optional<String> requestId,
+            RenewalTerms terms,
+            LeaseListener listener,
+            boolean throwsIfLost) {
+        // The cluster must see an id of the application, with which another process may repeat the request.
+        return transactions
+                .share(wants, throwsIfLost)
+                .or(() -> requestId.isPresent()
+                        ? Optional.empty()
+                        : transactions.takeBack(wants, grants -> renewed(grants, terms, listener, throwsIfLost)));
+    }
+
     private HeldLock renewed(List<Grant> grants, RenewalTerms terms, LeaseListener listener, boolean throwsIfLost) {
+        KeepAlive keepAlive = KeepAlive.startAsOne(watchdog, grants.get(0), terms, listener);
         return new HeldLock(
-                grants,
-                KeepAlive.startAsOne(watchdog, grants.get(0), terms, listener),
-                () -> client.holds().releaseUninterruptibly(grants),
+                new RenewedLock(grants, keepAlive, () -> client.holds().releaseUninterruptibly(grants), releasing),
+                transactions,
                 throwsIfLost);
     }
 

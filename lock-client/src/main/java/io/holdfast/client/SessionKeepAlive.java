@@ -5,6 +5,7 @@ import io.holdfast.client.internal.lease.HoldKeeper;
 import io.holdfast.client.internal.lease.ListenerNotifier;
 import io.holdfast.client.internal.lease.LocalHold;
 import io.holdfast.client.internal.lease.LocalLease;
+import io.holdfast.client.internal.lease.Reports;
 import io.holdfast.client.internal.lease.Watchdog;
 import java.time.Duration;
 import java.util.List;
@@ -22,12 +23,14 @@ public final class SessionKeepAlive implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SessionKeepAlive.class);
 
     private final String id;
+    private final Reports reports;
     private final HoldKeeper keeper;
 
     private SessionKeepAlive(
             Watchdog watchdog, String id, LocalHold session, LocalLease lease, SessionListener listener) {
         this.id = id;
-        ListenerNotifier notifier = new ListenerNotifier("session " + id, watchdog.listeners());
+        this.reports = watchdog.reports();
+        ListenerNotifier notifier = reports.notifier("session " + id);
         this.keeper =
                 new HoldKeeper(watchdog, session, List.of(session), false, lease, new KeeperEvents(listener, notifier));
     }
@@ -85,7 +88,8 @@ public final class SessionKeepAlive implements AutoCloseable {
 
         @Override
         public void atRisk(Duration remaining, String why) {
-            LOG.debug("Cannot renew session {}, {} ms are left: {}", id, remaining.toMillis(), why);
+            reports.record(
+                    () -> LOG.debug("Cannot renew session {}, {} ms are left: {}", id, remaining.toMillis(), why));
             notifier.submit(() -> listener.atRisk(id, remaining));
         }
 
@@ -97,7 +101,7 @@ public final class SessionKeepAlive implements AutoCloseable {
         @Override
         public void ended(HoldEnd end) {
             String why = keeper.describe(end);
-            LOG.warn("Session {} is lost: {}", id, why);
+            reports.record(() -> LOG.warn("Session {} is lost: {}", id, why));
             notifier.submit(() -> listener.lost(id, why));
         }
     }

@@ -1,5 +1,7 @@
 package io.holdfast.guard;
 
+import io.holdfast.guard.internal.ReportingTransaction;
+import io.holdfast.guard.internal.SpringTransactions;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -17,7 +19,7 @@ final class FencedTransaction {
     private static final Map<Connection, ReportingTransaction> BEGUN =
             Collections.synchronizedMap(new IdentityHashMap<>());
 
-    /** The places in the application that have got the warning of {@link #warnIfNothingCommits}. */
+    /** The places in the application that have got the warning of {@link #warnThatNothingCommits}. */
     private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
 
     private final Connection connection;
@@ -34,14 +36,34 @@ final class FencedTransaction {
         return Optional.ofNullable(BEGUN.get(connection));
     }
 
-    <T extends @Nullable Object, E extends Exception> T call(PostgresFence.Call<T, E> work) throws SQLException, E {
+    <T extends @Nullable Object, E extends Exception> T call(Optional<Commit> commit, PostgresFence.Call<T, E> work)
+            throws SQLException, E {
         SqlDialect dialect = SqlDialect.of(connection);
         if (dialect == SqlDialect.MYSQL || dialect == SqlDialect.SQLITE) {
             throw new IllegalArgumentException("a fenced transaction needs PostgreSQL, but the connection leads to "
                     + connection.getMetaData().getDatabaseProductName() + "; use FencedUpdate");
         }
         hold.check();
-        return dialect.isInTransaction(connection) ? join(work) : begin(work);
+        if (!dialect.isInTransaction(connection)) {
+            if (commit.equals(Optional.of(Commit.BY_CALLER))) {
+                throw new IllegalStateException("Commit.BY_CALLER needs an open transaction, but the connection is in"
+                        + " auto-commit mode. Begin one, or use Commit.BY_GUARD");
+            }
+            return begin(work);
+        }
+        boolean isInBlock =
+                begunOn(connection).isPresent() || SpringTransactions.current().isPresent();
+        if (commit.equals(Optional.of(Commit.BY_GUARD))) {
+            if (isInBlock) {
+                throw new IllegalStateException("Commit.BY_GUARD would commit a part of the transaction of Spring or of"
+                        + " another fenced transaction. Use Commit.BY_CALLER");
+            }
+            return begin(work);
+        }
+        if (commit.isEmpty() && !isInBlock) {
+            warnThatNothingCommits();
+        }
+        return join(work);
     }
 
     private <T extends @Nullable Object, E extends Exception> T begin(PostgresFence.Call<T, E> work)
@@ -50,6 +72,7 @@ final class FencedTransaction {
         long token = hold.token();
         Optional<UncommittedWrites> writes = hold.uncommittedWrites();
         ReportingTransaction transaction = new ReportingTransaction();
+        boolean wasAutoCommit = connection.getAutoCommit();
         connection.setAutoCommit(false);
         BEGUN.put(connection, transaction);
         try {
@@ -62,12 +85,12 @@ final class FencedTransaction {
                 hold.check();
             }
             connection.commit();
-            connection.setAutoCommit(true);
+            connection.setAutoCommit(wasAutoCommit);
             return result;
         } catch (Throwable e) {
             try {
                 connection.rollback();
-                connection.setAutoCommit(true); // not after a failed rollback, because it commits
+                connection.setAutoCommit(wasAutoCommit); // not after a failed rollback, because it commits
             } catch (SQLException alsoFailed) {
                 e.addSuppressed(alsoFailed);
             }
@@ -80,7 +103,6 @@ final class FencedTransaction {
 
     private <T extends @Nullable Object, E extends Exception> T join(PostgresFence.Call<T, E> work)
             throws SQLException, E {
-        warnIfNothingCommits();
         // A savepoint hides earlier ones with the same name until it is released, so blocks can nest.
         execute("SAVEPOINT holdfast_fence");
         Runnable forget = () -> {};
@@ -103,10 +125,7 @@ final class FencedTransaction {
     }
 
     /** A pool can have switched auto-commit off. Then the application may not know that it has a transaction. */
-    private void warnIfNothingCommits() throws SQLException {
-        if (SqlDialect.hasBegun(connection) || SpringTransactions.current().isPresent()) {
-            return;
-        }
+    private void warnThatNothingCommits() {
         Set<String> guard = Set.of(FencedTransaction.class.getName(), PostgresFence.class.getName());
         String caller = StackWalker.getInstance()
                 .walk(frames ->
@@ -118,8 +137,8 @@ final class FencedTransaction {
                     .log(
                             System.Logger.Level.WARNING,
                             "The fenced transaction at " + caller + " does not commit, because its connection has no"
-                                    + " auto-commit. Commit it yourself, or call setAutoCommit(true) first. If you"
-                                    + " commit it, PostgresFence.present does the same without this warning");
+                                    + " auto-commit. Say who commits: with Commit.BY_GUARD, or with Commit.BY_CALLER"
+                                    + " if you commit it yourself");
         }
     }
 

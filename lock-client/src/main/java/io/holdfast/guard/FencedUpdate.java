@@ -119,7 +119,8 @@ public final class FencedUpdate {
             throws SQLException {
         requireParameters(parameters.length);
         hold.check();
-        WriteResult result = new Execution(connection, hold, parameters).run();
+        FencedUpdate permitted = allowing(UncommittedWrites.permitted(hold, () -> resource(parameters), writes));
+        WriteResult result = permitted.new Execution(connection, hold, parameters).run();
         var unused = UncommittedWrites.record(hold, connection, table);
         return result;
     }

@@ -1,5 +1,6 @@
 package io.holdfast.guard;
 
+import io.holdfast.guard.internal.OpenTransaction;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;

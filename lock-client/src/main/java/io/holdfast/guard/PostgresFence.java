@@ -12,6 +12,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * committed in the order of their tokens, also with READ COMMITTED.
  *
  * <pre>{@code
- * PostgresFence.runInTransaction(connection, "orders/42", lock, transaction -> {
+ * PostgresFence.runInTransaction(connection, "orders/42", lock, Commit.BY_GUARD, transaction -> {
  *     … // any statements on rows of order 42
  * });
  * }</pre>
@@ -208,8 +209,11 @@ public final class PostgresFence {
      * Presents the token of a lock, and runs statements under it. An exception undoes these statements and no others.
      *
      * <p>If the connection is in auto-commit mode, this begins a transaction, and commits it if the lock is still held
-     * after the work. Otherwise it joins the open transaction with a savepoint, and the application commits. That
-     * includes a pool whose connections have no auto-commit. Calls can nest.
+     * after the work. Otherwise it joins the open transaction with a savepoint, and the application commits. Calls can
+     * nest.
+     *
+     * <p>A pool can switch auto-commit off, and then nothing may commit. So the guard warns if it joins a transaction
+     * that neither Spring nor another call of this method has begun. Prefer the form with a {@link Commit}.
      *
      * @param <E> the application's own exception
      * @param connection to PostgreSQL
@@ -230,7 +234,7 @@ public final class PostgresFence {
     }
 
     /**
-     * Does the same as {@link #runInTransaction}, and returns a result.
+     * Does the same as {@link #runInTransaction(Connection, String, FencingHold, Work)}, and returns a result.
      *
      * @param <T> the result
      * @param <E> the application's own exception
@@ -244,7 +248,51 @@ public final class PostgresFence {
      */
     public static <T extends @Nullable Object, E extends Exception> T callInTransaction(
             Connection connection, String resource, FencingHold hold, Call<T, E> work) throws SQLException, E {
-        return new FencedTransaction(connection, resource, hold).call(work);
+        return new FencedTransaction(connection, resource, hold).call(Optional.empty(), work);
+    }
+
+    /**
+     * Presents the token of a lock, and runs statements under it. The guard commits only if the lock is still held
+     * after the work.
+     *
+     * @param <E> the application's own exception
+     * @param connection to PostgreSQL
+     * @param resource what will be written to, for example the name of the lock
+     * @param hold the lock. If it is lost or released, its {@link FencingHold#check} throws an exception
+     * @param commit who commits the statements
+     * @param work the statements
+     * @throws StaleTokenException if the resource has seen a newer token
+     * @throws IllegalStateException if {@code commit} does not suit the connection; nothing is written
+     * @throws SQLException as the database says
+     * @throws E if the work throws it
+     */
+    public static <E extends Exception> void runInTransaction(
+            Connection connection, String resource, FencingHold hold, Commit commit, Work<E> work)
+            throws SQLException, E {
+        var unused = PostgresFence.<Boolean, E>callInTransaction(connection, resource, hold, commit, same -> {
+            work.run(same);
+            return true;
+        });
+    }
+
+    /**
+     * Does the same as {@link #runInTransaction(Connection, String, FencingHold, Commit, Work)}, and returns a result.
+     *
+     * @param <T> the result
+     * @param <E> the application's own exception
+     * @param connection to PostgreSQL
+     * @param resource what will be written to
+     * @param hold the lock
+     * @param commit who commits the statements
+     * @param work the statements
+     * @return the result of the work
+     * @throws SQLException as the database says
+     * @throws E if the work throws it
+     */
+    public static <T extends @Nullable Object, E extends Exception> T callInTransaction(
+            Connection connection, String resource, FencingHold hold, Commit commit, Call<T, E> work)
+            throws SQLException, E {
+        return new FencedTransaction(connection, resource, hold).call(Optional.of(commit), work);
     }
 
     /**
@@ -275,7 +323,8 @@ public final class PostgresFence {
     public static WriteResult present(Connection connection, String resource, FencingHold hold, WritesPerGrant writes)
             throws SQLException {
         hold.check();
-        WriteResult result = present(connection, resource, hold.token(), writes);
+        WriteResult result =
+                present(connection, resource, hold.token(), UncommittedWrites.permitted(hold, () -> resource, writes));
         var unused = UncommittedWrites.record(hold, connection, resource);
         return result;
     }

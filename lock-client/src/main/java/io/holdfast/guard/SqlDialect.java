@@ -75,7 +75,7 @@ enum SqlDialect {
     }
 
     /** Asks the PostgreSQL driver, because JDBC has no such method and a query would begin a transaction. */
-    static boolean hasBegun(Connection connection) throws SQLException {
+    private static boolean hasBegun(Connection connection) throws SQLException {
         try {
             Class<?> driver = Class.forName("org.postgresql.core.BaseConnection");
             if (!connection.isWrapperFor(driver)) {

@@ -1,13 +1,19 @@
 package io.holdfast.guard;
 
+import io.holdfast.guard.internal.OpenTransaction;
+import io.holdfast.guard.internal.ReportingTransaction;
+import io.holdfast.guard.internal.SpringTransactions;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The fenced writes of one hold whose transactions have not ended. Guards add them, and the lock asks for them before
@@ -22,10 +28,36 @@ public final class UncommittedWrites {
 
     private volatile boolean delaysRelease;
 
+    // What this block has written, if an earlier block had the same token; otherwise null.
+    private final @Nullable Set<String> written;
+
     private record Write(OpenTransaction transaction, String resource) {}
 
     /** Creates an empty set of writes. */
-    public UncommittedWrites() {}
+    public UncommittedWrites() {
+        this.written = null;
+    }
+
+    private UncommittedWrites(List<Write> earlier) {
+        this.written = ConcurrentHashMap.newKeySet();
+        writes.addAll(earlier);
+    }
+
+    /** {@return a copy for a block that gets the same lock again, with the same token} */
+    public UncommittedWrites forNextBlock() {
+        return new UncommittedWrites(all());
+    }
+
+    /**
+     * Returns how often a token may write to a row or resource now. {@link WritesPerGrant#ONE} permits one write each
+     * time that the application takes the lock, also if it gets the token of an earlier block.
+     */
+    static WritesPerGrant permitted(FencingHold hold, Supplier<String> target, WritesPerGrant wanted) {
+        boolean isFirstOfBlock = hold.uncommittedWrites()
+                .filter(it -> it.written != null && it.written.add(target.get()))
+                .isPresent();
+        return isFirstOfBlock ? WritesPerGrant.MANY : wanted;
+    }
 
     /**
      * Records a write, if its connection is in a transaction. A refused write counts too, because the application can
@@ -39,10 +71,30 @@ public final class UncommittedWrites {
             return () -> {};
         }
         List<Runnable> removals = new ArrayList<>();
-        for (OpenTransaction it : OpenTransaction.of(connection)) {
+        for (OpenTransaction it : transactionsOf(connection)) {
             removals.add(writes.get().add(new Write(it, resource)));
         }
         return () -> removals.forEach(Runnable::run);
+    }
+
+    /** {@return the transactions that can be that of a connection; empty if its end cannot be detected} */
+    private static List<OpenTransaction> transactionsOf(Connection connection) throws SQLException {
+        SqlDialect dialect = SqlDialect.of(connection);
+        if (!dialect.isInTransaction(connection)) {
+            return List.of();
+        }
+        Optional<ReportingTransaction> own = FencedTransaction.begunOn(connection);
+        if (own.isPresent()) {
+            return List.of(own.get());
+        }
+        List<OpenTransaction> found = new ArrayList<>();
+        SpringTransactions.current().ifPresent(found::add);
+        // Spring reports only the end of its innermost transaction, which can be that of another data source.
+        if (found.isEmpty() || SpringTransactions.usesSeveralDataSources()) {
+            dialect.transactionId(connection)
+                    .ifPresent(id -> found.add(new JdbcTransaction(connection, dialect, id, Thread.currentThread())));
+        }
+        return found;
     }
 
     private synchronized Runnable add(Write write) {

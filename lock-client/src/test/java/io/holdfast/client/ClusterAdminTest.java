@@ -152,7 +152,7 @@ class ClusterAdminTest {
     void a_backup_names_the_cause_if_no_node_answers() {
         try (HoldfastClient lonely = HoldfastClient.builder()
                 .endpoints(List.of(FakeMembers.DEAD))
-                .ports(new ClientPorts(clock, Agenda.thread(), new FakeMembers(), AsyncCalls.threads()))
+                .ports(new ClientPorts(clock, Agenda.thread(), new FakeMembers(), ClientBuilder.daemonThreads("calls")))
                 .build()) {
             assertThatExceptionOfType(HoldfastException.Unavailable.class)
                     .isThrownBy(() -> lonely.admin().backup(Optional.empty(), file, (bytes, of) -> {}))

@@ -2,6 +2,7 @@ package io.holdfast.client;
 
 import io.holdfast.client.internal.lease.HoldRegistry;
 import io.holdfast.client.internal.lease.RenewalSender;
+import io.holdfast.client.internal.lease.Reports;
 import io.holdfast.client.internal.lease.Watchdog;
 import io.holdfast.client.spi.Agenda;
 import java.util.Comparator;
@@ -45,7 +46,13 @@ public final class FakeAgenda implements Agenda {
 
     /** Creates a watchdog with this agenda and its clock. */
     Watchdog watchdog(Executor listeners, RenewalSender renewals) {
-        return new Watchdog(clock, this, listeners, renewals, ClientObserver.NONE, new HoldRegistry(clock, () -> ""));
+        return new Watchdog(
+                clock,
+                this,
+                new Reports(listeners, listeners),
+                renewals,
+                ClientObserver.NONE,
+                new HoldRegistry(clock, () -> ""));
     }
 
     /** How many steps are planned. */

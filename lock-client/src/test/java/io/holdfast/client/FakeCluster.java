@@ -126,7 +126,7 @@ public final class FakeCluster extends LockServiceGrpc.LockServiceImplBase imple
         return HoldfastClient.builder()
                 .endpoints(List.of("n1:1"))
                 .timeout(timeout)
-                .ports(new ClientPorts(clock, Agenda.thread(), nodes, AsyncCalls.threads()))
+                .ports(new ClientPorts(clock, Agenda.thread(), nodes, ClientBuilder.daemonThreads("calls")))
                 .build();
     }
 

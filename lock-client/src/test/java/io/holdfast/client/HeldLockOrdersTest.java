@@ -83,16 +83,19 @@ class HeldLockOrdersTest {
             this.grant = FakeCluster.grant(clock, "a", 65_536, TTL);
             Watchdog watchdog = agenda.watchdog(Runnable::run, this::renew);
             this.held = new HeldLock(
-                    List.of(grant),
-                    KeepAlive.start(
-                            watchdog,
-                            grant,
-                            RenewalTerms.PLAIN.interruptingHolder(),
-                            (lost, why) -> losses.incrementAndGet()),
-                    () -> {
-                        releases.incrementAndGet();
-                        return new ReleaseResult.Released(65_536);
-                    },
+                    new RenewedLock(
+                            List.of(grant),
+                            KeepAlive.start(
+                                    watchdog,
+                                    grant,
+                                    RenewalTerms.PLAIN.interruptingHolder(),
+                                    (lost, why) -> losses.incrementAndGet()),
+                            () -> {
+                                releases.incrementAndGet();
+                                return new ReleaseResult.Released(65_536);
+                            },
+                            new AtomicInteger()),
+                    new TransactionLocks(watchdog),
                     true);
         }
 

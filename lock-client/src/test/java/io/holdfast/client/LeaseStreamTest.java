@@ -12,6 +12,7 @@ import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.client.internal.connect.Router;
 import io.holdfast.client.internal.lease.LeaseStream;
+import io.holdfast.client.internal.lease.Reports;
 import io.holdfast.client.internal.lease.Watchdog;
 import io.holdfast.client.spi.Endpoints;
 import io.holdfast.v1.ErrorReason;
@@ -41,8 +42,9 @@ class LeaseStreamTest {
     private final FakeAgenda agenda = new FakeAgenda(clock);
     private final Nodes nodes = new Nodes();
     private final Router router = new Router(List.of("n1:1", "n2:1"), nodes, clock, Duration.ofSeconds(2));
-    private final Watchdog watchdog =
-            agenda.watchdog(Runnable::run, LeaseStream.forAll(router, clock, agenda, ClientObserver.NONE));
+    private final Watchdog watchdog = agenda.watchdog(
+            Runnable::run,
+            LeaseStream.forAll(router, clock, agenda, ClientObserver.NONE, new Reports(Runnable::run, Runnable::run)));
     private final List<String> lost = new ArrayList<>();
 
     @BeforeEach

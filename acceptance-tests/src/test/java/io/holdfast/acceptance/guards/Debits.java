@@ -6,8 +6,6 @@ import io.holdfast.client.HeldLock;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.LockRequest;
 import io.holdfast.guard.FencedUpdate;
-import io.holdfast.spring.FencedLock;
-import io.holdfast.spring.FencedLockRegistry;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
 import java.sql.Connection;
@@ -71,11 +69,11 @@ final class Debits {
 
     /** A bean of an application with the starter. */
     static class Service {
-        private final FencedLockRegistry locks;
+        private final HoldfastClient client;
         private final JdbcTemplate jdbc;
 
-        Service(FencedLockRegistry locks, JdbcTemplate jdbc) {
-            this.locks = locks;
+        Service(HoldfastClient client, JdbcTemplate jdbc) {
+            this.client = client;
             this.jdbc = jdbc;
         }
 
@@ -85,16 +83,12 @@ final class Debits {
 
         @Transactional
         public void debit(int id) {
-            FencedLock lock = locks.obtain("accounts/" + id);
-            lock.lock();
-            try {
-                jdbc.execute((Connection it) -> DEBIT.claim(it, lock, id)).orElseThrow();
-                Long balance = jdbc.queryForObject("SELECT balance FROM accounts WHERE id = ?", Long.class, id);
-                if (Objects.requireNonNull(balance) >= 30) {
-                    jdbc.execute((Connection it) -> DEBIT.execute(it, lock, id)).orElseThrow();
-                }
-            } finally {
-                lock.unlock(); // the client releases the lock after the commit or rollback
+            LockRequest request = LockRequest.of("accounts/" + id).withMaxWait(ofSeconds(5));
+            HeldLock lock = client.locks().holdForTransaction(request); // released after the commit or rollback
+            jdbc.execute((Connection it) -> DEBIT.claim(it, lock, id)).orElseThrow();
+            Long balance = jdbc.queryForObject("SELECT balance FROM accounts WHERE id = ?", Long.class, id);
+            if (Objects.requireNonNull(balance) >= 30) {
+                jdbc.execute((Connection it) -> DEBIT.execute(it, lock, id)).orElseThrow();
             }
         }
         // docs:end

@@ -8,6 +8,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.holdfast.client.HeldLock;
 import io.holdfast.client.HoldfastClient;
@@ -15,6 +16,7 @@ import io.holdfast.client.HoldfastException;
 import io.holdfast.client.LockRequest;
 import io.holdfast.client.LockSetRequest;
 import io.holdfast.client.RenewalTerms;
+import io.holdfast.guard.Commit;
 import io.holdfast.guard.FencedUpdate;
 import io.holdfast.guard.FencingHold;
 import io.holdfast.guard.PostgresFence;
@@ -104,6 +106,7 @@ final class JavaGuardDriver {
         final int id;
         final Semaphore proceed = new Semaphore(0);
         private final Map<Integer, Long> balances = new HashMap<>();
+        private final ArrayNode tokens = JSON.createArrayNode();
 
         Program(int id) {
             this.id = id;
@@ -130,7 +133,7 @@ final class JavaGuardDriver {
                 describe(e, end);
             }
             programs.remove(id);
-            answers.println(end);
+            answers.println(end.set("tokens", tokens).toString());
         }
 
         private void runAll(JsonNode steps, SqlLibrary library, @Nullable FencingHold hold) {
@@ -146,6 +149,21 @@ final class JavaGuardDriver {
                         runAll(body, library, lock);
                     }
                 }
+                case "lock-until" -> {
+                    try (HeldLock lock = lockUntilEnd(step)) {
+                        runAll(body, library, lock);
+                    }
+                }
+                case "check" -> Objects.requireNonNull(hold).check();
+                case "report-token" ->
+                    tokens.add(Long.toString(Objects.requireNonNull(hold).token()));
+                case "fenced-commit" ->
+                    library.withConnection(connection -> PostgresFence.runInTransaction(
+                            connection,
+                            step.get(1).asText(),
+                            Objects.requireNonNull(hold),
+                            step.get(2).asBoolean() ? Commit.BY_GUARD : Commit.BY_CALLER,
+                            same -> runAll(body, SqlLibrary.within(same), hold)));
                 case "token" ->
                     runAll(
                             body,
@@ -245,6 +263,19 @@ final class JavaGuardDriver {
         }
     }
 
+    private HeldLock lockUntilEnd(JsonNode step) {
+        String[] all = step.get(1).valueStream().map(JsonNode::asText).toArray(String[]::new);
+        Duration ttl = Duration.ofMillis(step.get(2).asLong());
+        Duration maxHold = Duration.ofMillis(step.get(3).asLong());
+        RenewalTerms terms = maxHold.isZero() ? RenewalTerms.PLAIN : RenewalTerms.PLAIN.withMaxHold(maxHold);
+        return all.length == 1
+                ? client.locks()
+                        .holdForTransaction(LockRequest.of(all[0]).withTtl(ttl).withMaxWait(LockRequest.FOREVER), terms)
+                : client.locks()
+                        .holdForTransaction(
+                                LockSetRequest.of(all).withTtl(ttl).withMaxWait(LockRequest.FOREVER), terms);
+    }
+
     private static void describe(Throwable error, ObjectNode end) {
         end.put(
                 "error",
@@ -253,8 +284,8 @@ final class JavaGuardDriver {
                     case StaleTokenException stale -> "StaleToken";
                     case NoSuchElementException missing -> "RowMissing";
                     case Failed failed -> "Failed";
-                    case IllegalArgumentException invalid when isFromGuard(invalid) -> "InvalidArgument";
-                    case IllegalStateException wrongUse when isFromGuard(wrongUse) -> "UsageError";
+                    case IllegalArgumentException invalid when isFromHoldfast(invalid) -> "InvalidArgument";
+                    case IllegalStateException wrongUse when isFromHoldfast(wrongUse) -> "UsageError";
                     default -> "Other";
                 });
         end.put(
@@ -268,7 +299,7 @@ final class JavaGuardDriver {
         }
     }
 
-    private static boolean isFromGuard(Throwable error) {
-        return error.getStackTrace()[0].getClassName().startsWith("io.holdfast.guard.");
+    private static boolean isFromHoldfast(Throwable error) {
+        return error.getStackTrace()[0].getClassName().matches("io.holdfast.(guard|client).*");
     }
 }

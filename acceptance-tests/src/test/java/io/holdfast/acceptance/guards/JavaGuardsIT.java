@@ -19,8 +19,10 @@ import io.holdfast.client.Grant;
 import io.holdfast.client.HeldLock;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
+import io.holdfast.client.HoldfastLock;
 import io.holdfast.client.LockRequest;
 import io.holdfast.client.RenewalTerms;
+import io.holdfast.guard.Commit;
 import io.holdfast.guard.FencedUpdate;
 import io.holdfast.guard.FencingHold;
 import io.holdfast.guard.PostgresFence;
@@ -46,6 +48,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
+import javax.sql.DataSource;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -56,9 +59,11 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
@@ -78,8 +83,7 @@ class JavaGuardsIT {
     private static final String NAME = "accounts/1";
     private static final FencedUpdate ADD =
             FencedUpdate.of("accounts").set("balance = balance + 1").where("id = 1");
-    private static final Logger KEPT_LOCKS =
-            (Logger) LoggerFactory.getLogger("io.holdfast.client.internal.lease.KeptLock");
+    private static final Logger KEPT_LOCKS = (Logger) LoggerFactory.getLogger("io.holdfast.client.TransactionLocks");
 
     private static final Map<Server, HikariDataSource> POOLS = new EnumMap<>(Server.class);
     private static TestDatabase postgres;
@@ -221,7 +225,7 @@ class JavaGuardsIT {
 
     @ParameterizedTest
     @EnumSource
-    void a_lock_of_the_registry_lasts_until_the_commit_of_a_transactional_method(Server server) throws Exception {
+    void the_lock_of_the_recipe_lasts_until_the_commit_of_a_transactional_method(Server server) throws Exception {
         List<Boolean> lockedAtCommit = new ArrayList<>();
         TransactionManager transactions = new JdbcTransactionManager(pool(server)) {
             private static final long serialVersionUID = 1L;
@@ -232,15 +236,13 @@ class JavaGuardsIT {
                 super.doCommit(status);
             }
         };
-        try (FencedLockRegistry registry = FencedLockRegistry.create(client, ofSeconds(10), RenewalTerms.PLAIN, "")) {
-            ProxyFactory bean = new ProxyFactory(new Debits.Service(registry, jdbc(server)));
-            bean.addAdvice(new TransactionInterceptor(transactions, new AnnotationTransactionAttributeSource()));
+        ProxyFactory bean = new ProxyFactory(new Debits.Service(client, jdbc(server)));
+        bean.addAdvice(new TransactionInterceptor(transactions, new AnnotationTransactionAttributeSource()));
 
-            for (long expected : new long[] {40, 10, 10}) {
-                ((Debits.Service) bean.getProxy()).debit(1);
-                assertThat(value(server, "balance")).isEqualTo(expected);
-                assertThat(isLocked(NAME)).isFalse();
-            }
+        for (long expected : new long[] {40, 10, 10}) {
+            ((Debits.Service) bean.getProxy()).debit(1);
+            assertThat(value(server, "balance")).isEqualTo(expected);
+            assertThat(isLocked(NAME)).isFalse();
         }
         assertThat(lockedAtCommit).containsExactly(true, true, true);
         assertThat(warnings()).isEmpty();
@@ -301,7 +303,7 @@ class JavaGuardsIT {
         TransactionStatus transaction = begin();
         HeldLock lock = writeAndClose();
 
-        holdfast.clock().advance(ofSeconds(60));
+        holdfast.clock().advance(ofSeconds(29));
 
         assertThat(isLocked(NAME)).isTrue();
         assertThat(List.of(lock.isHeld(), lock.grants().getFirst().isHeld())).containsOnly(false);
@@ -362,25 +364,133 @@ class JavaGuardsIT {
             return again.isDone();
         });
         assertThat(again.get()).isInstanceOf(Acquisition.Granted.class);
-        assertThat(warnings()).singleElement().asString().contains("asks for it again");
+        assertThat(warnings()).singleElement().asString().contains("asks for it in another form");
     }
 
     @Test
-    void short_waits_for_another_lock_release_a_kept_lock_after_its_ttl() throws Exception {
-        var unusedOther = holdfast.newClient().locks().hold(LockRequest.of("other"));
+    void the_limit_of_a_kept_lock_counts_from_the_end_of_its_last_block() throws Exception {
         var unusedTransaction = begin();
-        var unusedLock = writeAndClose();
-        for (int i = 0; i < 2; i++) {
-            hold("free").close(); // not a wait, however far apart
-            holdfast.clock().advance(ofSeconds(11));
-        }
+        long token = writeAndClose().token();
+        holdfast.clock().advance(ofSeconds(29));
+        HoldfastLock again = client.lock(NAME);
+        assertThat(again.tryLock()).isTrue();
+        holdfast.clock().advance(ofSeconds(60));
+        assertThat(again.token()).isEqualTo(token);
+        again.unlock();
 
-        assertThat(client.tryLock("other", ofSeconds(6))).isNull();
+        holdfast.clock().advance(ofSeconds(29));
         assertThat(isLocked(NAME)).isTrue();
-        assertThat(client.tryLock("other", ofSeconds(8))).isNull();
+        assertThat(warnings()).isEmpty();
+        holdfast.clock().advance(ofSeconds(2));
 
         assertThat(isLocked(NAME)).isFalse();
-        assertThat(warnings()).singleElement().asString().contains("has waited for other");
+        assertThat(warnings()).singleElement().asString().contains("30 s", "holdForTransaction");
+    }
+
+    @Test
+    void a_lock_that_was_taken_back_outlasts_its_transaction_until_it_is_closed() throws Exception {
+        TransactionStatus transaction = begin();
+        HeldLock first = writeAndClose();
+
+        try (HeldLock second = hold(NAME)) {
+            spring.commit(transaction);
+            holdfast.clock().advance(ofSeconds(60));
+
+            assertThat(List.of(first.isHeld(), second.isHeld(), isLocked(NAME))).containsExactly(false, true, true);
+        }
+
+        assertThat(isLocked(NAME)).isFalse();
+    }
+
+    @Test
+    void the_commit_fails_if_the_lock_of_the_transaction_is_lost() {
+        TransactionStatus transaction = begin();
+        HeldLock lock = client.locks().holdForTransaction(LockRequest.of(NAME));
+        add(Server.POSTGRESQL, lock).orElseThrow();
+        holdfast.freeze(client);
+        holdfast.clock().advance(ofSeconds(15));
+        holdfast.thaw(client);
+
+        assertThatThrownBy(() -> spring.commit(transaction)).isInstanceOf(HoldfastException.LeaseLost.class);
+
+        assertThat(value(Server.POSTGRESQL, "balance")).isEqualTo(70);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    @SuppressWarnings("LockNotBeforeTry") // the test looks at the lock between the steps
+    void a_thread_and_its_transaction_share_one_lock_in_either_order(boolean isThreadFirst) {
+        TransactionStatus transaction = begin();
+        HoldfastLock ofThread = client.lock(NAME);
+        if (isThreadFirst) {
+            ofThread.lock();
+        }
+        HeldLock ofTransaction = client.locks().holdForTransaction(LockRequest.of(NAME));
+        if (!isThreadFirst) {
+            assertThat(ofThread.tryLock()).isTrue();
+        }
+        assertThat(ofThread.token()).isEqualTo(ofTransaction.token());
+
+        ofThread.unlock();
+        holdfast.clock().advance(ofSeconds(60));
+        assertThat(ofTransaction.isHeld()).isTrue();
+        ofThread.lock();
+        spring.commit(transaction);
+        assertThat(List.of(ofTransaction.isHeld(), ofThread.isHeldByCurrentThread()))
+                .containsExactly(false, true);
+        ofThread.unlock();
+
+        assertThat(isLocked(NAME)).isFalse();
+        assertThat(warnings()).isEmpty();
+    }
+
+    @Test
+    void an_inner_transaction_does_not_get_the_lock_of_the_outer_one() {
+        LockRequest request = LockRequest.of(NAME).withMaxWait(LockRequest.FOREVER);
+        var unusedOuter = begin();
+        client.locks().holdForTransaction(request);
+        var unusedInner = begin();
+
+        assertThatExceptionOfType(HoldfastException.NotAcquired.class)
+                .isThrownBy(() -> client.locks().holdForTransaction(request))
+                .matches(it -> it.why().reason() == Acquisition.Reason.DEADLOCK);
+    }
+
+    @Test
+    void with_lazy_connections_a_transaction_waits_for_its_lock_without_a_connection() {
+        DataSource lazy = new LazyConnectionDataSourceProxy(pool(Server.POSTGRESQL));
+
+        new TransactionTemplate(new JdbcTransactionManager(lazy)).executeWithoutResult(status -> {
+            client.locks().holdForTransaction(LockRequest.of(NAME));
+            assertThat(pool(Server.POSTGRESQL).getHikariPoolMXBean().getActiveConnections())
+                    .isZero();
+            new Debits.Service(client, new JdbcTemplate(lazy)).debit(1);
+        });
+
+        assertThat(value(Server.POSTGRESQL, "balance")).isEqualTo(40);
+        assertThat(isLocked(NAME)).isFalse();
+    }
+
+    @Test
+    void spring_warns_once_of_a_release_before_the_commit_and_not_of_one_after_it() throws Exception {
+        TransactionStatus correct = begin();
+        HeldLock lock = hold(NAME);
+        TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+            @Override
+            public void afterCommit() {
+                lock.close();
+            }
+        });
+        spring.commit(correct);
+        assertThat(warnings()).isEmpty();
+
+        for (int i = 0; i < 2; i++) {
+            TransactionStatus early = begin();
+            hold(NAME).close();
+            spring.commit(early);
+        }
+
+        assertThat(warnings()).singleElement().asString().contains(NAME, "holdForTransaction");
     }
 
     @Test
@@ -401,7 +511,7 @@ class JavaGuardsIT {
     @ParameterizedTest
     @EnumSource
     void plain_jdbc_warns_once_and_only_while_the_transaction_of_the_write_is_open(Server server) throws Exception {
-        // A process warns once for each table, so each run has its own alias.
+        // A client warns once for each table, so each run has its own alias.
         FencedUpdate add = FencedUpdate.of("accounts " + server + "_warns").where("id = 1");
         try (Connection connection = pool(server).getConnection()) {
             connection.setAutoCommit(false);
@@ -483,25 +593,33 @@ class JavaGuardsIT {
     }
 
     @Test
-    void a_fenced_transaction_warns_once_if_only_the_lack_of_auto_commit_makes_it_join() throws SQLException {
+    void a_fenced_transaction_warns_once_unless_it_is_told_who_commits() throws SQLException {
         java.util.logging.Logger logger = java.util.logging.Logger.getLogger(PostgresFence.class.getName());
         List<String> messages = new ArrayList<>();
         logger.setFilter(it -> !messages.add(it.getMessage()));
         FencingHold token = FencingHold.unchecked(5);
         try (Connection connection = pool(Server.POSTGRESQL).getConnection()) {
+            assertThatIllegalStateException()
+                    .isThrownBy(
+                            () -> PostgresFence.runInTransaction(connection, NAME, token, Commit.BY_CALLER, it -> {}));
             connection.setAutoCommit(false);
-            assertThat(Debits.readBalance(connection)).isEqualTo(70);
-            PostgresFence.runInTransaction(connection, NAME, token, it -> {});
+            ADD.execute(connection, token).orElseThrow();
+            PostgresFence.runInTransaction(connection, NAME, token, Commit.BY_CALLER, it -> {});
             assertThat(messages).isEmpty();
 
             for (int i = 0; i < 2; i++) {
-                connection.rollback();
                 PostgresFence.runInTransaction(connection, NAME, token, it -> {});
             }
+            assertThat(value(Server.POSTGRESQL, "balance")).isEqualTo(70);
+            PostgresFence.runInTransaction(connection, NAME, token, Commit.BY_GUARD, it -> {});
+
+            assertThat(value(Server.POSTGRESQL, "balance")).isEqualTo(71);
+            assertThat(connection.getAutoCommit()).isFalse();
         } finally {
             logger.setFilter(null);
         }
-        assertThat(messages).singleElement().asString().contains("JavaGuardsIT", "does not commit");
+
+        assertThat(messages).singleElement().asString().contains("JavaGuardsIT", "Commit.BY_GUARD");
     }
 
     @Test

@@ -14,7 +14,9 @@ import io.holdfast.client.RenewalTerms;
 import io.holdfast.guard.FencedUpdate;
 import io.holdfast.guard.WriteResult;
 import java.io.BufferedReader;
+import java.io.IOException;
 import java.io.InputStreamReader;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -31,12 +33,14 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.Semaphore;
 
 /** The program of a {@link Driver} for the Java client. It has the commands of the scenarios for all clients. */
 final class JavaDriver {
     private final HoldfastClient client;
     private final Map<String, HeldLock> held = new HashMap<>();
     private final Map<String, FutureTask<HeldLock>> waits = new HashMap<>();
+    private final Map<String, List<FutureTask<Optional<HeldLock>>>> rushes = new HashMap<>();
 
     private JavaDriver() {
         ClientBuilder builder = HoldfastClient.builder()
@@ -73,6 +77,7 @@ final class JavaDriver {
                 yield keep(name, client.locks().holdAll(both, RenewalTerms.PLAIN, (grant, reason) -> {}));
             }
             case "burst" -> burst(name, Integer.parseInt(words.get(2)));
+            case "rush-end" -> endOfRush(name);
             case "held" -> lock(name).isHeld();
             case "remaining" -> lock(name).remaining().toMillis();
             case "await-notice" -> lock(name).noticeFuture().get().reason();
@@ -93,6 +98,13 @@ final class JavaDriver {
             case "close" -> client.close();
             case "await-loss" -> lock(name).lostFuture().get();
             case "queue" -> queue(name, words);
+            case "rush" -> rush(name, Integer.parseInt(words.get(2)), ttl(words));
+            case "on-loss" -> {
+                var unused = lock(name).lostFuture().thenRun(() -> touch(Path.of(words.get(2))));
+            }
+            case "hang-on-loss" -> {
+                var unused = lock(name).lostFuture().thenRun(new Semaphore(0)::acquireUninterruptibly);
+            }
             case "cancel" -> waitFor(name).cancel(true);
             case "crowd" -> {
                 for (int i = 0; i < Integer.parseInt(words.get(2)); i++) {
@@ -148,6 +160,34 @@ final class JavaDriver {
             }
         }
         return granted;
+    }
+
+    private void rush(String prefix, int count, Duration ttl) {
+        List<FutureTask<Optional<HeldLock>>> callers = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            LockRequest request = LockRequest.of(prefix + "/" + i).withTtl(ttl);
+            callers.add(new FutureTask<>(
+                    () -> Optional.ofNullable(client.tryLock(request.withMaxWait(Duration.ofMinutes(15))))));
+            Thread.startVirtualThread(callers.getLast());
+        }
+        rushes.put(prefix, callers);
+    }
+
+    private String endOfRush(String prefix) throws Exception {
+        List<HeldLock> granted = new ArrayList<>();
+        for (FutureTask<Optional<HeldLock>> caller : Objects.requireNonNull(rushes.get(prefix))) {
+            caller.get().ifPresent(granted::add);
+        }
+        return granted.size() + " "
+                + granted.stream().filter(it -> !it.isHeld()).count();
+    }
+
+    private static void touch(Path file) {
+        try {
+            Files.createFile(file);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private static boolean work(HeldLock lock, Duration time) throws InterruptedException {

@@ -23,7 +23,7 @@ import java.util.function.Function;
  * {@link #check} and {@link #unlock} throw {@link HoldfastException.LeaseLost}, and {@link #lostFuture} completes. Only
  * the {@link #token} protects a resource from a late write.
  *
- * <p>If a storage guard is given this lock inside {@code @Transactional}, the lock lasts until that transaction ends.
+ * <p>To hold a lock until the end of {@code @Transactional}, use {@link io.holdfast.client.Locks#holdForTransaction}.
  *
  * <p>If the lock is being revoked, {@link #noticeFuture} completes, and the {@code tryLock} methods throw an
  * {@link IllegalStateException} for the thread that holds it. A leader of Spring Integration then resigns at its next
@@ -91,8 +91,7 @@ public class FencedLock implements Lock, FencingHold {
     }
 
     private void requireNoNotice() {
-        if (lock.holdCount() > 0) {
-            lock.check();
+        if (lock.holdCount() > 0 && grant().isHeld()) {
             requireNoNotice(grant());
         }
     }

@@ -84,6 +84,12 @@ public final class HoldfastAutoConfiguration {
         return builder.build();
     }
 
+    /** It waits for all locks of the client, so the registries below have no destroy method. */
+    @Bean
+    static ReleasesBeforeClose holdfastReleasesBeforeClose() {
+        return new ReleasesBeforeClose();
+    }
+
     /** {@return whether to encrypt connections} Fails if a property under {@code holdfast.tls} is unknown. */
     private static boolean usesTls(HoldfastProperties.Tls tls, Binder binder) {
         var unused = binder.bind(
@@ -157,7 +163,7 @@ public final class HoldfastAutoConfiguration {
     @ConditionalOnClass(LockRegistry.class)
     @ConditionalOnMissingClass(FencedLockRegistry.DISTRIBUTED_LOCK)
     static class Integration6 {
-        @Bean
+        @Bean(destroyMethod = "")
         @ConditionalOnMissingBean(LockRegistry.class)
         Integration6LockRegistry holdfastLockRegistry(HoldfastClient client, HoldfastProperties properties) {
             return new Integration6LockRegistry(client, properties.registry().ttl(), RenewalTerms.PLAIN, "");
@@ -168,7 +174,7 @@ public final class HoldfastAutoConfiguration {
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(name = FencedLockRegistry.DISTRIBUTED_LOCK)
     static class Integration7 {
-        @Bean
+        @Bean(destroyMethod = "")
         @ConditionalOnMissingBean(LockRegistry.class)
         HoldfastLockRegistry holdfastLockRegistry(HoldfastClient client, HoldfastProperties properties) {
             return new HoldfastLockRegistry(client, properties.registry().ttl(), RenewalTerms.PLAIN);
@@ -186,7 +192,7 @@ public final class HoldfastAutoConfiguration {
          * Interrupts a leader that loses its lock, so that it resigns before there can be another one. Not for other
          * beans.
          */
-        @Bean(defaultCandidate = false)
+        @Bean(defaultCandidate = false, destroyMethod = "")
         FencedLockRegistry holdfastLeaderLocks(HoldfastClient client, HoldfastProperties properties) {
             String value = properties.leader().value();
             return FencedLockRegistry.create(

@@ -3,9 +3,13 @@ package io.holdfast.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.holdfast.client.HeldLock;
+import io.holdfast.client.HoldfastClient;
+import io.holdfast.client.LockRequest;
 import io.holdfast.testing.RealHoldfast;
 import java.time.Duration;
 import java.util.Map;
+import java.util.stream.Stream;
 import net.javacrumbs.shedlock.spring.annotation.EnableSchedulerLock;
 import net.javacrumbs.shedlock.spring.annotation.SchedulerLock;
 import org.junit.jupiter.api.AfterEach;
@@ -62,5 +66,28 @@ class ShutdownIT {
     void a_job_that_is_interrupted_releases_its_lock() throws InterruptedException {
         assertThat(isLockedAfterEnd("--job.millis=3600000", "--spring.lifecycle.timeout-per-shutdown-phase=1s"))
                 .isFalse();
+    }
+
+    @EnableAutoConfiguration
+    static class Empty {}
+
+    @Test
+    void a_lock_of_the_client_is_released_before_the_client_is_closed() throws InterruptedException {
+        SpringApplication application = new SpringApplication(Empty.class);
+        application.setDefaultProperties(Map.of("holdfast.endpoints", holdfast.endpoint()));
+        ConfigurableApplicationContext running = application.run();
+        HeldLock lock = running.getBean(HoldfastClient.class)
+                .locks()
+                .hold(LockRequest.of("work").withTtl(Duration.ofMinutes(10)));
+        Thread shutdown = Thread.ofPlatform().start(running::close);
+        await().atMost(Duration.ofSeconds(60))
+                .until(() -> !shutdown.isAlive()
+                        || Stream.of(shutdown.getStackTrace())
+                                .anyMatch(it -> it.getMethodName().equals("awaitReleases")));
+
+        lock.close();
+        shutdown.join();
+
+        assertThat(holdfast.client().get("work", false)).isEmpty();
     }
 }

@@ -1,10 +1,5 @@
 package io.holdfast.client.spi;
 
-import java.util.concurrent.Future;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
-
 /** Runs the steps that renew a client's leases, all in one thread. Thread safe. The steps do not block. */
 public interface Agenda extends AutoCloseable {
     /**
@@ -34,30 +29,6 @@ public interface Agenda extends AutoCloseable {
      * @return its thread ends when it is idle, and does not keep the process alive
      */
     static Agenda thread() {
-        ScheduledThreadPoolExecutor one = new ScheduledThreadPoolExecutor(1, step -> {
-            Thread thread = new Thread(step, "holdfast-watchdog");
-            thread.setDaemon(true);
-            return thread;
-        });
-        one.setKeepAliveTime(5, TimeUnit.SECONDS);
-        one.allowCoreThreadTimeOut(true);
-        // Otherwise a released lock would stay in memory until its next renewal.
-        one.setRemoveOnCancelPolicy(true);
-        return new Agenda() {
-            @Override
-            public Runnable after(long nanos, Runnable step) {
-                try {
-                    Future<?> planned = one.schedule(step, nanos, TimeUnit.NANOSECONDS);
-                    return () -> planned.cancel(false);
-                } catch (RejectedExecutionException e) {
-                    return () -> {}; // the client is closed
-                }
-            }
-
-            @Override
-            public void close() {
-                one.shutdownNow();
-            }
-        };
+        return new AgendaThread();
     }
 }

@@ -1,27 +1,11 @@
 package io.holdfast.client.spi;
 
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
 
 /** The clocks of a process. Thread safe. */
 public interface ClientClock {
     /** The clocks of the JVM. */
-    ClientClock SYSTEM = new ClientClock() {
-        @Override
-        public long nanoTime() {
-            return System.nanoTime();
-        }
-
-        @Override
-        public long wallMillis() {
-            return System.currentTimeMillis();
-        }
-
-        @Override
-        public void sleep(long nanos) throws InterruptedException {
-            TimeUnit.NANOSECONDS.sleep(nanos);
-        }
-    };
+    ClientClock SYSTEM = new SystemClock();
 
     /** {@return the monotonic clock, which is used for all deadlines, in ns} */
     long nanoTime();
@@ -51,6 +35,19 @@ public interface ClientClock {
     /** {@return both clocks at the same time} */
     default Reading read() {
         return new Reading(nanoTime(), wallMillis());
+    }
+
+    /**
+     * Tells whether the machine seems to have been suspended, so that the monotonic clock may have stood still. By
+     * default, that is assumed if the wall clock has gained more than 1 s on it.
+     *
+     * @param earlier a result of {@link #read}
+     * @return whether it was suspended after that
+     */
+    default boolean wasSuspendedSince(Reading earlier) {
+        Reading now = read();
+        long monotonicMillis = (now.nanos() - earlier.nanos()) / 1_000_000;
+        return now.wallMillis() - earlier.wallMillis() - monotonicMillis > SystemClock.SUSPEND_MILLIS;
     }
 
     /**

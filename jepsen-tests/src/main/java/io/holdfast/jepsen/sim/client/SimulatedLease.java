@@ -6,6 +6,7 @@ import io.holdfast.client.internal.lease.HoldRegistry;
 import io.holdfast.client.internal.lease.LeaseRenewal;
 import io.holdfast.client.internal.lease.LocalLease;
 import io.holdfast.client.internal.lease.RenewalSender;
+import io.holdfast.client.internal.lease.Reports;
 import io.holdfast.client.internal.lease.Watchdog;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
@@ -54,7 +55,7 @@ final class SimulatedLease implements RenewalSender.Subject, LeaseRenewal.Callba
         Watchdog watchdog = new Watchdog(
                 client.host,
                 client.host,
-                Runnable::run,
+                new Reports(Runnable::run, Runnable::run),
                 this::renew,
                 ClientObserver.NONE,
                 new HoldRegistry(client.host, () -> ""));

@@ -11,7 +11,6 @@ import io.holdfast.client.Owner;
 import io.holdfast.client.internal.connect.RequestTags;
 import io.holdfast.client.internal.connect.Router;
 import io.holdfast.client.internal.lease.HoldRegistry;
-import io.holdfast.client.internal.lease.KeptLock;
 import io.holdfast.client.internal.lease.LocalHold;
 import io.holdfast.client.internal.lease.LocalLease;
 import io.holdfast.client.internal.protocol.ResponseReader;
@@ -128,7 +127,6 @@ public final class LockAcquirer {
             running.decrementAndGet();
         }
         if (result instanceof Result.Granted granted) {
-            KeptLock.afterGrant(names);
             asked.granted(granted.token());
         } else if (result instanceof Result.Refused refused) {
             asked.refused(refused.why().reason());
@@ -256,7 +254,6 @@ public final class LockAcquirer {
         private Result repeat(HoldRegistry.Obtaining call, Consumer<Holder> onWaiting) throws InterruptedException {
             boolean wasGranted = false;
             while (true) {
-                KeptLock.beforeRequest(calls.registry(), names);
                 AcquireCalls.Reply reply = send();
                 router.cluster().learn(reply.header());
                 if (reply instanceof AcquireCalls.Held held) {

@@ -1,6 +1,7 @@
 package io.holdfast.client.internal.connect;
 
 import io.holdfast.client.HoldfastException;
+import io.holdfast.client.internal.connect.AdmissionLock.Turn;
 import io.holdfast.client.spi.ClientClock;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
@@ -29,9 +30,10 @@ final class CallLimit {
 
     private final ClientClock clock;
 
-    // This object's monitor guards all changes.
+    // Guards all changes.
+    private final AdmissionLock lock = new AdmissionLock();
     private final Set<Permit> queue = new LinkedHashSet<>();
-    private int limit = MIN;
+    private volatile int limit = MIN;
     private int openCalls;
     private long decreasedAtNanos;
 
@@ -52,7 +54,7 @@ final class CallLimit {
     }
 
     /** {@return how many calls may be open now} */
-    synchronized int limit() {
+    int limit() {
         return limit;
     }
 
@@ -68,7 +70,11 @@ final class CallLimit {
      * @param mayHaveWaited whether the node was allowed to wait for a lock; then a slow response says nothing about
      *     load
      */
-    synchronized void answered(String endpoint, long sentNanos, boolean mayHaveWaited) {
+    void answered(String endpoint, long sentNanos, boolean mayHaveWaited) {
+        lock.run(Turn.OPEN_CALL, () -> adjust(endpoint, sentNanos, mayHaveWaited));
+    }
+
+    private void adjust(String endpoint, long sentNanos, boolean mayHaveWaited) {
         answeredAtNanos = clock.nanoTime();
         // This process may have been frozen, so one response cannot count for much more than an attempt.
         long took = Math.min(2 * RetrySchedule.ATTEMPT_NANOS, answeredAtNanos - sentNanos);
@@ -97,9 +103,11 @@ final class CallLimit {
      * @param sentNanos when the call was sent
      * @return whether the node has answered another call since then, so that it is busy and not dead
      */
-    synchronized boolean overloaded(String endpoint, long sentNanos) {
-        decrease(sentNanos);
-        return lastEndpoint.equals(endpoint) && answeredAtNanos - sentNanos > 0;
+    boolean overloaded(String endpoint, long sentNanos) {
+        return lock.get(Turn.OPEN_CALL, () -> {
+            decrease(sentNanos);
+            return lastEndpoint.equals(endpoint) && answeredAtNanos - sentNanos > 0;
+        });
     }
 
     /** A call that was sent before the last decrease says nothing about the present limit. */
@@ -128,12 +136,8 @@ final class CallLimit {
     Permit acquire(long timeoutNanos, long maxWaitNanos) throws InterruptedException {
         NodeCalls.requireNotInterrupted();
         Permit permit = new Permit(timeoutNanos);
-        synchronized (this) {
-            if (openCalls < limit) {
-                permit.grant();
-                return permit;
-            }
-            queue.add(permit);
+        if (lock.get(Turn.NEW_CALL, permit::grantOrQueue)) {
+            return permit;
         }
         try {
             permit.await(Math.max(timeoutNanos, maxWaitNanos));
@@ -145,10 +149,12 @@ final class CallLimit {
     }
 
     /** {@return a permit at once, even above the limit; other calls then wait longer} */
-    synchronized Permit acquireNow(long timeoutNanos) {
-        Permit permit = new Permit(timeoutNanos);
-        permit.grant();
-        return permit;
+    Permit acquireNow(long timeoutNanos) {
+        return lock.get(Turn.NEW_CALL, () -> {
+            Permit permit = new Permit(timeoutNanos);
+            permit.grant();
+            return permit;
+        });
     }
 
     /** A place in the queue, and then the right to one open call. */
@@ -157,7 +163,7 @@ final class CallLimit {
         private long leftNanos;
         private boolean hasWaited;
 
-        // Whether this permit counts as an open call. Guarded by the monitor of the limit.
+        // Whether this permit counts as an open call. Guarded by the lock of the limit.
         private boolean isOpen;
 
         private Permit(long timeoutNanos) {
@@ -172,6 +178,16 @@ final class CallLimit {
         /** {@return whether the call was in the queue} */
         boolean hasWaited() {
             return hasWaited;
+        }
+
+        /** {@return whether the call may be sent now} */
+        private boolean grantOrQueue() {
+            if (openCalls < limit) {
+                grant();
+            } else {
+                queue.add(this);
+            }
+            return isOpen;
         }
 
         private void grant() {
@@ -201,7 +217,7 @@ final class CallLimit {
         /** Only the first call has an effect. */
         @Override
         public void close() {
-            synchronized (CallLimit.this) {
+            lock.run(Turn.OPEN_CALL, () -> {
                 if (isOpen) {
                     isOpen = false;
                     openCalls--;
@@ -209,7 +225,7 @@ final class CallLimit {
                 } else {
                     queue.remove(this);
                 }
-            }
+            });
         }
     }
 

@@ -28,6 +28,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -69,9 +70,8 @@ public final class ClusterView {
     // When the list of members was last received or requested.
     private final AtomicLong membersSeenAt;
 
-    private volatile long leaseTime;
-    private volatile long leaseTimeSeenAt;
-    private volatile boolean hasLeaseTime;
+    // Each response changes it, also that to a renewal, so it has no lock.
+    private final AtomicReference<SeenLeaseTime> leaseTime = new AtomicReference<>(new SeenLeaseTime(0, 0, false));
 
     // Each of these requests is sent once for all callers that need it at the same time.
     private final SingleFlight discovery;
@@ -102,6 +102,8 @@ public final class ClusterView {
 
     private volatile Runnable onReplaced = () -> {};
     private volatile long replacedAtIndex;
+
+    private record SeenLeaseTime(long nanos, long seenAt, boolean isKnown) {}
 
     ClusterView(List<String> configured, NodeCalls nodes, Endpoints connections, ClientClock clock) {
         this.configured = configured;
@@ -194,7 +196,8 @@ public final class ClusterView {
     }
 
     boolean hasRecentLeaseTime() {
-        return hasLeaseTime && clock.nanoTime() - leaseTimeSeenAt <= LEASE_TIME_MAX_AGE_NANOS;
+        SeenLeaseTime last = leaseTime.get();
+        return last.isKnown && clock.nanoTime() - last.seenAt <= LEASE_TIME_MAX_AGE_NANOS;
     }
 
     /**
@@ -202,19 +205,18 @@ public final class ClusterView {
      * time.
      */
     public void forgetLeaseTime() {
-        hasLeaseTime = false;
+        leaseTime.updateAndGet(last -> new SeenLeaseTime(last.nanos, last.seenAt, false));
     }
 
     /** Some nodes are behind others, so the greatest lease time is the right one. */
-    private synchronized void learnLeaseTime(long seen) {
-        leaseTime = hasLeaseTime ? Math.max(leaseTime, seen) : seen;
-        leaseTimeSeenAt = clock.nanoTime();
-        hasLeaseTime = true;
+    private void learnLeaseTime(long seen) {
+        long now = clock.nanoTime();
+        leaseTime.updateAndGet(last -> new SeenLeaseTime(last.isKnown ? Math.max(last.nanos, seen) : seen, now, true));
     }
 
     /** {@return the latest lease time that a node has reported, in ns} */
     long leaseTime() {
-        return leaseTime;
+        return leaseTime.get().nanos;
     }
 
     // ---- members ----

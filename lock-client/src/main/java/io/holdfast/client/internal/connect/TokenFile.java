@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
@@ -22,7 +23,9 @@ public final class TokenFile implements Supplier<String> {
 
     private final Path file;
 
-    // Written with this object's lock held.
+    // One thread at a time reads the file and writes the fields below. The others, such as that of renewals, do not
+    // wait.
+    private final AtomicBoolean isReading = new AtomicBoolean();
     private volatile String token;
     private volatile long checkedNanos = System.nanoTime();
     private FileTime changed;
@@ -41,13 +44,17 @@ public final class TokenFile implements Supplier<String> {
     /** {@return the token; empty if the file contains none} */
     @Override
     public String get() {
-        if (System.nanoTime() - checkedNanos > CHECK_NANOS) {
-            readIfChanged();
+        if (System.nanoTime() - checkedNanos > CHECK_NANOS && isReading.compareAndSet(false, true)) {
+            try {
+                readIfChanged();
+            } finally {
+                isReading.set(false);
+            }
         }
         return token;
     }
 
-    private synchronized void readIfChanged() {
+    private void readIfChanged() {
         checkedNanos = System.nanoTime();
         try {
             FileTime now = Files.getLastModifiedTime(file);

@@ -15,6 +15,7 @@ import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,6 +29,11 @@ import org.slf4j.LoggerFactory;
 public final class HoldKeeper {
     private static final Logger LOG = LoggerFactory.getLogger(HoldKeeper.class);
 
+    private static final AtomicLong LAST_NUMBER = new AtomicLong();
+
+    /** The order in which the keepers were created. */
+    final long number = LAST_NUMBER.incrementAndGet();
+
     /** The lock whose grant is renewed, or the session. */
     final LocalHold first;
 
@@ -36,7 +42,7 @@ public final class HoldKeeper {
 
     final LocalLease lease;
 
-    // Written by the registry, under its monitor.
+    // Written by the registry, under its lock.
     volatile @Nullable HoldEnd end;
     volatile boolean isDetached;
 
@@ -192,13 +198,14 @@ public final class HoldKeeper {
     /** Handles a new or shorter grace period. Only a new one has a notice. */
     void noticed(LocalHold hold, @Nullable Notice notice) {
         if (notice != null) {
-            LOG.warn(
-                    "{} (token {}) is being revoked{} and ends in {} ms: {}",
-                    hold.name,
-                    hold.token,
-                    by(notice),
-                    notice.remaining().toMillis(),
-                    notice.reason());
+            watchdog.reports()
+                    .record(() -> LOG.warn(
+                            "{} (token {}) is being revoked{} and ends in {} ms: {}",
+                            hold.name,
+                            hold.token,
+                            by(notice),
+                            notice.remaining().toMillis(),
+                            notice.reason()));
             events.revoking(hold, notice);
         }
         renewal.checkSoon();

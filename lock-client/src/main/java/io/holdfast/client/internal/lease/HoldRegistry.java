@@ -3,6 +3,8 @@ package io.holdfast.client.internal.lease;
 import io.holdfast.client.Loss;
 import io.holdfast.client.Notice;
 import io.holdfast.client.Owner;
+import io.holdfast.client.internal.connect.AdmissionLock;
+import io.holdfast.client.internal.connect.AdmissionLock.Turn;
 import io.holdfast.client.internal.lease.HoldEnd.Kind;
 import io.holdfast.client.internal.lease.LocalHold.GracePeriod;
 import io.holdfast.client.spi.ClientClock;
@@ -11,13 +13,13 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -29,7 +31,8 @@ import org.jspecify.annotations.Nullable;
  * it, and tells each {@link HoldKeeper} once. Calls announce themselves before they are sent, as an {@link Obtaining}
  * or a {@link Giving}, because their responses can be lost or can overtake each other.
  *
- * <p>The monitor of this object guards all state. Keepers are called after it is left.
+ * <p>One {@link AdmissionLock} guards all state, so that callers delay no renewal and no loss. Keepers are called after
+ * it is left.
  */
 public final class HoldRegistry {
     /** After this time, a request without a response is assumed not to arrive any more. */
@@ -46,13 +49,14 @@ public final class HoldRegistry {
     // In the order of their creation, so that a test in virtual time sees the same order of losses in each run.
     private final Map<Owner, OwnerState> owners = new LinkedHashMap<>();
 
-    // The keepers that this client renews.
-    private final Set<HoldKeeper> renewing = new LinkedHashSet<>();
+    private final AdmissionLock lock = new AdmissionLock();
+    // The keepers that this client renews. Needs no lock.
+    private final Set<HoldKeeper> renewing = new ConcurrentSkipListSet<>(Comparator.comparingLong(it -> it.number));
 
-    // Calls of keepers, collected under the monitor.
-    private List<Runnable> reports = new ArrayList<>();
+    // Calls of keepers, collected under the lock.
+    private final List<Runnable> reports = new ArrayList<>();
     private int untilSweep = MIN_SWEEP_INTERVAL;
-    private boolean isClosed;
+    private volatile boolean isClosed;
 
     /** The holds of one owner that have not ended, and its calls. */
     private static final class OwnerState {
@@ -79,23 +83,21 @@ public final class HoldRegistry {
         return clock.nanoTime();
     }
 
-    /** Makes a change under the monitor, and then calls the keepers that it affects. */
-    private <T> T changeAndGet(Supplier<T> change) {
-        T result;
-        List<Runnable> due = List.of();
-        synchronized (this) {
-            result = change.get();
-            if (!reports.isEmpty()) {
-                due = reports;
-                reports = new ArrayList<>();
-            }
-        }
+    /** Makes a change under the lock, and then calls the keepers that it affects. */
+    private <T> T changeAndGet(Turn turn, Supplier<T> change) {
+        List<Runnable> due = new ArrayList<>();
+        T result = lock.get(turn, () -> {
+            T changed = change.get();
+            due.addAll(reports);
+            reports.clear();
+            return changed;
+        });
         due.forEach(Runnable::run);
         return result;
     }
 
-    private void change(Runnable change) {
-        var unused = changeAndGet(() -> {
+    private void change(Turn turn, Runnable change) {
+        var unused = changeAndGet(turn, () -> {
             change.run();
             return true;
         });
@@ -104,7 +106,7 @@ public final class HoldRegistry {
     // ---- ends
 
     void end(HoldEnd end) {
-        change(() -> endLocked(end.hold(), end));
+        change(end.kind() == Kind.RELEASED ? Turn.NEW_CALL : Turn.RENEWAL, () -> endLocked(end.hold(), end));
     }
 
     private void endLocked(LocalHold hold, HoldEnd end) {
@@ -146,7 +148,7 @@ public final class HoldRegistry {
     }
 
     void gone(LocalHold hold, Loss reason, String why) {
-        change(() -> goneLocked(hold, reason, why));
+        change(Turn.RENEWAL, () -> goneLocked(hold, reason, why));
     }
 
     private void goneLocked(LocalHold hold, Loss reason, String why) {
@@ -162,7 +164,7 @@ public final class HoldRegistry {
 
     /** Ends a session that the cluster no longer has, and its locks. */
     public void sessionGone(Owner owner) {
-        change(() -> {
+        change(Turn.OPEN_CALL, () -> {
             OwnerState state = owners.get(owner);
             if (state != null) {
                 state.obtaining.forEach(call -> call.names.forEach(name -> call.ended(name, Long.MAX_VALUE)));
@@ -173,25 +175,24 @@ public final class HoldRegistry {
 
     /** Ends everything that was granted by another cluster than the present one. */
     public void clusterReplaced() {
-        change(() -> owners.values().stream()
-                .flatMap(state -> holdsOf(state, List.of()).stream())
-                .filter(hold -> !hold.clusterId.equals(clusterId.get()))
-                .toList()
-                .forEach(hold -> endLocked(hold, new HoldEnd(hold, Kind.LOST, Loss.NOT_HELD, CLUSTER_REPLACED))));
+        change(
+                Turn.RENEWAL,
+                () -> owners.values().stream()
+                        .flatMap(state -> holdsOf(state, List.of()).stream())
+                        .filter(hold -> !hold.clusterId.equals(clusterId.get()))
+                        .toList()
+                        .forEach(hold ->
+                                endLocked(hold, new HoldEnd(hold, Kind.LOST, Loss.NOT_HELD, CLUSTER_REPLACED))));
     }
 
     /** Ends everything that this client renews now or later, because it can no longer report a loss at its deadline. */
     public void close() {
-        List<HoldKeeper> keepers;
-        synchronized (this) {
-            isClosed = true;
-            keepers = List.copyOf(renewing);
-        }
-        keepers.forEach(HoldKeeper::clientClosed);
+        isClosed = true;
+        List.copyOf(renewing).forEach(HoldKeeper::clientClosed);
     }
 
     void dropGrant(LocalHold hold) {
-        change(() -> {
+        change(Turn.OPEN_CALL, () -> {
             if (--hold.grants == 0 && hold.end == null) {
                 remove(hold, new HoldEnd(hold, Kind.RELEASED, Loss.NOT_HELD, "its request was cancelled"));
             }
@@ -206,7 +207,7 @@ public final class HoldRegistry {
      * @param sent when the request was sent whose response contains the notice
      */
     public void revoking(LocalHold hold, Notice notice, ClientClock.Reading sent) {
-        change(() -> revokingLocked(hold, notice, sent));
+        change(Turn.RENEWAL, () -> revokingLocked(hold, notice, sent));
     }
 
     private void revokingLocked(LocalHold hold, Notice notice, ClientClock.Reading sent) {
@@ -225,18 +226,23 @@ public final class HoldRegistry {
     // ---- keepers
 
     /** {@return false if the client is closed} */
-    synchronized boolean startRenewing(HoldKeeper keeper) {
+    boolean startRenewing(HoldKeeper keeper) {
         renewing.add(keeper);
         return !isClosed;
     }
 
-    synchronized void stopRenewing(HoldKeeper keeper) {
+    void stopRenewing(HoldKeeper keeper) {
         renewing.remove(keeper);
+    }
+
+    /** {@return whether this client renews a lock that has a lease of its own} */
+    public boolean renewsLocks() {
+        return renewing.stream().anyMatch(it -> !it.first.isSession());
     }
 
     /** Starts to tell a keeper about its holds, including what has happened to them so far. */
     void attach(HoldKeeper keeper) {
-        change(() -> {
+        change(Turn.OPEN_CALL, () -> {
             for (LocalHold hold : keeper.fixedHolds) {
                 hold.keepers = with(hold.keepers, keeper);
             }
@@ -257,10 +263,12 @@ public final class HoldRegistry {
     }
 
     /** {@return false if the keeper had ended or was detached before} */
-    synchronized boolean detach(HoldKeeper keeper) {
-        boolean isFirst = !keeper.isDetached;
-        detachLocked(keeper);
-        return isFirst;
+    boolean detach(HoldKeeper keeper) {
+        return lock.get(Turn.NEW_CALL, () -> {
+            boolean isFirst = !keeper.isDetached;
+            detachLocked(keeper);
+            return isFirst;
+        });
     }
 
     private void detachLocked(HoldKeeper keeper) {
@@ -274,8 +282,9 @@ public final class HoldRegistry {
     }
 
     /** {@return the other holds of a keeper that have not ended: the rest of its set, or the locks of its session} */
-    synchronized List<LocalHold> others(HoldKeeper keeper) {
-        return othersLocked(keeper);
+    List<LocalHold> others(HoldKeeper keeper) {
+        // The locks of a set are fixed, and their ends are volatile.
+        return keeper.first.isSession() ? lock.get(Turn.RENEWAL, () -> othersLocked(keeper)) : othersLocked(keeper);
     }
 
     private List<LocalHold> othersLocked(HoldKeeper keeper) {
@@ -287,20 +296,26 @@ public final class HoldRegistry {
     }
 
     /** {@return the locks that this client has obtained for an owner, without the ended ones} */
-    public synchronized List<LocalHold> locksOf(Owner owner) {
-        OwnerState state = owners.get(owner);
-        return state == null
-                ? List.of()
-                : state.holds.values().stream().filter(it -> !it.isSession()).toList();
+    public List<LocalHold> locksOf(Owner owner) {
+        return lock.get(Turn.NEW_CALL, () -> {
+            OwnerState state = owners.get(owner);
+            return state == null
+                    ? List.of()
+                    : state.holds.values().stream()
+                            .filter(it -> !it.isSession())
+                            .toList();
+        });
     }
 
     /** {@return the owner for which this client has one of the locks with this token}. Visits all owners. */
-    public synchronized Optional<Owner> ownerOf(List<String> names, long token) {
-        return owners.values().stream()
-                .flatMap(state -> holdsOf(state, names).stream())
-                .filter(hold -> hold.token == token)
-                .map(hold -> hold.owner)
-                .findFirst();
+    public Optional<Owner> ownerOf(List<String> names, long token) {
+        return lock.get(
+                Turn.NEW_CALL,
+                () -> owners.values().stream()
+                        .flatMap(state -> holdsOf(state, names).stream())
+                        .filter(hold -> hold.token == token)
+                        .map(hold -> hold.owner)
+                        .findFirst());
     }
 
     private List<HoldKeeper> keepersOf(LocalHold hold) {
@@ -312,13 +327,15 @@ public final class HoldRegistry {
     // ---- calls
 
     /** Announces a call whose response can contain a grant. */
-    public synchronized Obtaining obtaining(Owner owner, List<String> names) {
-        sweepIfDue();
-        OwnerState state = stateOf(owner);
-        state.giving.removeIf(Giving::isForgotten);
-        Obtaining call = new Obtaining(owner, names, holdsOf(state, names));
-        state.obtaining.add(call);
-        return call;
+    public Obtaining obtaining(Owner owner, List<String> names) {
+        return lock.get(Turn.NEW_CALL, () -> {
+            sweepIfDue();
+            OwnerState state = stateOf(owner);
+            state.giving.removeIf(Giving::isForgotten);
+            Obtaining call = new Obtaining(owner, names, holdsOf(state, names));
+            state.obtaining.add(call);
+            return call;
+        });
     }
 
     /**
@@ -329,15 +346,16 @@ public final class HoldRegistry {
      * @param tag the tag of the request; null if it has none
      * @param why what the call does to a hold, in words
      */
-    public synchronized Giving giving(
-            Owner owner, List<String> names, OptionalLong token, @Nullable RequestTag tag, String why) {
-        sweepIfDue();
-        OwnerState state = stateOf(owner);
-        Giving call = new Giving(owner, names, token, tag, why);
-        holdsOf(state, names).stream().filter(call::matches).forEach(call::doubt);
-        call.knownAtStart = call.doubted.size();
-        state.giving.add(call);
-        return call;
+    public Giving giving(Owner owner, List<String> names, OptionalLong token, @Nullable RequestTag tag, String why) {
+        return lock.get(Turn.NEW_CALL, () -> {
+            sweepIfDue();
+            OwnerState state = stateOf(owner);
+            Giving call = new Giving(owner, names, token, tag, why);
+            holdsOf(state, names).stream().filter(call::matches).forEach(call::doubt);
+            call.knownAtStart = call.doubted.size();
+            state.giving.add(call);
+            return call;
+        });
     }
 
     /**
@@ -345,18 +363,20 @@ public final class HoldRegistry {
      *
      * @return empty if another call of this client has the same hold, or may get it
      */
-    public synchronized Optional<Giving> undoing(Owner owner, List<String> names, long token, RequestTag tag) {
-        OwnerState state = owners.get(owner);
-        if (state != null
-                && (holdsOf(state, names).stream().anyMatch(it -> it.token == token)
-                        || (owner instanceof Owner.Session
-                                && state.obtaining.stream()
-                                        .anyMatch(it -> it.names.stream().anyMatch(names::contains))))) {
-            return Optional.empty();
-        }
-        Giving call = giving(owner, names, OptionalLong.of(token), tag, "its request was cancelled");
-        call.isUndo = true;
-        return Optional.of(call);
+    public Optional<Giving> undoing(Owner owner, List<String> names, long token, RequestTag tag) {
+        return lock.get(Turn.OPEN_CALL, () -> {
+            OwnerState state = owners.get(owner);
+            if (state != null
+                    && (holdsOf(state, names).stream().anyMatch(it -> it.token == token)
+                            || (owner instanceof Owner.Session
+                                    && state.obtaining.stream()
+                                            .anyMatch(it -> it.names.stream().anyMatch(names::contains))))) {
+                return Optional.empty();
+            }
+            Giving call = giving(owner, names, OptionalLong.of(token), tag, "its request was cancelled");
+            call.isUndo = true;
+            return Optional.of(call);
+        });
     }
 
     /** A call whose response can contain a grant. For one thread. */
@@ -385,12 +405,12 @@ public final class HoldRegistry {
          * {@return earlier requests that could still arrive and end the new hold; the caller must cancel them first}
          */
         public List<Giving> unsettled() {
-            synchronized (HoldRegistry.this) {
-                return stateOf(owner).giving.stream()
-                        .filter(it -> it.tag != null && (it.isUnknown || it.isUndo))
-                        .filter(it -> it.names.stream().anyMatch(names::contains))
-                        .toList();
-            }
+            return lock.get(
+                    Turn.NEW_CALL,
+                    () -> stateOf(owner).giving.stream()
+                            .filter(it -> it.tag != null && (it.isUnknown || it.isUndo))
+                            .filter(it -> it.names.stream().anyMatch(names::contains))
+                            .toList());
         }
 
         /**
@@ -402,7 +422,7 @@ public final class HoldRegistry {
          */
         public LocalHold granted(
                 String name, long token, Optional<Notice> notice, LocalLease lease, String fromCluster) {
-            return changeAndGet(() -> {
+            return changeAndGet(Turn.OPEN_CALL, () -> {
                 LocalHold hold = register(new LocalHold(HoldRegistry.this, owner, name, token, fromCluster, lease));
                 hold.grants++;
                 notice.ifPresent(it -> revokingLocked(hold, it, lease.sent()));
@@ -448,11 +468,11 @@ public final class HoldRegistry {
 
         @Override
         public void close() {
-            synchronized (HoldRegistry.this) {
+            lock.run(Turn.OPEN_CALL, () -> {
                 OwnerState state = stateOf(owner);
                 state.obtaining.remove(this);
                 removeIfEmpty(owner, state);
-            }
+            });
         }
     }
 
@@ -492,7 +512,7 @@ public final class HoldRegistry {
             return (names.isEmpty() || names.contains(hold.name)) && token.orElse(hold.token) == hold.token;
         }
 
-        @SuppressWarnings("NonAtomicVolatileUpdate") // under the monitor of the registry
+        @SuppressWarnings("NonAtomicVolatileUpdate") // under the lock of the registry
         private void doubt(LocalHold hold) {
             doubted.add(hold);
             hold.doubts++;
@@ -528,7 +548,7 @@ public final class HoldRegistry {
 
         /** Reports that the call has no response. It may have ended the holds, or may still do so. */
         public void unknown() {
-            change(() -> {
+            change(Turn.OPEN_CALL, () -> {
                 if (!isOver) {
                     endHolds(token.orElse(Long.MAX_VALUE));
                     removeDoubts();
@@ -550,7 +570,7 @@ public final class HoldRegistry {
         }
 
         private void finish(Runnable result) {
-            change(() -> {
+            change(Turn.OPEN_CALL, () -> {
                 if (!isOver) {
                     isOver = true;
                     result.run();
@@ -562,7 +582,7 @@ public final class HoldRegistry {
             });
         }
 
-        @SuppressWarnings("NonAtomicVolatileUpdate") // under the monitor of the registry
+        @SuppressWarnings("NonAtomicVolatileUpdate") // under the lock of the registry
         private void removeDoubts() {
             doubted.forEach(hold -> hold.doubts--);
             doubted.clear();
@@ -613,8 +633,8 @@ public final class HoldRegistry {
     }
 
     /** {@return the number of owners that use memory} */
-    synchronized int size() {
-        return owners.size();
+    int size() {
+        return lock.get(Turn.NEW_CALL, () -> owners.size());
     }
 
     private static long later(long oneNanos, long otherNanos) {

@@ -105,7 +105,7 @@ public final class LeaseRenewal implements RenewalSender.Result {
         try {
             watchdog.renewals().renew(new RenewalSender.Due(subject, lease, lease.deadlineNanos(), limitNanos, this));
         } catch (RuntimeException e) {
-            LOG.error("Sending a renewal failed; it is repeated", e);
+            watchdog.reports().record(() -> LOG.error("Sending a renewal failed; it is repeated", e));
             failed(String.valueOf(e.getMessage()));
         }
     }

@@ -13,6 +13,7 @@ import io.holdfast.v1.KeepAliveRequest;
 import io.holdfast.v1.KeepAliveResponse;
 import io.holdfast.v1.RenewLeasesResponse;
 import io.holdfast.v1.SessionServiceGrpc;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -49,6 +50,7 @@ public final class LeaseStream implements RenewalSender {
     private final ClientClock clock;
     private final Agenda agenda;
     private final ClientObserver observer;
+    private final Reports reports;
 
     private final List<Due> waiting = new ArrayList<>();
     private int maxLeases = RenewalBatch.MAX_LEASES;
@@ -61,17 +63,19 @@ public final class LeaseStream implements RenewalSender {
     private long sendAtNanos;
     private Runnable cancelSending = () -> {};
 
-    public LeaseStream(Router router, ClientClock clock, Agenda agenda, ClientObserver observer) {
+    public LeaseStream(Router router, ClientClock clock, Agenda agenda, ClientObserver observer, Reports reports) {
         this.router = router;
         this.clock = clock;
         this.agenda = agenda;
         this.observer = observer;
+        this.reports = reports;
     }
 
     /** Creates a sender with two streams: one for leases with a TTL below 2 s, and one for all others. */
-    public static RenewalSender forAll(Router router, ClientClock clock, Agenda agenda, ClientObserver observer) {
-        LeaseStream usual = new LeaseStream(router, clock, agenda, observer);
-        LeaseStream fast = new LeaseStream(router, clock, agenda, observer);
+    public static RenewalSender forAll(
+            Router router, ClientClock clock, Agenda agenda, ClientObserver observer, Reports reports) {
+        LeaseStream usual = new LeaseStream(router, clock, agenda, observer, reports);
+        LeaseStream fast = new LeaseStream(router, clock, agenda, observer, reports);
         return due -> (due.limitNanos() < SHORT_LIMIT_NANOS ? fast : usual).renew(due);
     }
 
@@ -161,7 +165,11 @@ public final class LeaseStream implements RenewalSender {
         }
         sent = null;
         maxLeases = Math.min(RenewalBatch.MAX_LEASES, 2 * maxLeases);
-        observer.renewed(batch.size(), batch.age(clock));
+        if (observer != ClientObserver.NONE) {
+            Duration took = batch.age(clock);
+            int leases = batch.size();
+            reports.record(() -> observer.renewed(leases, took));
+        }
         batch.answered(response);
         planNext();
     }
@@ -186,12 +194,14 @@ public final class LeaseStream implements RenewalSender {
         } else {
             router.cluster().skip(ended.endpoint);
             if (batch != null) {
-                LOG.warn(
-                        "{} did not renew {} leases; trying the next node: {}",
-                        ended.endpoint,
-                        batch.size(),
-                        failure.message());
-                observer.notRenewed(batch.size());
+                reports.record(() -> {
+                    LOG.warn(
+                            "{} did not renew {} leases; trying the next node: {}",
+                            ended.endpoint,
+                            batch.size(),
+                            failure.message());
+                    observer.notRenewed(batch.size());
+                });
                 batch.failed(ended.endpoint + ": " + failure.message());
             }
         }

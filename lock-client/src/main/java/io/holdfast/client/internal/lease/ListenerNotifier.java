@@ -12,18 +12,21 @@ public final class ListenerNotifier {
     private static final Logger LOG = LoggerFactory.getLogger(ListenerNotifier.class);
 
     private final String subject;
+    private final Executor own;
     private final Executor executor;
 
     // Guarded by its own monitor, as is isRunning.
-    private final Queue<Runnable> calls = new ArrayDeque<>();
+    private final Queue<Runnable> calls = new ArrayDeque<>(1);
     private boolean isRunning;
 
     /**
      * Creates a notifier.
      *
      * @param subject what has the lease, for log messages
+     * @param own hands the calls to {@code executor}, because an executor of the application can block
      */
-    public ListenerNotifier(String subject, Executor executor) {
+    ListenerNotifier(String subject, Executor own, Executor executor) {
+        this.own = own;
         this.subject = subject;
         this.executor = executor;
     }
@@ -36,6 +39,10 @@ public final class ListenerNotifier {
             }
             isRunning = true;
         }
+        own.execute(executor.equals(own) ? this::runAll : this::handOver);
+    }
+
+    private void handOver() {
         try {
             executor.execute(this::runAll);
         } catch (RejectedExecutionException e) {

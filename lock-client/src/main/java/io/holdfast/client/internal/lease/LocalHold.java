@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What this client knows about one hold, or about a session itself. All grants of the hold share it. Thread safe; only
- * its {@link HoldRegistry} changes it, under the monitor of the registry.
+ * its {@link HoldRegistry} changes it, under the lock of the registry.
  */
 public final class LocalHold {
     /** The name under which a session itself is registered. No lock can have it. */

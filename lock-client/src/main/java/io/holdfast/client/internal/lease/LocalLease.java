@@ -10,9 +10,6 @@ import java.time.Duration;
  * request was <em>sent</em>. So the deadline passes before the lease expires in the cluster.
  */
 public final class LocalLease {
-    /** If the wall clock has advanced this much more than the monotonic clock, the machine was probably suspended. */
-    private static final long SUSPEND_MILLIS = 1_000;
-
     /** The time of the last answered request, and the TTL that it gave. */
     private record Term(ClientClock.Reading sent, Duration ttl) {
         long deadlineNanos(double drift) {
@@ -75,11 +72,8 @@ public final class LocalLease {
 
     /** {@return false after the deadline, and if this machine seems to have been suspended since the last renewal} */
     public boolean isValid() {
-        ClientClock.Reading now = clock.read();
         Term present = term;
-        long monotonicMillis = (now.nanos() - present.sent.nanos()) / 1_000_000;
-        boolean wasSuspended = now.wallMillis() - present.sent.wallMillis() - monotonicMillis > SUSPEND_MILLIS;
-        return !wasSuspended && present.deadlineNanos(drift) - now.nanos() > 0;
+        return !clock.wasSuspendedSince(present.sent) && present.deadlineNanos(drift) - clock.nanoTime() > 0;
     }
 
     /** When the last answered request was sent, in ns of the monotonic clock. */

@@ -3,14 +3,13 @@ package io.holdfast.client.internal.lease;
 import io.holdfast.client.ClientObserver;
 import io.holdfast.client.spi.Agenda;
 import io.holdfast.client.spi.ClientClock;
-import java.util.concurrent.Executor;
 
 /**
  * The clock, threads and sender with which a client renews all its leases.
  *
  * @param clock the clock of all deadlines
  * @param agenda the thread on which leases are renewed
- * @param listeners calls listeners, so that a slow listener does not delay renewals
+ * @param reports runs all code of the application, so that it delays no renewal
  * @param renewals sends renewals
  * @param observer receives what is held and lost
  * @param holds knows what the client holds and renews
@@ -18,11 +17,11 @@ import java.util.concurrent.Executor;
 public record Watchdog(
         ClientClock clock,
         Agenda agenda,
-        Executor listeners,
+        Reports reports,
         RenewalSender renewals,
         ClientObserver observer,
         HoldRegistry holds) {
     Watchdog withRenewals(RenewalSender other) {
-        return new Watchdog(clock, agenda, listeners, other, observer, holds);
+        return new Watchdog(clock, agenda, reports, other, observer, holds);
     }
 }

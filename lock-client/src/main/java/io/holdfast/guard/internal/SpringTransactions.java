@@ -1,4 +1,4 @@
-package io.holdfast.guard;
+package io.holdfast.guard.internal;
 
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
@@ -10,7 +10,7 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the Spring transaction of the current thread. Uses reflection, so that the guards need only the JDK. */
-final class SpringTransactions {
+public final class SpringTransactions {
     private static final String PACKAGE = "org.springframework.transaction.support.";
     private static final Optional<SpringTransactions> SPRING = load();
 
@@ -20,6 +20,7 @@ final class SpringTransactions {
     private final Method getSynchronizations;
     private final Method registerSynchronization;
     private final Method getResourceMap;
+    private final Method isReadOnly;
 
     private SpringTransactions() throws ReflectiveOperationException {
         Class<?> manager = Class.forName(PACKAGE + "TransactionSynchronizationManager");
@@ -29,6 +30,7 @@ final class SpringTransactions {
         getSynchronizations = manager.getMethod("getSynchronizations");
         registerSynchronization = manager.getMethod("registerSynchronization", synchronization);
         getResourceMap = manager.getMethod("getResourceMap");
+        isReadOnly = manager.getMethod("isCurrentTransactionReadOnly");
     }
 
     private static Optional<SpringTransactions> load() {
@@ -40,21 +42,28 @@ final class SpringTransactions {
     }
 
     /** {@return the same object for all calls in one transaction; empty outside of one} */
-    static Optional<ReportingTransaction> current() {
+    public static Optional<ReportingTransaction> current() {
         return SPRING.flatMap(SpringTransactions::findOrRegister);
     }
 
+    /** {@return as {@link #current}, but empty in a transaction that only reads} */
+    public static Optional<ReportingTransaction> currentUnlessReadOnly() {
+        return SPRING.filter(it -> !(boolean) read(it.isReadOnly)).flatMap(SpringTransactions::findOrRegister);
+    }
+
     /** {@return whether the transactions of the current thread have connections of more than one data source} */
-    static boolean usesSeveralDataSources() {
+    public static boolean usesSeveralDataSources() {
         return SPRING.filter(it -> it.countDataSources() > 1).isPresent();
     }
 
     private long countDataSources() {
+        return ((Map<?, ?>) read(getResourceMap))
+                .keySet().stream().filter(DataSource.class::isInstance).count();
+    }
+
+    private static Object read(Method getter) {
         try {
-            Map<?, ?> resources = (Map<?, ?>) getResourceMap.invoke(null);
-            return resources.keySet().stream()
-                    .filter(DataSource.class::isInstance)
-                    .count();
+            return getter.invoke(null);
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException("cannot read the transaction of Spring; roll it back", e);
         }
@@ -86,6 +95,10 @@ final class SpringTransactions {
         @Override
         public @Nullable Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
             return switch (method.getName()) {
+                case "beforeCommit" -> {
+                    transaction.commitBegins();
+                    yield null;
+                }
                 case "afterCommit", "afterCompletion" -> {
                     transaction.end();
                     yield null;

@@ -1,17 +1,18 @@
-package io.holdfast.guard;
+package io.holdfast.guard.internal;
 
 import java.util.ArrayList;
 import java.util.List;
 
 /** A transaction of the thread that creates this object, whose owner reports its end. Thread safe. */
-final class ReportingTransaction implements OpenTransaction {
+public final class ReportingTransaction implements OpenTransaction {
     private final Thread thread = Thread.currentThread();
 
     // Guarded by this object.
     private final List<Runnable> actions = new ArrayList<>();
+    private final List<Runnable> checks = new ArrayList<>();
     private boolean isOpen = true;
 
-    Thread thread() {
+    public Thread thread() {
         return thread;
     }
 
@@ -25,8 +26,21 @@ final class ReportingTransaction implements OpenTransaction {
         return !isOpen();
     }
 
+    /** Runs a check before a commit by Spring. If it throws an exception, Spring rolls back. */
+    public synchronized void beforeCommit(Runnable check) {
+        checks.add(check);
+    }
+
+    void commitBegins() {
+        List<Runnable> due;
+        synchronized (this) {
+            due = List.copyOf(checks);
+        }
+        due.forEach(Runnable::run);
+    }
+
     /** Runs an action after the commit or rollback; at once if that is over. */
-    void afterEnd(Runnable action) {
+    public void afterEnd(Runnable action) {
         synchronized (this) {
             if (isOpen) {
                 actions.add(action);
@@ -37,7 +51,7 @@ final class ReportingTransaction implements OpenTransaction {
     }
 
     /** Reports the commit or rollback. */
-    void end() {
+    public void end() {
         List<Runnable> due;
         synchronized (this) {
             isOpen = false;
