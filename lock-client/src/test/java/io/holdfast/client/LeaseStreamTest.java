@@ -109,6 +109,25 @@ class LeaseStreamTest {
     }
 
     @Test
+    void a_program_gets_no_more_locks_than_the_client_can_renew() {
+        nodes.onMessage = (request, out) -> {
+            var unused = agenda.after(1_000_000_000, () -> nodes.answer(request, out));
+        };
+        List<Grant> grants = new ArrayList<>();
+
+        for (int i = 0; i < 120; i++) {
+            grants.addAll(keep(router.callLimit() > 0 ? 250 : 0, TTL));
+            agenda.passMillis(250);
+        }
+
+        assertThat(lost).isEmpty();
+        assertThat(grants).hasSizeBetween(6_000, 18_000).allMatch(Grant::isHeld);
+        grants.forEach(Grant::end);
+        agenda.passMillis(20_000);
+        assertThat(router.callLimit()).isPositive();
+    }
+
+    @Test
     void a_short_lease_does_not_wait_for_the_renewal_of_a_long_one() {
         keep(1, Duration.ofHours(1));
         nodes.onMessage = (request, out) -> {

@@ -79,7 +79,8 @@ final class Driver implements AutoCloseable {
         String classPath = java.classPath()
                 + File.pathSeparator
                 + Path.of("target", "test-classes").toAbsolutePath();
-        return new JavaCommand(java.java(), java.jvmArguments(), classPath);
+        // A crowd of 100,000 virtual threads needs this heap.
+        return new JavaCommand(java.java(), java.jvmArguments(), classPath).with("-Xmx3g");
     }
 
     /** Runs a script that must succeed, with the variables {@code from} and {@code python}, and returns its output. */

@@ -35,6 +35,8 @@ final class CallLimit {
     private final Set<Permit> queue = new LinkedHashSet<>();
     private volatile int limit = MIN;
     private int openCalls;
+    // How many streams of renewals are behind.
+    private volatile int pauses;
     private long decreasedAtNanos;
 
     // The endpoint of the node that has answered last, and the shortest response time of that node.
@@ -55,7 +57,7 @@ final class CallLimit {
 
     /** {@return how many calls may be open now} */
     int limit() {
-        return limit;
+        return pauses > 0 ? 0 : limit;
     }
 
     /** {@return the average time of a response, in ns, without the time that a node waits for a lock} */
@@ -118,8 +120,27 @@ final class CallLimit {
         }
     }
 
+    /** Admits no further call until {@link #resume}. */
+    @SuppressWarnings("NonAtomicVolatileUpdate") // under the lock
+    void pause() {
+        lock.run(Turn.RENEWAL, () -> pauses++);
+    }
+
+    @SuppressWarnings("NonAtomicVolatileUpdate") // under the lock
+    void resume() {
+        lock.run(Turn.RENEWAL, () -> {
+            pauses--;
+            admit();
+        });
+    }
+
+    /** Records that the cluster has answered a renewal, so that calls do not time out during a pause. */
+    void answeredDuringPause() {
+        answeredAtNanos = clock.nanoTime();
+    }
+
     private void admit() {
-        while (openCalls < limit && !queue.isEmpty()) {
+        while (openCalls < limit() && !queue.isEmpty()) {
             Iterator<Permit> first = queue.iterator();
             first.next().grant();
             first.remove();
@@ -182,7 +203,7 @@ final class CallLimit {
 
         /** {@return whether the call may be sent now} */
         private boolean grantOrQueue() {
-            if (openCalls < limit) {
+            if (openCalls < limit()) {
                 grant();
             } else {
                 queue.add(this);
@@ -236,7 +257,10 @@ final class CallLimit {
                 isSilent
                         ? "no leader answered the earlier calls of this client, so this one was not sent within "
                                 + millis + " ms" + Router.NEXT_STEP
-                        : "too many requests: this call was not sent within " + millis + " ms, because this client has "
-                                + limit() + " open calls; use fewer threads, or a longer timeout or wait");
+                        : "too many requests: this call was not sent within " + millis + " ms, because this client "
+                                + (pauses > 0
+                                        ? "is behind with its renewals; hold fewer locks, or use a longer TTL"
+                                        : "has " + limit
+                                                + " open calls; use fewer threads, or a longer timeout or wait"));
     }
 }

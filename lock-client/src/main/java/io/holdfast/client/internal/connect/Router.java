@@ -246,6 +246,21 @@ public final class Router implements AutoCloseable {
         return calls.limit();
     }
 
+    /** Lets new calls wait until {@link #resumeCalls}, except releases and those that are in the queue of a lock. */
+    public void pauseCalls() {
+        calls.pause();
+    }
+
+    /** Ends one pause. */
+    public void resumeCalls() {
+        calls.resume();
+    }
+
+    /** Reports that the cluster answers, although calls are paused. */
+    public void answeredDuringPause() {
+        calls.answeredDuringPause();
+    }
+
     public ClientClock clock() {
         return clock;
     }

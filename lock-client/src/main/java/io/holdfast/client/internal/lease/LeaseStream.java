@@ -24,6 +24,9 @@ import org.slf4j.LoggerFactory;
  * Renews many leases over one stream. Only one message waits for its response at a time; renewals that become due
  * meanwhile go into the next one. If a node does not answer in time, the stream moves to another node.
  *
+ * <p>While the renewals are behind, the client sends no new calls. Otherwise its callers could take more locks than it
+ * can renew, and it would lose all of them.
+ *
  * <p>Runs on the thread of the watchdog. Responses arrive on other threads, and are passed to it.
  */
 public final class LeaseStream implements RenewalSender {
@@ -57,6 +60,8 @@ public final class LeaseStream implements RenewalSender {
     private @Nullable Stream stream;
     private @Nullable RenewalBatch sent;
     private long lastNumber;
+    private boolean isBehind;
+    private boolean hasWarned;
 
     // When the next message is sent, if one is planned.
     private boolean isPlanned;
@@ -107,6 +112,9 @@ public final class LeaseStream implements RenewalSender {
     }
 
     private void planNext() {
+        if (waiting.isEmpty()) {
+            setBehind(false);
+        }
         if (waiting.size() >= MANY) {
             plan(0);
         } else {
@@ -121,9 +129,27 @@ public final class LeaseStream implements RenewalSender {
         }
         Stream to = stream();
         RenewalBatch batch = RenewalBatch.takeFrom(waiting, maxLeases, ++lastNumber, clock.read());
+        setBehind(batch.size() >= MANY && batch.isLate());
         sent = batch;
         to.send(batch);
         expectResponse(batch, batch.limitNanos());
+    }
+
+    private void setBehind(boolean now) {
+        if (now == isBehind) {
+            return;
+        }
+        isBehind = now;
+        if (!now) {
+            router.resumeCalls();
+            return;
+        }
+        router.pauseCalls();
+        if (!hasWarned) {
+            hasWarned = true;
+            reports.record(() -> LOG.warn("The renewals of this client are behind, so its new calls wait. If this"
+                    + " lasts, hold fewer locks, or use a longer TTL. This warning is not repeated"));
+        }
     }
 
     /** Leaves the node if the response does not arrive in time. */
@@ -169,6 +195,9 @@ public final class LeaseStream implements RenewalSender {
             Duration took = batch.age(clock);
             int leases = batch.size();
             reports.record(() -> observer.renewed(leases, took));
+        }
+        if (isBehind) {
+            router.answeredDuringPause();
         }
         batch.answered(response);
         planNext();

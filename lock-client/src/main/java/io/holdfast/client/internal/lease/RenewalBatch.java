@@ -111,6 +111,11 @@ final class RenewalBatch {
         return renewals.stream().mapToLong(Due::limitNanos).min().orElseThrow();
     }
 
+    /** {@return whether half of a lease was over when the message was sent}. A time limit is a quarter of the TTL. */
+    boolean isLate() {
+        return renewals.stream().anyMatch(it -> it.deadlineNanos() - sent.nanos() < 2 * it.limitNanos());
+    }
+
     /** Sets when the response is due, if that is earlier than before. Returns whether it is. */
     boolean expectResponseBy(long atNanos) {
         if (hasResponseDue && responseDueNanos - atNanos <= 0) {
