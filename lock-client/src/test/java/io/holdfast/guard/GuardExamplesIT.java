@@ -83,7 +83,7 @@ class GuardExamplesIT {
         try (Connection connection = tickets()) {
             PostgresFence.install(connection, new GuardedTable("tickets", "id", "tickets/"));
             // docs:begin postgres
-            PostgresFence.runInTransaction(connection, "tickets/7", lock, transaction -> {
+            PostgresFence.runInTransaction(connection, "tickets/7", lock, Commit.BY_GUARD, transaction -> {
                 if (isFree(transaction, 7)) {
                     run(transaction, "UPDATE tickets SET buyer = 'ann' WHERE id = 7");
                 }

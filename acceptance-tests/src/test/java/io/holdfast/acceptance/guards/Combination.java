@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
  *
  * @param library the name that the driver of the language knows
  * @param title the name in the table of the manual
- * @param keepsLock whether a lock lasts until the commit of its write; otherwise the client warns
+ * @param keepsLock whether the library reports the end of a transaction, so that a lock can last until then
  */
 record Combination(Language language, String library, String title, Server server, boolean keepsLock) {
     enum Language {

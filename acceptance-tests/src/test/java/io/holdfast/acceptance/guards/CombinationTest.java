@@ -21,7 +21,7 @@ class CombinationTest {
                 .formatted(
                         start,
                         tested.stream().map(it -> it.server().title).distinct().collect(Collectors.joining(", ")),
-                        tested.getFirst().keepsLock() ? "the release waits" : "a warning")));
+                        tested.getFirst().keepsLock() ? "yes" : "no")));
 
         assertThat(Files.readString(GuardServers.MANUAL.resolveSibling("guard-libraries.md")))
                 .contains(table + "\n");
