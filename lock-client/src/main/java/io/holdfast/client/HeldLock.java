@@ -173,13 +173,17 @@ public final class HeldLock implements AutoCloseable, FencingHold {
             }
             return;
         }
-        if (!isClosed.compareAndSet(false, true)) {
-            return;
+        if (isClosed.compareAndSet(false, true)) {
+            leave(closing == Closing.LEAVES_AND_THROWS_LOSS);
         }
+    }
+
+    /** Ends this use of the lock. After the last one, the lock is released, or kept for its fenced writes. */
+    void leave(boolean throwsLoss) {
         boolean mayKeep = isHeld() && lock.users() == 1;
         grants.forEach(Grant::close);
         if (!mayKeep || !transactions.keep(lock, grants.get(0).writes())) {
-            lock.leave(closing == Closing.LEAVES_AND_THROWS_LOSS);
+            lock.leave(throwsLoss);
         }
     }
 }

@@ -43,6 +43,7 @@ public final class KeepAlive implements AutoCloseable {
     private final long startNanos;
     private final Signal<HoldfastException.LeaseLost> lostSignal;
     private final Signal<Notice> noticeSignal;
+    private final AtomicBoolean isLogged = new AtomicBoolean();
     private final AtomicBoolean hasNotice = new AtomicBoolean();
 
     // When the application last reported progress. Written by any thread.
@@ -131,6 +132,11 @@ public final class KeepAlive implements AutoCloseable {
             }
             return loss;
         }
+    }
+
+    /** Logs the loss, if there is one that has not been logged. */
+    void logLoss() {
+        loss().filter(it -> isLogged.compareAndSet(false, true)).ifPresent(it -> LOG.warn("{}", it.getMessage()));
     }
 
     /** {@return whether the lock is lost only because the client was closed} */
@@ -222,11 +228,16 @@ public final class KeepAlive implements AutoCloseable {
             }
             tell(() -> listener.lost(grant, keeper.describe(end)));
             lostSignal.report(lost);
-            reports.record(() -> {
+            Runnable record = () -> {
                 reportEnd();
                 observer.lost(grant.name(), end.reason());
-                LOG.warn("{}", lost.getMessage());
-            });
+                logLoss();
+            };
+            if (end.kind() == HoldEnd.Kind.CLIENT_CLOSED) {
+                record.run(); // in the thread that closes it, because the process may end next
+            } else {
+                reports.record(record);
+            }
         }
 
         private void tell(Runnable call) {

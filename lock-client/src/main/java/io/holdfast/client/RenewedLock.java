@@ -106,7 +106,9 @@ final class RenewedLock {
                     wasHeld
                             ? lost(Loss.NOT_HELD, "the lease has ended in the cluster")
                             : lost(Loss.NOT_RENEWED, "its deadline had passed"));
-            LOG.warn("{}", lost.get().getMessage()); // an earlier loss was logged when it happened
+            LOG.warn("{}", lost.get().getMessage());
+        } else {
+            keepAlive.logLoss(); // the process may end before another thread has done so
         }
         if (lost.isPresent() && throwsLoss) {
             throw new HoldfastException.LeaseLost(lost.get());

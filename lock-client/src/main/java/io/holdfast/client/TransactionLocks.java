@@ -123,8 +123,7 @@ final class TransactionLocks {
         transaction.beforeCommit(handle.lock::requireProtection);
         transaction.afterEnd(() -> {
             keys.forEach(key -> explicit.remove(key, entry));
-            handle.grants().forEach(Grant::close);
-            handle.lock.leave(false);
+            handle.leave(false);
         });
         return handle;
     }

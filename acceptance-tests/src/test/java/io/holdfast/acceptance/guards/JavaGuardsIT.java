@@ -457,6 +457,20 @@ class JavaGuardsIT {
     }
 
     @Test
+    void a_lock_that_an_inner_transaction_has_taken_back_is_kept_again_for_the_outer_one() throws Exception {
+        TransactionStatus outer = begin();
+        var unused = writeAndClose();
+        TransactionStatus inner = begin();
+        client.locks().holdForTransaction(LockRequest.of(NAME));
+
+        spring.commit(inner);
+        assertThat(isLocked(NAME)).isTrue();
+        spring.commit(outer);
+
+        assertThat(isLocked(NAME)).isFalse();
+    }
+
+    @Test
     void with_lazy_connections_a_transaction_waits_for_its_lock_without_a_connection() {
         DataSource lazy = new LazyConnectionDataSourceProxy(pool(Server.POSTGRESQL));
 

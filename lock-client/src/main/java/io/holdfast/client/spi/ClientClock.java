@@ -5,6 +5,7 @@ import java.util.concurrent.ThreadLocalRandom;
 /** The clocks of a process. Thread safe. */
 public interface ClientClock {
     /** The clocks of the JVM. */
+    @SuppressWarnings("ClassInitializationDeadlock") // nothing else uses that class
     ClientClock SYSTEM = new SystemClock();
 
     /** {@return the monotonic clock, which is used for all deadlines, in ns} */
