@@ -6,18 +6,24 @@ import math
 import os
 import socket
 import threading
+from collections import OrderedDict
 from collections.abc import Callable, Iterable, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from datetime import timedelta
 from functools import partial
+from itertools import islice
 from typing import TypedDict, Union
 
 from . import _timing as timing
-from ._errors import HoldfastError, InvalidArgument, LockLost, NotAcquired, Unavailable
-from ._leases import Lease, Leases, Request, Signal, new_id
+from ._errors import HoldfastError, InvalidArgument, NotAcquired, Unavailable
+from ._holds import Hold
+from ._kept import Ask, KeptLocks, Obstacle
+from ._leases import Lease, Leases, Limits, Request, new_id
 from ._nodes import Answer, Json, Nodes
+from ._threads import Signal
 from ._timing import now
-from ._workers import log, remaining_work
+from ._transactions import Transaction
+from ._workers import Caller, current_caller, log, remaining_work
 
 Seconds = Union[float, timedelta]
 
@@ -39,6 +45,7 @@ class _CommonOptions(TypedDict, total=False):
 
 class TryOptions(_CommonOptions, total=False):
     value: str
+    until: object
 
 
 class ElectOptions(_CommonOptions, total=False):
@@ -71,43 +78,41 @@ class Process(Leases):
     def __init__(self, client: object, nodes: Nodes, timeout: float | None) -> None:
         super().__init__(client, nodes, timeout)
         self.is_closed = False
-        self.queues: dict[str, list[Acquire]] = {}
+        self.queues: dict[str, OrderedDict[Acquire, None]] = {}
         self.open_waits = threading.Semaphore(MAX_OPEN_WAITS)
-
-    def waits(self) -> list[tuple[float, list[str]]]:
-        with self.lock:
-            return [(it.started, it.request.names) for queue in self.queues.values() for it in queue]
+        self.kept = KeptLocks(self)
 
     def close(self) -> None:
         """Ends all waits and holds. The lock of a running block stays taken, until the block ends or it expires."""
         calls = self._end_waits()
         for lease in list(self.open):
-            # A block cannot begin after the end of its lease, so the order of these tests matters.
-            if lease.is_live() and lease.end("the client was closed") and not lease.is_in_block:
-                self.open.discard(lease)
-                if not self.kept.keep(lease):
-                    calls.append(partial(self.release, lease.request, lease.token))
+            with lease.lock:
+                for use in list(lease.uses):
+                    use.close()
+                if lease.settle():
+                    calls.append(lease.release)
         self._finish(calls)
 
     def end_program(self) -> None:
         """Ends all waits, and frees the locks unless something can continue their work."""
         calls = self._end_waits()
-        leases = [it for it in list(self.open) if it.is_live() and (it.worker or not it.is_in_block)]
-        work = remaining_work() if leases or self.kept.locks else ""
-        calls += [it.release for it in list(self.kept.locks) if not work or not it.is_needed()]
+        calls += [it.release for it in list(self.open) if it.settle()]
+        leases = [it for it in list(self.open) if it.is_live() and all(u.can_end_with_program() for u in list(it.uses))]
+        work = remaining_work() if leases else ""
         for lease in leases:
             if work:
                 log.warning("%s stays taken until it expires, because %s can still work", lease.request.title, work)
-            else:
-                lease.writes.clear()
-                calls.append(lease.begin_release())
+                continue
+            for use in list(lease.uses):
+                use.leave()
+            calls.append(lease.release)
         self._finish(calls)
 
     def _end_waits(self) -> list[Callable[[], object]]:
         """Returns the calls that tell the cluster."""
         with self.lock:
             self.is_closed = True
-            waits = [it for queue in self.queues.values() for it in queue if not it.lease]
+            waits = [it for queue in self.queues.values() for it in queue if not it.hold]
         for wait in waits:
             wait.interrupt()
         return [partial(self.abandon, it.request) for it in waits]
@@ -116,8 +121,7 @@ class Process(Leases):
         end = now() + self.timeout
         for call in calls:
             if now() < end:
-                with suppress(LockLost):
-                    call()
+                call()
         self.route.close()
 
 
@@ -129,6 +133,9 @@ class Acquire:
         process: Process,
         names: list[str],
         is_renewed: bool = True,
+        transaction: Transaction | None = None,
+        caller: Caller | None = None,
+        started: float | None = None,
         /,
         ttl: Seconds = 10,
         wait: Seconds | None = None,
@@ -145,22 +152,22 @@ class Acquire:
                 raise InvalidArgument(f"name is {name!r}; it must be a string")
         if (shared and capacity is not None) or (permits != 1 and capacity is None):
             raise InvalidArgument("permits needs a capacity, and a semaphore cannot be shared")
-        self.request = Request(names, round(seconds("ttl", ttl, 0.1, _MAX_TTL_SECONDS), 3))
-        self.lease: Lease | None = None
-        self._process, self._is_renewed = process, is_renewed
+        terms: Json = {"mode": "SHARED" if shared else "EXCLUSIVE", "value": value}
+        if capacity is not None:
+            terms.update(mode="SEMAPHORE", capacity=capacity, permits=permits)
+        self.request = Request(names, round(seconds("ttl", ttl, 0.1, _MAX_TTL_SECONDS), 3), terms)
+        self.hold: Hold | None = None
+        self._process = process
+        self._ask = Ask(self.request, caller or current_caller(), transaction, is_renewed)
         self._max_wait = math.inf if wait is None else seconds("wait", wait, 0)
-        self.started = now()
-        self._end = self.started + self._max_wait
-        self._kept = process.kept.in_the_way(names)
+        self._end = (started or now()) + self._max_wait
+        self._obstacles: list[Obstacle] = []
         self._max_hold = math.inf if max_hold is None else seconds("max_hold", max_hold, 0.001)
         self._progress = math.inf if progress_within is None else seconds("progress_within", progress_within, 0.001)
         self._turn, self._cancelled = Signal(), Signal()
         self._is_queued = False
         self._pause = 0.0
         self._holder = ""
-        terms: Json = {"mode": "SHARED" if shared else "EXCLUSIVE", "value": value}
-        if capacity is not None:
-            terms.update(mode="SEMAPHORE", capacity=capacity, permits=permits)
         wants: list[Json] = [{"name": name, "terms": terms} for name in names]
         self._body: Json = {
             **(wants[0] if len(wants) == 1 else {"wants": wants}),
@@ -169,25 +176,32 @@ class Acquire:
             "ttlMs": round(self.request.ttl * 1000),
         }
 
-    def run(self) -> Lease:
-        with self.in_local_queue():
+    def run(self) -> Hold:
+        with self.running():
             try:
-                while not self.lease:
+                while not self.hold:
                     signal, pause = self.next_pause()
                     signal.wait(pause)
                     self.step(now())
-                return self.lease
+                return self.hold
             except BaseException as e:
                 if self.needs_cancel(e):
                     self.cancel()
                 raise
 
     @contextmanager
-    def in_local_queue(self) -> Iterator[None]:
+    def running(self) -> Iterator[None]:
+        """Sets `hold` if the caller has the lock already. Otherwise the call is in the queue of the process."""
         process, key = self._process, self.request.title
+        if not process.is_closed:
+            self.hold = process.kept.take_back(self._ask, self._limits())
+        if self.hold:
+            yield
+            return
+        self._obstacles = process.kept.obstacles(self._ask)
         with process.lock:
-            queue = process.queues.setdefault(key, [])
-            queue.append(self)
+            queue = process.queues.setdefault(key, OrderedDict())
+            queue[self] = None
             is_first = len(queue) <= _MAX_WAITS_PER_LOCK
         try:
             if is_first or process.is_closed:
@@ -195,12 +209,15 @@ class Acquire:
             yield
         finally:
             with process.lock:
-                queue.remove(self)
-                first = queue[:_MAX_WAITS_PER_LOCK]
+                del queue[self]
+                first = list(islice(queue, _MAX_WAITS_PER_LOCK))
                 if not queue:
                     del process.queues[key]
             for it in first:
                 it.begin_turn()
+
+    def _limits(self) -> Limits:
+        return Limits(now() + self._max_hold, self._progress)
 
     def begin_turn(self) -> None:
         """Lets this call leave the queue of the process, and enter that of the cluster."""
@@ -208,30 +225,37 @@ class Acquire:
 
     def next_pause(self) -> tuple[Signal, float]:
         """Returns the longest pause before the next step, and the signal that ends it early."""
-        if self._turn.is_set():
+        if self._turn.is_set:
             return self._cancelled, self._pause
-        return self._turn, self._pause if self._kept else min(self._left(), timing.MAX_LOCAL_PAUSE)
+        return self._turn, self._pause if self._obstacles else min(self._left(), timing.MAX_LOCAL_PAUSE)
 
     def _awaits_commit(self) -> bool:
         """The program has released a kept lock, so a call with a limit is not refused for it, and its wait is later."""
-        kept, self._kept = self._kept, []
-        for lock, is_own in kept:
-            if is_own or not lock.is_needed():
-                lock.release("its transaction takes it again")
-            elif self._max_wait < math.inf and lock in self._process.kept.locks:
-                self._kept.append((lock, False))
-        if kept and not self._kept:
+        if not self._obstacles:
+            return False
+        self._obstacles = [it for it in self._obstacles if it.remains() and self._max_wait < math.inf]
+        if not self._obstacles:
             self._end = now() + self._max_wait
-        return bool(self._kept)
+        return bool(self._obstacles)
+
+    def _joins_transaction(self) -> bool:
+        """Another call of the same transaction can have got the lock while this one was waiting."""
+        hold = self._process.kept.join(self._ask, self._limits())
+        if hold:
+            self._process.abandon(self.request)
+            self.hold = hold
+        return hold is not None
 
     def step(self, started: float) -> None:
-        """Sends one request, and sets `lease` after a grant. The time limit for finding a node began at `started`."""
+        """Sends one request, and sets `hold` after a grant. The time limit for finding a node began at `started`."""
         self._pause = 0
         self._check_wanted()
+        if self._joins_transaction():
+            return
         if self._awaits_commit():
             self._pause, self._end = _COMMIT_PAUSE, now() + _COMMIT_PAUSE + self._max_wait
             return
-        if self._left() and not self._turn.is_set():
+        if self._left() and not self._turn.is_set:
             return
         process = self._process
         is_open = self._left() > 0 and process.open_waits.acquire(blocking=False)
@@ -239,6 +263,8 @@ class Acquire:
         try:
             # An open request that renews a place in the cluster's queue passes new calls.
             with process.route.calls.permit(started, process.timeout, max_wait, is_open and self._is_queued) as left:
+                if not self._is_queued and left > timing.MIN_ATTEMPT:
+                    process.give_way()
                 self._check_wanted()
                 answer = self._send(is_open, max(left, timing.MIN_ATTEMPT))
         except HoldfastError as e:
@@ -257,7 +283,7 @@ class Acquire:
             self._on_ended(body["ended"])
         else:
             self._on_waiting(body.get("waiting", {}), is_open)
-        if not self.lease and self._is_over():
+        if not self.hold and self._is_over():
             self._process.abandon(self.request)  # the cancellation can have come before the request had its tag
             self._is_queued = False
 
@@ -291,15 +317,18 @@ class Acquire:
             if self._is_overdue():
                 raise Unavailable(f"the answers take more than half of the TTL of {self.request.ttl} s", "UNAVAILABLE")
             return  # the same request renews the lease or reports its end
-        lease = Lease(self._process, self.request, answer, self._progress, self._max_hold)
-        with self._process.lock:  # so that `cancel` and `close` either prevent the hold or find it
+        process = self._process
+        lease = Lease(process, self.request, answer)
+        hold = process.kept.new_hold(lease, self._ask, self._limits())
+        with process.lock:  # so that `cancel` and `close` either prevent the hold or find it
             if self._is_over():
                 return
-            self.lease = lease
-            if self._is_renewed:
-                self._process.open.add(lease)
-        if self._is_renewed:
-            self._process.renew(lease)
+            self.hold = hold
+            if self._ask.is_renewed:
+                process.open.add(lease)
+        if self._ask.is_renewed:
+            process.renew(lease)
+            hold.begin()
 
     def _on_waiting(self, waiting: Json, was_open: bool) -> None:
         self._holder = waiting.get("holder", {}).get("ownerLabel", "")
@@ -340,7 +369,7 @@ class Acquire:
         return now() > self._end + self._process.timeout
 
     def _is_over(self) -> bool:
-        return self._cancelled.is_set() or self._process.is_closed
+        return self._cancelled.is_set or self._process.is_closed
 
     def needs_cancel(self, error: BaseException) -> bool:
         """An interrupt or an unknown outcome can have left the request in the queue, or even granted it."""
@@ -355,7 +384,7 @@ class Acquire:
         """Leaves the queue, and releases the lock if it was granted meanwhile. Only for a caller that has left."""
         self.interrupt()
         with self._process.lock:
-            lease = self.lease
-        if lease:
-            lease.lose("its acquire was cancelled")  # also if no node answers below
+            hold = self.hold
+        if hold and hold.lease.request is self.request:
+            hold.cancel()  # also if no node answers below
         self._process.abandon(self.request)

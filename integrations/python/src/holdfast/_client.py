@@ -10,14 +10,16 @@ import ssl
 import sys
 import weakref
 from collections.abc import Coroutine, Iterable, Iterator
+from contextlib import suppress
 from typing import TYPE_CHECKING, Any, NamedTuple, TypedDict, cast
 from urllib.parse import urlencode
 
 from ._acquire import Acquire, ElectOptions, Options, Process, Seconds, TryOptions, name_list, seconds
-from ._errors import NotAcquired, Unavailable, UsageError
+from ._errors import LockLost, NotAcquired, Unavailable, UsageError
 from ._held import Held
 from ._mutex import BoundAtEntry, F, MutexState, Owner, is_attempt, too_late, works_later
 from ._nodes import Json, Nodes, parse_endpoints, setting, tls_context
+from ._transactions import transaction_of
 from ._workers import log
 
 if TYPE_CHECKING:
@@ -102,6 +104,9 @@ class Mutex(MutexState[Held]):
         return True
 
     def _enter(self, owner: Owner, blocking: bool = True, timeout: Seconds | None = None) -> Held:
+        if lost := self._take_lost(owner):
+            with suppress(LockLost):
+                lost.release()
         return self._add(owner, self._client.lock(self.name, **self._request(owner, blocking, timeout)).__enter__())
 
     def release(self) -> None:
@@ -173,6 +178,7 @@ class Client:
         label: str | None = None,
         progress_within: Seconds | None = None,
         max_hold: Seconds | None = None,
+        until: object = None,
     ) -> Held:
         """Takes a lock now, and renews it until it is released. Use the result in one `with` statement.
 
@@ -184,12 +190,18 @@ class Client:
         label: describes the holder to people.
         progress_within: renews the lock only while `Held.progress` is called at least this often, in seconds.
         max_hold: the seconds after which the lock is lost, so that work that never ends does not keep it.
+        until: a Session or Connection of SQLAlchemy, or a connection of Django. The lock then lasts until their
+            transaction and its own block, if it has one, have both ended. That transaction can take the lock again.
         """
         options = ttl, wait, shared, capacity, permits, value, label, progress_within, max_hold
-        return Held(Acquire(self._process(), [name], True, *options).run())
+        return Held(Acquire(self._process(), [name], True, transaction_of(until), None, None, *options).run())
 
     def try_lock(self, name: str, *, wait: Seconds = 0, **options: Unpack[TryOptions]) -> Held | None:
-        """Like `lock`, but does not wait by default, and returns None if another client holds the lock."""
+        """Like `lock`, but does not wait by default, and returns None if another client holds the lock.
+
+        Test the result before a `with` statement, because None is no context manager. To get `NotAcquired` instead,
+        write `with locks.lock(name, wait=0):`.
+        """
         try:
             return self.lock(name, wait=wait, **options)
         except NotAcquired:
@@ -197,7 +209,10 @@ class Client:
 
     def lock_all(self, names: Iterable[str], **options: Unpack[Options]) -> Held:
         """Takes all of several locks or none, with one token. Such calls cannot deadlock each other."""
-        return Held(Acquire(self._process(), name_list(names), **options).run())
+        wanted = name_list(names)
+        others: dict[str, Any] = dict(options)
+        transaction = transaction_of(others.pop("until", None))
+        return Held(Acquire(self._process(), wanted, True, transaction, **others).run())
 
     def mutex(self, name: str, **options: Unpack[Options]) -> Mutex:
         """Returns a reusable lock, which is also a decorator. It acquires nothing yet."""
@@ -206,7 +221,8 @@ class Client:
     def lease(self, name: str, *, ttl: Seconds, value: str = "", label: str | None = None) -> int | None:
         """Takes a lock for `ttl`, without renewal or release. Returns its token, or None if the lock is held."""
         try:
-            return Acquire(self._process(), [name], False, ttl, 0, value=value, label=label).run().token
+            hold = Acquire(self._process(), [name], False, ttl=ttl, wait=0, value=value, label=label).run()
+            return hold.lease.token
         except NotAcquired:
             return None
 
@@ -253,7 +269,7 @@ class Client:
     def close(self) -> None:
         """Ends all waits, reports all locks as lost, and releases them.
 
-        The lock of a running block stays taken until the block ends or it expires. A `lease` stays too.
+        The lock of a running block or transaction stays taken until that ends or it expires. A `lease` stays too.
         """
         self._process().close()
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import sys
 import threading
 import warnings
@@ -9,29 +10,30 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from ._errors import LockLost, UsageError
-from ._leases import Lease, Notice
+from ._holds import Hold
+from ._leases import Notice
 from ._timing import now
 
 
 class HeldState:
     """What `holdfast.Held` and `holdfast.aio.Held` have in common."""
 
-    def __init__(self, lease: Lease) -> None:
-        self.name = lease.request.names[0]
-        self.names = tuple(lease.request.names)
-        self.token = lease.token
+    def __init__(self, hold: Hold) -> None:
+        self.name = hold.names[0]
+        self.names = tuple(hold.names)
+        self.token = hold.lease.token
         """The fencing token. Pass it to everything that the lock protects."""
-        self._lease = lease
+        self._hold, self._lease = hold, hold.lease
 
     @property
     def is_held(self) -> bool:
         """Whether the lease is certainly still running. Needs no network. Once false, it stays false."""
-        return self._lease.is_held()
+        return self._hold.is_held()
 
     @property
     def remaining(self) -> float:
         """The seconds for which the lock is certainly held if no further renewal succeeds."""
-        return max(0, self._lease.deadline - now()) if self.is_held else 0
+        return max(0, self._lease.ends_at() - now()) if self.is_held else 0
 
     @property
     def notice(self) -> Notice | None:
@@ -41,32 +43,32 @@ class HeldState:
     def check(self) -> None:
         """Raises `LockLost` unless the lock is held. Call it before a step that cannot be fenced."""
         if not self.is_held:
-            raise self._lease.error()
+            raise self._hold.error()
 
     def progress(self) -> None:
         """Reports that the work continues. With `progress_within`, the lock is renewed only while this is called."""
-        self._lease.progressed_at = now()
-        self._lease.is_held()
+        if not self._hold.cause:
+            self._lease.progressed_at = now()
+        self._hold.is_held()
 
     def _at_loss(self, report: Callable[[LockLost], object]) -> None:
         once = threading.Lock()
 
         def listener() -> None:
-            loss = self._lease.loss()
-            # No thread can start while the interpreter ends.
+            loss = self._hold.loss()
             if loss and not sys.is_finalizing() and once.acquire(blocking=False):
                 report(loss)
 
-        self._lease.ended.listen(listener)
+        self._hold.ended.listen(listener)
 
     def __del__(self) -> None:
         # The work can continue without this object, so its end must not release the lock.
-        if not self._lease.is_in_block and self._lease.is_renewed() and not sys.is_finalizing():
+        if self._hold.needs_release() and not sys.is_finalizing():
             problem = f"{self.name} is renewed until the program ends, because its grant was dropped"
             warnings.warn(f"{problem}; keep the result, and write `with held:`", RuntimeWarning, stacklevel=2)
 
     def __repr__(self) -> str:
-        return f"<Held {self._lease.request.title} token={self.token}>"
+        return f"<Held {', '.join(self.names)} token={self.token}>"
 
     if not TYPE_CHECKING:
 
@@ -78,13 +80,13 @@ class HeldState:
 class _Lost(threading.Event):
     """Reads the clock itself, so it is also right just after a freeze."""
 
-    def __init__(self, lease: Lease) -> None:
+    def __init__(self, hold: Hold) -> None:
         super().__init__()
-        self._lease = lease
-        lease.ended.listen(self.set)
+        self._hold = hold
+        hold.ended.listen(self.set)
 
     def is_set(self) -> bool:
-        return not self._lease.is_held()
+        return not self._hold.is_held()
 
     def wait(self, timeout: float | None = None) -> bool:
         return self.is_set() or super().wait(timeout) or self.is_set()
@@ -93,23 +95,27 @@ class _Lost(threading.Event):
 class Held(HeldState):
     """One grant of a lock, which is renewed until it is released or lost. One `with` block can use it."""
 
-    def __init__(self, lease: Lease) -> None:
-        super().__init__(lease)
-        self.lost: threading.Event = _Lost(lease)
+    def __init__(self, hold: Hold) -> None:
+        super().__init__(hold)
+        self.lost: threading.Event = _Lost(hold)
         """Is set before another client can get the lock: at a loss, and at the release."""
-        self.revoked: threading.Event = lease.revoked
+        self.revoked: threading.Event = threading.Event()
         """Is set together with `notice`."""
+        hold.revoked.listen(self.revoked.set)
 
     def on_lost(self, callback: Callable[[LockLost], object]) -> None:
         """Calls a function in a new thread when the lock is lost. A release does not call it."""
-        self._at_loss(lambda loss: threading.Thread(target=callback, args=(loss,), daemon=True).start())
+        self._at_loss(lambda loss: self._lease.leases.report(functools.partial(callback, loss)))
 
     def release(self) -> None:
-        """Releases the lock, and raises `LockLost` if it was lost before. If no node answers, the lease expires."""
-        self._lease.begin_release()()
+        """Releases the lock, and raises `LockLost` if it was lost before. If no node answers, the lease expires.
+
+        A lock with `until` stays held until its transaction has ended.
+        """
+        self._hold.begin_release()()
 
     def __enter__(self) -> Held:  # noqa: PYI034 (Self needs Python 3.11)
-        self._lease.enter("`with locks.lock(name):`")
+        self._hold.enter("`with locks.lock(name):`")
         return self
 
     def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:

@@ -1,45 +1,35 @@
-"""The leases of a client: their deadlines, their renewal, and their release, which can wait for a commit."""
+"""The leases of a client: their deadlines, their renewal and their release.
+
+The threads that renew leases and report deadlines take no lock that callers share, and run no code of the program, not
+even a log handler (I10 and I11 in docs/contributors/architecture.md).
+"""
 
 from __future__ import annotations
 
 import base64
-import copy
 import math
 import os
 import sys
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import suppress
+from functools import partial, reduce
 from typing import NamedTuple
 
 from . import _timing as timing
-from ._errors import HoldfastError, LockLost, Unavailable, UsageError
+from ._errors import HoldfastError, LockLost, Unavailable
 from ._nodes import Answer, Json, Nodes, Route
+from ._threads import Poller, Pool, Signal
 from ._timing import now
-from ._workers import Worker, has_ended, has_returned, log
+from ._workers import log
+
+RELEASED = "it was released"
 
 _MAX_RENEWALS = 500  # in one request, so that long names fit
 _MAX_GIVE_WAY_SECONDS = 0.25
-_RELEASED = "it was released"
-
-# For a lock that is kept until a commit.
-_FIRST_POLL, _MAX_POLL = 0.002, 0.05
-_MAX_COMMIT_WAIT = 10  # seconds; a call can be part of the transaction, which then waits for itself
-_RIGHT_FORM = "put the whole transaction inside the block of the lock"
-
-_warned: set[str] = set()
-
-
-class FencedWrite(NamedTuple):
-    """A write in a transaction that the application ends."""
-
-    resource: str
-    is_open: Callable[[], bool]
-    """Any thread can call it."""
-    transaction: object | None
-    """Stands for this very transaction. It is None for a driver that only says whether there is any."""
-    is_callers: Callable[[], bool] = lambda: False
-    """Whether the calling code certainly works in this transaction. The same thread or task does not prove that."""
+_MAX_BACKGROUND_RELEASES = 16
+_WORKER_POLL = 0.25
 
 
 class Notice(NamedTuple):
@@ -49,175 +39,191 @@ class Notice(NamedTuple):
     by: str
 
 
-class Signal(threading.Event):
-    """An event with listeners. They run at least once, in the thread that sets it, and must not block."""
-
-    def __init__(self) -> None:
-        super().__init__()
-        self.listeners: list[Callable[[], object]] = []
-
-    def listen(self, listener: Callable[[], object]) -> None:
-        self.listeners.append(listener)
-        if self.is_set():
-            listener()
-
-    def set(self) -> None:
-        super().set()
-        for listener in list(self.listeners):
-            listener()
-
-
 class Request:
     """Asks for one lock or several. It has an owner of its own, and all its retries have the same tag."""
 
-    def __init__(self, names: list[str], ttl: float) -> None:
-        self.names, self.title, self.ttl = names, ", ".join(names), ttl
+    def __init__(self, names: list[str], ttl: float, terms: Json) -> None:
+        self.names, self.title, self.ttl, self.terms = names, ", ".join(names), ttl, terms
         self.owner = new_id()
         self.tag: Json | None = None
         self.path = "lock" if len(names) == 1 else "locks"
         self.subject: Json = {"name": names[0]} if len(names) == 1 else {"names": names}
         self.subject["owner"] = self.owner
 
+    def equals(self, other: Request) -> bool:
+        return set(self.names) == set(other.names) and self.terms == other.terms
 
-class Lease:
+    def covers(self, other: Request) -> bool:
+        """Tells whether a holder of this request has all that the other one asks for."""
+        own, wanted = self.terms, other.terms
+        return (
+            set(self.names) >= set(other.names)
+            and own["mode"] in (wanted["mode"], "EXCLUSIVE")
+            and own.get("capacity") == wanted.get("capacity")
+            and own.get("permits", 1) >= wanted.get("permits", 1)
+        )
+
+
+class Limits(NamedTuple):
+    """What `max_hold` and `progress_within` of one call allow."""
+
+    last_deadline: float = math.inf
+    progress_within: float = math.inf
+
+    def within(self, other: Limits) -> Limits:
+        return Limits(min(self.last_deadline, other.last_deadline), min(self.progress_within, other.progress_within))
+
+
+class Ending:
+    """Something that ends once, with the first of its causes. It needs no lock."""
+
+    def __init__(self) -> None:
+        self._causes: dict[None, str] = {}
+
+    @property
+    def cause(self) -> str:
+        return self._causes.get(None, "")
+
+    def _set_cause(self, cause: str) -> None:
+        self._causes.setdefault(None, cause)
+
+
+class Use(Ending):
+    """One reason to have a lease. The lease lasts until its last use is removed."""
+
+    def __init__(self, lease: Lease, limits: Limits) -> None:
+        super().__init__()
+        self.lease, self.limits = lease, limits
+        self.ended, self.revoked = Signal(), Signal()
+        self.is_in_block = False
+
+    def end(self, cause: str) -> None:
+        """Tells the program."""
+        self._set_cause(cause)
+        self.ended.set()
+
+    def is_live(self) -> bool:
+        if not self.cause and not self.lease.is_live() and self.lease.cause:
+            self.end(self.lease.cause)  # the thread that has ended the lease may not have come to this use yet
+        return not self.cause and not self.lease.leases.route.is_inherited
+
+    def loss(self) -> LockLost | None:
+        return None if self.is_live() or self.cause == RELEASED else self.error()
+
+    def error(self) -> LockLost:
+        cause = self.cause or "it belongs to the parent process"
+        return LockLost(f"{self.lease.request.title} is no longer held: {cause}", "LOST")
+
+    def leave(self) -> None:
+        """Ends this use and removes it from its lease. It sends no request."""
+        self.is_live()
+        self.end(RELEASED)
+        self.lease.remove(self)
+
+    def settle(self) -> None:
+        """Leaves if this use has only waited for a transaction, which has ended."""
+
+    def close(self) -> None:
+        """Is called when the client is closed."""
+
+    def can_end_with_program(self) -> bool:
+        return not self.is_in_block
+
+
+class Lease(Ending):
     """A granted request with its deadline. Any thread can use it."""
 
-    def __init__(
-        self, leases: Leases, request: Request, grant: Answer, progress_within: float, max_hold: float
-    ) -> None:
+    def __init__(self, leases: Leases, request: Request, grant: Answer) -> None:
+        super().__init__()
         granted = grant.body["granted"]
-        self.request, self.token = request, int(granted["token"])
-        self.ended, self.revoked = Signal(), Signal()
+        self.leases, self.request, self.token = leases, request, int(granted["token"])
         self.notice: Notice | None = None
-        self.worker: Worker | None = None
-        """The thread or task that has called `acquire` of a mutex, and must release it."""
-        self.writes: list[FencedWrite] = []
-        self.is_in_block = False
+        self.uses: dict[Use, None] = {}
+        self.lock = threading.RLock()
+        """Guards the changes of `uses`."""
         self.progressed_at = now()
         self.refused_at: float | None = None
         self.group: RenewalGroup | None = None
-        self.leases, self._cluster_id, self._progress_within = leases, grant.cluster_id, progress_within
-        self._last_deadline = now() + max_hold
-        self._cause = ""
-        self._is_released = False
+        self._cluster_id, self._limits = grant.cluster_id, Limits()
+        self._releasing = threading.Lock()
+        self._was_known: bool | None = None
         self.extend(grant.sent, [it["notice"] for it in granted.get("holds", [granted]) if "notice" in it])
 
     def extend(self, sent: float, notices: list[Json]) -> None:
         seconds = min([self.request.ttl, *(int(it.get("remainingMs", 0)) / 1000 for it in notices)])
         self.renewed_at, self.refused_at = sent, None
-        self.deadline = min(sent + timing.usable_time(seconds), self._last_deadline)
+        self.deadline = sent + timing.usable_time(seconds)
         if notices and not self.notice:
             self.notice = Notice(notices[0].get("reason", ""), notices[0].get("by", ""))
-            self.revoked.set()
+            for use in list(self.uses):
+                use.revoked.set()
+
+    def add(self, use: Use) -> None:
+        with self.lock:
+            self.uses[use] = None
+            self._limits, self.progressed_at = self._limits.within(use.limits), now()
+        if self.notice:
+            use.revoked.set()
+        if self.cause:
+            use.end(self.cause)
+
+    def remove(self, use: Use) -> None:
+        with self.lock:
+            self.uses.pop(use, None)
+            if not self.uses:
+                self._end(RELEASED)
+            elif use.limits != Limits():
+                self._limits = reduce(Limits.within, [it.limits for it in self.uses])
+
+    def ends_at(self) -> float:
+        """Returns the time at which the lease is lost unless it is renewed."""
+        return min(self.deadline, self._limits.last_deadline)
 
     def age(self) -> float:
         """Returns the part of the TTL that has passed since the last renewal."""
         return (now() - self.renewed_at) / self.request.ttl
 
     def is_active(self) -> bool:
-        return now() - self.progressed_at <= self._progress_within
+        return now() - self.progressed_at <= self._limits.progress_within
 
     def is_live(self) -> bool:
-        if self.leases.route.is_inherited:
+        if self._causes or self.leases.route.is_inherited:
             return False
         if self._cluster_id not in ("", self.leases.nodes.cluster_id):
             self.lose("its cluster was replaced")
-        elif now() >= self.deadline == self._last_deadline:
+        elif now() >= self._limits.last_deadline <= self.deadline:
             self.lose("it was held for longer than max_hold")
         elif now() >= self.deadline:
             cause = "its lease was not renewed in time" if self.is_active() else "its holder reported no progress"
             self.lose(f"it was revoked ({self.notice.reason})" if self.notice else cause)
-        return not self._cause
-
-    def is_renewed(self) -> bool:
-        """Takes no lock, so that a finalizer can call it."""
-        return not self._cause and not self.leases.route.is_inherited
-
-    def is_held(self) -> bool:
-        """Like `is_live`, for the threads of the program."""
-        if self.group and self.is_live():
-            self.group.give_way(self)
-        return self.is_live()
-
-    def loss(self) -> LockLost | None:
-        return None if self._cause == _RELEASED else self.error()
-
-    def error(self) -> LockLost:
-        cause = self._cause or "it belongs to the parent process"
-        return LockLost(f"{self.request.title} is no longer held: {cause}", "LOST")
+        return not self._causes
 
     def lose(self, cause: str) -> None:
-        if self.end(cause):
+        self._end(cause)
+        if self.cause != RELEASED:
             self.leases.open.discard(self)
 
-    def end(self, cause: str) -> bool:
-        """Stops the renewal and tells the program, unless this has happened before."""
-        with self.leases.lock:
-            if self._cause:
-                return False
-            self._cause = cause
-        self.ended.set()
-        return True
+    def _end(self, cause: str) -> None:
+        self._set_cause(cause)
+        if self.group:
+            self.group.members.discard(self)
+        for use in list(self.uses):
+            use.end(self.cause)
 
-    def stop(self) -> bool:
-        """Ends the hold as a release does. Returns false if it had ended before."""
-        return self.is_live() and self.end(_RELEASED)
+    def settle(self) -> bool:
+        """Removes the uses whose transactions have ended. Returns true if none is left, so that `release` is due."""
+        with self.lock:
+            for use in list(self.uses):
+                use.settle()
+            return not self.uses
 
-    def successor(self) -> Lease:
-        """Returns a lease that continues this one, after this one has ended for the program."""
-        lease = copy.copy(self)
-        lease.ended, lease.revoked, lease.worker, lease.writes = Signal(), Signal(), None, []
-        lease._cause, lease.progressed_at = "", now()
-        return lease
-
-    def enter(self, right_form: str) -> None:
-        """Gives the lock to a block, which must be the only one."""
-        if self.leases.route.is_inherited:
-            raise self.error()
-        with self.leases.lock:
-            if self.is_in_block or self._is_released:
-                raise UsageError(
-                    f"{self.request.title} was acquired once, and another block has used that; write {right_form} for"
-                    " each block, or keep the reusable lock of `locks.mutex(name)`"
-                )
-            self.is_in_block = True
-        if not self.is_live():
-            self.is_in_block = False
-            raise self.error()
-
-    def begin_release(self) -> Callable[[], None]:
-        """Ends the hold in this process. Returns the step that tells the cluster and raises `LockLost` after a loss."""
-        if self.leases.route.is_inherited:
-            return lambda: None
-        with self.leases.lock:
-            if self._is_released:
-                return lambda: None
-            self._is_released, self.is_in_block = True, False
-        was_held = self.stop()
-        # The end of the interpreter also closes the blocks of suspended generators, whose work has not ended.
-        stays_taken = sys.is_finalizing() or (was_held and self.leases.kept.keep(self))
-
-        def finish() -> None:
-            was_known = stays_taken or self.leases.release(self.request, self.token)
-            self.leases.open.discard(self)
-            if not was_held:
-                raise self.error()
-            # After the deadline, the lease can have expired while its release waited behind many others.
-            if not was_known and now() < self.deadline:
-                raise LockLost(f"{self.request.title} is no longer held: another client has ended it", "LOST")
-            if not was_known:
-                log.warning("%s had ended when its release arrived: it has expired or was revoked", self.request.title)
-
-        return finish
-
-    def check_worker(self) -> None:
-        """Lets the lease expire if nobody can release it. The worker can have passed its work on, so it stays taken."""
-        if self.worker and has_returned(self.worker):
-            log.warning("%s stays held after its task has ended, until another task releases it", self.request.title)
-            self.worker = None
-        elif self.worker and has_ended(self.worker):
-            log.warning("%s expires, because its thread or task has ended without `release()`", self.request.title)
-            self.lose("its thread or task has ended without a release")
+    def release(self) -> bool:
+        """Tells the cluster, or waits for the thread that does. Returns false if the lock was no longer held there."""
+        with self._releasing:
+            if self._was_known is None:
+                self._was_known = self.leases.release(self.request, self.token)
+                self.leases.open.discard(self)
+            return self._was_known
 
 
 class Leases:
@@ -229,14 +235,14 @@ class Leases:
         self.max_queue_time = 0 if timeout else math.inf
         """How long a call can wait behind others that are being answered, if that is longer than the timeout."""
         self.lock = threading.RLock()
-        """Guards short steps only. Under gevent it can be a native lock, so its holder must never wait."""
+        """Guards short steps of callers. Under gevent it can be a native lock, so its holder must never wait."""
         self.open: set[Lease] = set()
         self.groups: dict[float, RenewalGroup] = {}
-        self.kept = KeptLocks(self)
-
-    def waits(self) -> list[tuple[float, list[str]]]:
-        """Returns the start and the names of each call that waits for locks."""
-        return []
+        self.releases = Pool("holdfast-release", _MAX_BACKGROUND_RELEASES)
+        """For releases that no thread of the program sends."""
+        self.workers = Poller("holdfast-workers", _WORKER_POLL, _WORKER_POLL)
+        """Notices that the thread or task of a holder has ended."""
+        self._reports, self._log_lines = Pool("holdfast-reports", 1), Pool("holdfast-log", 1)
 
     def renew(self, lease: Lease) -> None:
         shortest_ttl = 4.0 ** math.floor(math.log(lease.request.ttl, 4))
@@ -246,8 +252,33 @@ class Leases:
                 self.groups[shortest_ttl] = RenewalGroup(self, shortest_ttl)
             lease.group = self.groups[shortest_ttl]
             lease.group.members.add(lease)
+        if lease.cause:  # it has ended before it was a member
+            lease.group.members.discard(lease)
         if is_new:
             lease.group.start()
+
+    def give_way(self) -> None:
+        """Pauses a call for a further lock while the renewals are behind, because they share the interpreter's lock."""
+        end = now() + _MAX_GIVE_WAY_SECONDS
+        while any(it.is_behind for it in list(self.groups.values())) and now() < end:
+            time.sleep(_MAX_GIVE_WAY_SECONDS / 5)
+
+    def report(self, callback: Callable[[], object]) -> None:
+        """Runs a function of the program in a new thread, without waiting for its start."""
+
+        def start() -> None:
+            try:
+                threading.Thread(target=callback, daemon=True).start()
+            except RuntimeError:  # the process has too many threads
+                callback()
+
+        if not sys.is_finalizing():  # no thread can start then
+            with suppress(RuntimeError):  # it stays in the queue until the next report
+                self._reports.submit(start)
+
+    def log_later(self, write: Callable[[], object]) -> None:
+        with suppress(RuntimeError):  # it stays in the queue until the next line
+            self._log_lines.submit(write)
 
     def call(self, path: str, body: Json | None, timeout: float, is_urgent: bool = False) -> Json:
         """Sends a request as soon as the limit of open calls allows it."""
@@ -275,105 +306,20 @@ class Leases:
             return {}
 
 
-class KeptLock:
-    """A lock that the program has released, and that stays renewed until its transactions have ended."""
-
-    def __init__(self, leases: Leases, lease: Lease, writes: list[FencedWrite]) -> None:
-        self.lease, self._since = lease, now()
-        self._leases, self._writes = leases, writes
-        self._releasing = threading.Lock()
-
-    def is_needed(self) -> bool:
-        return any(it.is_open() for it in self._writes)
-
-    def is_callers(self) -> bool:
-        return any(it.is_open() and it.is_callers() for it in self._writes)
-
-    def watch(self) -> None:
-        """Polls, because no library reports each end of a transaction after it has happened."""
-        pause, has_warned = _FIRST_POLL, False
-        while self.is_needed() and self.lease.is_live():
-            if now() - self._since > _MAX_COMMIT_WAIT and self._has_delayed_a_call():
-                self.release(f"a call of this process has waited for a lock for {_MAX_COMMIT_WAIT} s")
-            elif now() - self._since > _MAX_COMMIT_WAIT and not has_warned:
-                has_warned = True
-                log.warning(
-                    "%s is still held %s s after its block, because the transaction of its fenced write is open;"
-                    " commit or roll back, also after a refused write",
-                    *(self.lease.request.title, _MAX_COMMIT_WAIT),
-                )
-            time.sleep(pause)
-            pause = min(1.2 * pause, _MAX_POLL)
-        loss = None if self.lease.is_live() else self.lease.loss()
-        self.release(str(loss) if loss else "")
-
-    def _has_delayed_a_call(self) -> bool:
-        """A call for another lock that was waiting before, such as that of a standby, is no part of the transaction."""
-        return any(
-            now() - started > _MAX_COMMIT_WAIT
-            and (started > self._since or set(names) & set(self.lease.request.names))
-            for started, names in self._leases.waits()
-        )
-
-    def release(self, cause: str = "") -> None:
-        """Returns when the cluster has got the release, also if another thread sends it."""
-        if self._leases.route.is_inherited:
-            return
-        with self._releasing:
-            if self in self._leases.kept.locks:
-                if cause and self.is_needed():
-                    log.warning("%s ends before its commit (%s); %s", self.lease.request.title, cause, _RIGHT_FORM)
-                self.lease.stop()
-                self._leases.release(self.lease.request, self.lease.token)
-                self._leases.kept.locks.discard(self)
-
-
-class KeptLocks:
-    """The kept locks of one client in one process."""
-
-    def __init__(self, leases: Leases) -> None:
-        self.locks: set[KeptLock] = set()
-        self._leases = leases
-
-    def keep(self, lease: Lease) -> bool:
-        """Takes over a lease that has just ended for the program. Returns false if it can be released now."""
-        writes = [it for it in lease.writes if it.is_open()]
-        for it in writes:
-            if not it.transaction and it.resource not in _warned:
-                _warned.add(it.resource)
-                log.warning(
-                    "%s is released while the connection that wrote to %s is in a transaction. If that write is not"
-                    " committed yet, the next holder reads old data; %s",
-                    *(lease.request.title, it.resource, _RIGHT_FORM),
-                )
-        writes = [it for it in writes if it.transaction]
-        if not writes:
-            return False
-        kept = KeptLock(self._leases, lease.successor(), writes)
-        self.locks.add(kept)
-        self._leases.renew(kept.lease)
-        threading.Thread(target=kept.watch, name="holdfast-commit", daemon=True).start()
-        return True
-
-    def release_finished(self, token: int) -> None:
-        """Lets the thread that has committed release the lock, so that it is free when the commit returns."""
-        for it in list(self.locks):
-            if it.lease.token == token and not it.is_needed():
-                it.release()
-
-    def in_the_way(self, names: list[str]) -> list[tuple[KeptLock, bool]]:
-        """Returns the locks with one of these names, and for each whether the calling code is in its transaction."""
-        return [(it, it.is_callers()) for it in list(self.locks) if set(names) & set(it.lease.request.names)]
-
-
 class RenewalGroup:
-    """Leases with similar TTLs. One thread renews them on its own connection, and another one reports deadlines."""
+    """Leases with similar TTLs. One thread renews them on its own connection, and another one reports deadlines.
+
+    Each thread looks at all leases about once per tick, however many requests or deadlines the tick has.
+    """
 
     def __init__(self, leases: Leases, shortest_ttl: float) -> None:
         self.members: set[Lease] = set()
+        self.is_behind = False
+        """Whether leases are overdue because there are too many for one request."""
         self._leases, self._shortest_ttl, self._route = leases, shortest_ttl, Route(leases.route.node)
         self._tick = min(shortest_ttl / 20, 0.5)
         self._deadline_moved = threading.Event()
+        self._cluster_id = ""
         self._is_failing = self._is_over = False
         self._gave_way_at = -math.inf
 
@@ -392,33 +338,65 @@ class RenewalGroup:
     def _run(self, step: Callable[[list[Lease]], None]) -> None:
         while not self._is_over and not self._route.is_inherited:
             try:
-                self.members.difference_update([it for it in list(self.members) if not it.is_live()])
-                with self._leases.lock:
-                    if not self.members and not self._is_over:
-                        self._stop()
+                if not self.members:
+                    self._stop_if_empty()
                 step(list(self.members))
-            except Exception:  # noqa: BLE001 (the other leases still need this thread)
-                log.exception("%s failed", threading.current_thread().name)
+            except Exception as e:  # noqa: BLE001 (the other leases still need this thread)
+                self._leases.log_later(partial(log.error, "%s failed", threading.current_thread().name, exc_info=e))
                 time.sleep(self._tick)
         self._route.close()
 
+    def _stop_if_empty(self) -> None:
+        if self._leases.lock.acquire(blocking=False):  # otherwise the next tick tries again
+            try:
+                if not self.members and not self._is_over:
+                    self._stop()
+            finally:
+                self._leases.lock.release()
+
     def _expire(self, leases: list[Lease]) -> None:
-        for lease in leases:
-            lease.check_worker()
-        self._deadline_moved.wait(min([self._tick, *(it.deadline - now() for it in leases)]))
-        self._deadline_moved.clear()
+        end = now() + self._tick
+        if self._cluster_id != self._leases.nodes.cluster_id:
+            self._cluster_id = self._leases.nodes.cluster_id
+            for lease in leases:
+                lease.is_live()
+        for lease in sorted((it for it in leases if it.ends_at() < end), key=Lease.ends_at):
+            if now() < lease.ends_at() < end and self._has_moved_before(lease.ends_at()):
+                return
+            if not lease.is_live():
+                self.members.discard(lease)
+        self._has_moved_before(end)
+
+    def _has_moved_before(self, end: float) -> bool:
+        """Waits until a time, or until a revocation has shortened a lease."""
+        has_moved = self._deadline_moved.wait(end - now())
+        if has_moved:
+            self._deadline_moved.clear()
+        return has_moved
 
     def _renew(self, leases: list[Lease]) -> None:
         # Leases that are nearly due share the request. One that was refused is sent alone, when no other one is due.
-        due = sorted((it for it in leases if it.age() >= 1 / 4 and it.is_active()), key=lambda it: it.deadline)
+        start = now()
+        due = [it for it in leases if start - it.renewed_at >= it.request.ttl / 4 and it.is_active()]
+        due.sort(key=lambda it: it.deadline)
         accepted = [it for it in due if it.refused_at is None]
-        refused = [it for it in due if it.refused_at is not None and now() - it.refused_at > it.request.ttl / 10]
+        refused = [it for it in due if it.refused_at is not None and start - it.refused_at > it.request.ttl / 10]
         if any(it.age() >= 1 / 3 for it in accepted):
-            self._send(accepted[: _MAX_RENEWALS // max(len(it.request.names) for it in accepted)])
-        elif refused:
+            self._send_for_one_tick(accepted)
+            return
+        self.is_behind = False
+        if refused and refused[0].is_live():
             self._send(refused[:1])
         else:
             time.sleep(self._tick)
+
+    def _send_for_one_tick(self, due: list[Lease]) -> None:
+        end = now() + self._tick
+        for batch in _batches(due):
+            self.is_behind = len(due) > _MAX_RENEWALS and batch[0].age() > 0.4 and not self._is_failing
+            self._send(batch)
+            if self._is_failing or now() >= end:
+                return
 
     def _send(self, due: list[Lease]) -> None:
         named = [(lease, name) for lease in due for name in lease.request.names]
@@ -432,7 +410,7 @@ class RenewalGroup:
             answer = self._leases.nodes.call(self._route, "leases/renew", {"holds": holds}, timeout, timeout)
         except Unavailable as e:
             if not self._is_failing:
-                log.warning("Cannot renew %d locks, such as %s: %s", len(due), due[0].request.title, e)
+                self._warn("Cannot renew %d locks, such as %s: %s", len(due), due[0].request.title, e)
             self._is_failing = True
             time.sleep(timing.with_jitter(min(self._tick, timing.MAX_RETRY_PAUSE)))
         except HoldfastError as e:
@@ -448,8 +426,11 @@ class RenewalGroup:
             self._send(due[len(due) // 2 :])
         elif due[0].is_live():
             if due[0].refused_at is None:
-                log.warning("Cannot renew %s: %s", due[0].request.title, error)
+                self._warn("Cannot renew %s: %s", due[0].request.title, error)
             due[0].refused_at = now()
+
+    def _warn(self, message: str, *values: object) -> None:
+        self._leases.log_later(partial(log.warning, message, *values))
 
     def _apply(self, answer: Answer, lease_at: list[Lease]) -> None:
         for position in answer.body.get("goneHolds", []):
@@ -460,7 +441,8 @@ class RenewalGroup:
         for lease, own in notices.items():
             if lease.is_live():
                 lease.extend(answer.sent, own)
-        self._deadline_moved.set()
+        if answer.body.get("revoking"):
+            self._deadline_moved.set()
 
     def give_way(self, lease: Lease) -> None:
         """Pauses the caller for an overdue renewal, which needs the interpreter's lock several times in a row."""
@@ -470,6 +452,20 @@ class RenewalGroup:
             end = now() + min(_MAX_GIVE_WAY_SECONDS, lease.request.ttl / 20)
             while lease.age() > 1 / 3 and now() < end:
                 time.sleep(0.002)
+
+
+def _batches(leases: list[Lease]) -> Iterator[list[Lease]]:
+    """Yields the live leases, in groups that fit into one request."""
+    batch: list[Lease] = []
+    names = 0
+    for lease in filter(Lease.is_live, leases):
+        if batch and names + len(lease.request.names) > _MAX_RENEWALS:
+            yield batch
+            batch, names = [], 0
+        batch.append(lease)
+        names += len(lease.request.names)
+    if batch:
+        yield batch
 
 
 def new_id() -> str:

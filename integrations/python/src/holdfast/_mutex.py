@@ -15,8 +15,8 @@ from typing import Any, Generic, TypeVar, Union
 from ._acquire import Options, Seconds
 from ._errors import NotAcquired, UsageError
 from ._held import HeldState
-from ._try_block import outside_contextlib
-from ._workers import Worker, has_ended, has_returned
+from ._holds import Hold
+from ._workers import Worker, has_ended, has_returned, log, outside_contextlib
 
 F = TypeVar("F", bound=Callable[..., Any])
 H = TypeVar("H", bound=HeldState)
@@ -72,6 +72,13 @@ class MutexState(Generic[H]):
         """The grant of the calling thread, task or generator, with its token."""
         return self._held[self._visible_owner()]
 
+    def _take_lost(self, owner: Owner) -> H | None:
+        """Removes the lost grant of an earlier `acquire`, because a program can skip the release of such a lock."""
+        own = owner if owner in self._held else self._running_owner()
+        if own and self._held[own]._hold.is_acquired and not self._held[own]._hold.is_live():
+            return self._held.pop(own)
+        return None
+
     def _request(self, owner: Owner, blocking: bool, timeout: Seconds | None) -> Options:
         options = self._options.copy()
         if is_attempt(blocking, timeout):
@@ -86,21 +93,33 @@ class MutexState(Generic[H]):
     def _add(self, owner: Owner, held: H) -> H:
         self._held[owner] = held
         if isinstance(owner[1], FrameType):
-            _lent.set((*(it for it in _lent.get() if it[1]._lease.is_in_block), (self._worker(), held)))
+            _lent.set((*(it for it in _lent.get() if it[1]._hold.is_in_block), (self._worker(), held)))
         return held
 
     def _await_release(self, owner: Owner) -> None:
         """Lets the grant of an `acquire` expire if its thread or task ends without a release."""
-        if isinstance(owner[1], FrameType):
-            return
-        lease, worker = self._held[owner]._lease, owner[1]
+        hold, worker = self._held[owner]._hold, owner[1]
+        hold.is_acquired = True
+        if not isinstance(worker, FrameType):
+            self._watch(owner, hold, worker)
 
-        def forget() -> None:
-            if has_ended(worker) and not has_returned(worker):
-                self._held.pop(owner, None)
+    def _watch(self, owner: Owner, hold: Hold, worker: Worker) -> None:
+        hold.worker = worker
 
-        lease.worker = worker
-        lease.ended.listen(forget)
+        def check() -> bool:
+            if not has_ended(worker):
+                return not (hold.worker and hold.is_live())
+            # The worker can have passed its work on, so the lock stays taken in both cases.
+            if has_returned(worker):
+                if hold.worker and hold.is_live():
+                    log.warning("%s stays held after its task has ended, until another task releases it", self.name)
+                hold.worker = None
+            elif self._held.pop(owner, None) and hold.is_live():
+                log.warning("%s expires, because its thread or task has ended without `release()`", self.name)
+                hold.lease.lose("its thread or task has ended without a release")
+            return True
+
+        hold.lease.leases.workers.add(check)
 
     def _leave(self, owner: Owner) -> H:
         # The child of a fork can leave the block of its parent.

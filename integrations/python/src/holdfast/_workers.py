@@ -6,8 +6,11 @@ import logging
 import os
 import sys
 import threading
+import weakref
 from contextlib import suppress
+from contextvars import ContextVar
 from pathlib import Path
+from types import FrameType
 from typing import TYPE_CHECKING, Any, Union
 
 if TYPE_CHECKING:
@@ -25,6 +28,34 @@ def current_worker() -> Worker:
         with suppress(RuntimeError):  # no event loop runs
             task = sys.modules["asyncio"].current_task()
     return task or threading.current_thread()
+
+
+class Caller:
+    """Stands for one thread or task in one context of `contextvars`.
+
+    A server gives each request its own context, so the requests that follow each other in a thread are other callers.
+    """
+
+    def __init__(self, worker: Worker) -> None:
+        self.worker = weakref.ref(worker)
+
+
+_caller: ContextVar[Caller] = ContextVar("holdfast_caller")
+
+
+def current_caller() -> Caller:
+    caller, worker = _caller.get(None), current_worker()
+    if caller is None or caller.worker() is not worker:  # a new task inherits the context
+        caller = Caller(worker)
+        _caller.set(caller)
+    return caller
+
+
+def outside_contextlib(frame: FrameType) -> FrameType:
+    """Returns the frame of the program that uses an exit stack or a `contextmanager`, or else the frame itself."""
+    while frame.f_back and frame.f_globals.get("__name__") == "contextlib":
+        frame = frame.f_back
+    return frame
 
 
 def as_task(worker: Worker) -> asyncio.Task[Any] | None:

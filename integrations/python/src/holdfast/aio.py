@@ -7,11 +7,8 @@ import functools
 import inspect
 import os
 import sys
-import threading
 import warnings
-from collections import deque
 from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Generator, Iterable, Mapping
-from concurrent.futures import Future
 from contextlib import suppress
 from typing import TYPE_CHECKING, Any, TypeVar, cast
 
@@ -30,11 +27,13 @@ from ._errors import (
     UsageError,
 )
 from ._held import HeldState
-from ._leases import Lease, Signal
+from ._holds import Hold
+from ._loops import Admission, in_loop, wait_for_signal
 from ._mutex import BoundAtEntry, F, MutexState, Owner, is_attempt, too_late, works_later
+from ._threads import Pool
 from ._timing import now
-from ._try_block import accepts_none
-from ._workers import Worker, current_worker
+from ._transactions import own_session, transaction_of_async
+from ._workers import Caller, Worker, as_task, current_caller, current_worker
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -58,64 +57,15 @@ __all__ = [
 _T = TypeVar("_T")
 
 
-class _Threads:
-    """A pool of daemon threads. The pool of the standard library would delay the end of the program."""
+class _Threads(Pool):
+    """Runs the requests of tasks."""
 
     def __init__(self, limit: int) -> None:
-        self._free = threading.Semaphore(limit)
-        self._calls: deque[tuple[Callable[[], Any], Future[Any]]] = deque()
-        self._urgent: deque[tuple[Callable[[], Any], Future[Any]]] = deque()
+        super().__init__("holdfast-call", limit)
+        self.admission = Admission(2 * limit)
 
     def run(self, call: Callable[[], _T], is_urgent: bool = False) -> asyncio.Future[_T]:
-        """Runs a call in the order of arrival. Urgent calls pass the others."""
-        result: Future[_T] = Future()
-        result.set_running_or_notify_cancel()  # a cancelled task must not cancel its release
-        (self._urgent if is_urgent else self._calls).append((call, result))
-        if self._free.acquire(blocking=False):
-            try:
-                threading.Thread(target=self._work, name="holdfast-call", daemon=True).start()
-            except RuntimeError:
-                self._free.release()
-                raise
-        return asyncio.wrap_future(result)
-
-    def _work(self) -> None:
-        while True:
-            try:
-                call, result = (self._urgent or self._calls).popleft()
-            except IndexError:
-                self._free.release()
-                if (self._urgent or self._calls) and self._free.acquire(blocking=False):
-                    continue  # a call has come just before the release
-                return
-            try:
-                result.set_result(call())
-            except BaseException as e:  # noqa: BLE001 (the caller gets it)
-                result.set_exception(e)
-
-
-def _in_loop(callback: Callable[..., object]) -> Callable[..., None]:
-    """Returns a function for any thread, which runs the callback in the present event loop."""
-    loop = asyncio.get_running_loop()
-
-    def schedule(*arguments: object) -> None:
-        with suppress(RuntimeError):  # the loop is closed
-            loop.call_soon_threadsafe(callback, *arguments)
-
-    return schedule
-
-
-async def _wait(signal: Signal, seconds: float) -> None:
-    if seconds <= 0:
-        return
-    woken = asyncio.Event()
-    listener, timer = _in_loop(woken.set), asyncio.get_running_loop().call_later(seconds, woken.set)
-    signal.listen(listener)
-    try:
-        await woken.wait()
-    finally:
-        timer.cancel()
-        signal.listeners.remove(listener)
+        return asyncio.wrap_future(self.submit(call, is_urgent))
 
 
 class _Call(Coroutine[Any, Any, _T]):
@@ -162,6 +112,11 @@ class _Call(Coroutine[Any, Any, _T]):
 class _Locking(_Call[_T]):
     """A call for `await`, for one `async with`, or for use as a decorator."""
 
+    def __init__(self, text: str, prepare: Callable[[], Callable[[], Coroutine[Any, Any, _T]]]) -> None:
+        self._is_used = True  # no warning if `prepare` fails
+        super().__init__(text, prepare())
+        self._prepare = prepare
+
     def __aenter__(self) -> Coroutine[Any, Any, _T]:
         return self._enter(self._begin(), False)
 
@@ -186,14 +141,17 @@ class _Locking(_Call[_T]):
 
     def __call__(self, function: F) -> F:
         self._is_used = True
-        return _decorate(function, lambda: _Locking(self._text, self._start))
+        return _decorate(function, lambda: _Locking(self._text, self._prepare))
 
 
 class _Trying(_Locking[_T]):
     """A call whose result can be None."""
 
     def __aenter__(self) -> Coroutine[Any, Any, _T]:
-        can_be_none = accepts_none(sys._getframe(1))
+        """Deprecated: write `async with locks.lock(name, wait=0):`, or await `try_lock` and test its result."""
+        from ._legacy import block_accepts_none
+
+        can_be_none = block_accepts_none(sys._getframe(1))
         return self._enter(self._begin(), can_be_none)
 
     __bool__ = _Call.__bool__
@@ -218,40 +176,43 @@ def _decorate(function: F, block: Callable[[], Any]) -> F:
 
 
 class _Lost(asyncio.Event):
-    def __init__(self, lease: Lease) -> None:
+    def __init__(self, hold: Hold) -> None:
         super().__init__()
-        self._lease = lease
-        lease.ended.listen(_in_loop(self.set))
+        self._hold = hold
+        hold.ended.listen(in_loop(self.set))
 
     def is_set(self) -> bool:
-        return not self._lease.is_live()
+        return not self._hold.is_live()
 
 
 class Held(HeldState):
     """One grant of a lock, like `holdfast.Held`. Its `lost` and `revoked` are events of asyncio."""
 
-    def __init__(self, lease: Lease, threads: _Threads) -> None:
-        super().__init__(lease)
-        self.lost: asyncio.Event = _Lost(lease)
+    def __init__(self, hold: Hold, threads: _Threads) -> None:
+        super().__init__(hold)
+        self.lost: asyncio.Event = _Lost(hold)
         self.revoked = asyncio.Event()
         self._threads = threads
-        lease.revoked.listen(_in_loop(self.revoked.set))
+        hold.revoked.listen(in_loop(self.revoked.set))
 
     def on_lost(self, callback: Callable[[LockLost], object]) -> None:
         """Calls a function in the event loop when the lock is lost. A release does not call it."""
-        self._at_loss(_in_loop(callback))
+        self._at_loss(in_loop(callback))
 
     def release(self) -> asyncio.Future[None]:
         """Starts the release. Await the result, which raises `LockLost` if the lock was lost before."""
-        return self._threads.run(self._lease.begin_release(), is_urgent=True)
+        return self._threads.run(self._hold.begin_release(), is_urgent=True)
 
     async def __aenter__(self) -> Held:  # noqa: PYI034 (Self needs Python 3.11)
-        self._lease.enter("`async with locks.lock(name):`")
+        self._hold.enter("`async with locks.lock(name):`")
         return self
 
     async def __aexit__(self, kind: type[BaseException] | None, *_: object) -> None:
         with suppress(*([LockLost] if kind else [])):
             await self.release()
+
+
+_Start = Callable[..., Coroutine[Any, Any, Held]]
 
 
 class Mutex(MutexState[Held]):
@@ -270,9 +231,10 @@ class Mutex(MutexState[Held]):
     def acquire(self, blocking: bool = True, timeout: Seconds | None = None) -> Coroutine[Any, Any, bool]:
         """Returns false only with `blocking=False` or a `timeout`. After the option `wait`, it raises `NotAcquired`."""
         owner = self._owner(sys._getframe())  # `wait_for` can run the call in another task
+        start = self._client._prepare([self.name], self._options)
 
         async def run() -> bool:
-            entry = self._enter(owner, blocking, timeout)
+            entry = self._enter(owner, start, blocking, timeout)
             if not await (_or_none(entry) if is_attempt(blocking, timeout) else entry):
                 return False
             self._await_release(owner)
@@ -280,8 +242,11 @@ class Mutex(MutexState[Held]):
 
         return _Call("lock.acquire()", run)
 
-    async def _enter(self, owner: Owner, blocking: bool = True, timeout: Seconds | None = None) -> Held:
-        held = await self._client._hold([self.name], self._request(owner, blocking, timeout))
+    async def _enter(self, owner: Owner, start: _Start, blocking: bool = True, timeout: Seconds | None = None) -> Held:
+        if lost := self._take_lost(owner):
+            with suppress(LockLost):
+                await lost.release()
+        held = await start(wait=self._request(owner, blocking, timeout).get("wait"))
         return self._add(owner, await held.__aenter__())
 
     def release(self) -> asyncio.Future[None]:
@@ -297,7 +262,7 @@ class Mutex(MutexState[Held]):
         return _Call("lock.locked()", run)
 
     def __aenter__(self) -> Coroutine[Any, Any, Held]:
-        return self._enter(self._owner(sys._getframe()))
+        return self._enter(self._owner(sys._getframe()), self._client._prepare([self.name], self._options))
 
     if TYPE_CHECKING:
 
@@ -330,33 +295,62 @@ class Client:
         # Open waits cannot fill the pool, so they never block the release for which they wait.
         return self._pools.get(os.getpid()) or self._pools.setdefault(os.getpid(), _Threads(MAX_OPEN_WAITS + 8))
 
-    async def _acquire(self, names: list[str], options: Mapping[str, Any], is_renewed: bool) -> Lease:
-        acquire = Acquire(self._client._process(), names, is_renewed, **options)
-        try:
-            with acquire.in_local_queue():
-                while not acquire.lease:
-                    await _wait(*acquire.next_pause())
-                    await self._threads.run(functools.partial(acquire.step, now()))
-                return acquire.lease
-        except (Exception, asyncio.CancelledError) as e:
-            if acquire.needs_cancel(e):
-                acquire.interrupt()
-                await self._threads.run(acquire.cancel, is_urgent=True)
-            raise
+    async def _acquire(self, names: list[str], options: dict[str, Any], caller: Caller, is_renewed: bool) -> Hold:
+        process, threads, started = self._client._process(), self._threads, now()
+        transaction = await transaction_of_async(options.pop("until", None))
+        with threads.admission.ticket() as ticket:
+            if not process.kept.has_any(names):  # a lock that the caller has already needs no thread
+                await ticket.enter()
+            acquire = Acquire(process, names, is_renewed, transaction, caller, started, **options)
+            try:
+                with acquire.running():
+                    while not acquire.hold:
+                        signal, pause = acquire.next_pause()
+                        if pause > 0:
+                            ticket.leave()
+                            await wait_for_signal(signal, pause)
+                            started = now()
+                        await ticket.enter()
+                        await threads.run(functools.partial(acquire.step, started))
+                        ticket.leave()
+                        started = now()
+                    return acquire.hold
+            except (Exception, asyncio.CancelledError) as e:
+                ticket.leave()
+                if acquire.needs_cancel(e):
+                    acquire.interrupt()
+                    await threads.run(acquire.cancel, is_urgent=True)
+                raise
 
-    async def _hold(self, names: list[str], options: Mapping[str, Any]) -> Held:
-        return Held(await self._acquire(names, options, True), self._threads)
+    def _prepare(self, names: list[str], options: Mapping[str, Any]) -> _Start:
+        """Binds a call to the present task, because `wait_for` can run it in another one."""
+        caller = current_caller()
+        if "until" in options and as_task(current_worker()):  # a decorator is created without a task
+            options = {**options, "until": own_session(options["until"])}
+
+        async def start(**changes: object) -> Held:
+            return Held(await self._acquire(names, {**options, **changes}, caller, True), self._threads)
+
+        return start
 
     def lock(self, name: str, **options: Unpack[Options]) -> _Locking[Held]:
-        return _Locking("locks.lock(name)", lambda: self._hold([name], options))
+        """Like `holdfast.Client.lock`. `until` also takes an AsyncSession or AsyncConnection of SQLAlchemy."""
+        return _Locking("locks.lock(name)", lambda: self._prepare([name], options))
 
     def try_lock(self, name: str, *, wait: Seconds = 0, **options: Unpack[TryOptions]) -> _Locking[Held | None]:
-        """Gives None if another client holds the lock. A block that cannot test this gets `NotAcquired`."""
-        every = dict(options, wait=wait)
-        return _Trying("locks.try_lock(name)", lambda: _or_none(self._hold([name], every)))
+        """Gives None if another client holds the lock. Await it, and test the result.
+
+        `async with locks.try_lock(name)` is deprecated. For a block, write `async with locks.lock(name, wait=0):`.
+        """
+
+        def prepare() -> Callable[[], Coroutine[Any, Any, Held | None]]:
+            start = self._prepare([name], options)
+            return lambda: _or_none(start(wait=wait))
+
+        return _Trying("locks.try_lock(name)", prepare)
 
     def lock_all(self, names: Iterable[str], **options: Unpack[Options]) -> _Locking[Held]:
-        return _Locking("locks.lock_all(names)", functools.partial(self._hold, name_list(names), options))
+        return _Locking("locks.lock_all(names)", functools.partial(self._prepare, name_list(names), options))
 
     def mutex(self, name: str, **options: Unpack[Options]) -> Mutex:
         return Mutex(self, name, options)
@@ -366,8 +360,8 @@ class Client:
     ) -> Coroutine[Any, Any, int | None]:
         async def run() -> int | None:
             options = {"ttl": ttl, "wait": 0, "value": value, "label": label}
-            lease = await _or_none(self._acquire([name], options, False))
-            return lease.token if lease else None
+            hold = await _or_none(self._acquire([name], options, current_caller(), False))
+            return hold.lease.token if hold else None
 
         return _Call("locks.lease(name, ttl=...)", run)
 

@@ -12,6 +12,7 @@ from typing import Any
 
 from .._errors import RowMissing, StaleToken
 from .._held import HeldState
+from ._commits import check_argument
 from ._handles import Database, Handle, handle_of, keeping_lock
 from ._rules import Block, Fence, Steps, Update
 
@@ -63,22 +64,31 @@ def _write(handle: Handle, fence: Fence, resource: str, steps: Steps) -> None:
 
 
 def fenced_transaction(
-    database: Database, held: HeldState | int, resource: str | None = None, *, once: bool = False
+    database: Database,
+    held: HeldState | int,
+    resource: str | None = None,
+    *,
+    once: bool = False,
+    commit: bool | None = None,
 ) -> AbstractContextManager[None]:
     """Runs a `with` block after `present`. An error undoes the writes of the block.
 
-    In a transaction of the application, the block is a savepoint. Otherwise it is a transaction, which it commits.
+    commit: with True, the end of the block commits, also earlier statements of a transaction that the library has begun
+        by itself, and an error rolls all of them back. Inside a transaction block of the program, it is a `UsageError`.
+        With False, the block is a savepoint, and the program commits. In autocommit mode, that is a `UsageError`.
+        Without the argument, the block is a savepoint if it finds a transaction of the program, and otherwise commits.
     """
+    check_argument(commit)
     fence = Fence(held)
     resources = fence.resources(handle_of(database).dialect, resource)
     # A proxy can stand for another session at each call of a decorated function.
-    return _Block(lambda: _transaction(handle_of(database), fence, resources, once))
+    return _Block(lambda: _transaction(handle_of(database), fence, resources, once, commit))
 
 
 @contextmanager
-def _transaction(handle: Handle, fence: Fence, resources: list[str], once: bool) -> Iterator[None]:
+def _transaction(handle: Handle, fence: Fence, resources: list[str], once: bool, commit: bool | None) -> Iterator[None]:
     fence.check()
-    with keeping_lock(fence, resources[0]), handle.transaction() as is_own:
+    with keeping_lock(fence, resources[0]), handle.transaction(commit) as is_own:
         handle.run(fence.present(handle.dialect, resources, once))
         if not is_own:
             handle.keep_lock(fence, resources[0])

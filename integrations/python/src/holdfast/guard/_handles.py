@@ -3,18 +3,28 @@
 from __future__ import annotations
 
 import sys
-import warnings
 import weakref
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, closing, contextmanager, nullcontext, suppress
 from functools import partial
-from types import FrameType
 from typing import Any, Protocol, Union
 
+from .._drivers import PG_IN_FAILED_TRANSACTION, describe, has_transaction, is_async, packages_of, transaction_test
 from .._errors import InvalidArgument, UsageError
-from .._leases import FencedWrite
-from .._workers import Worker, as_task, current_worker
-from ._drivers import PG_IN_FAILED_TRANSACTION, has_transaction, packages_of, transaction_test
+from .._holds import FencedWrite
+from .._transactions import (
+    Transaction,
+    begin_in_connection,
+    begin_in_session,
+    connection_transaction,
+    django_transaction,
+    is_in_django_test,
+    own_connection,
+    session_transaction,
+)
+from .._workers import Worker, current_worker
+from ._commits import leaves_commit, refuse_commit, refuse_savepoint, takes_implicit
+from ._frames import is_used_by_caller, is_variable
 from ._rules import Dialect, Fence, Query, Result, Steps
 
 
@@ -38,6 +48,8 @@ HAS_WRITTEN = Query(
     " WHERE pid = pg_backend_pid() AND mode NOT IN ('AccessShareLock', 'RowShareLock')"
     " AND relkind IN ('r', 'p', 'f'))"
 )
+
+BEGINS_TRANSACTION = Query("SELECT 1")  # otherwise a block of psycopg would begin one, and commit it
 
 _NO_SUCH_SAVEPOINT = "3B001"
 
@@ -68,16 +80,37 @@ class Handle:
             return Result(cursor.rowcount, [list(it.values() if isinstance(it, Mapping) else it) for it in rows])
 
     @contextmanager
-    def transaction(self) -> Iterator[bool]:
+    def transaction(self, commit: bool | None = None) -> Iterator[bool]:
         """Runs a block in a transaction or a savepoint, and yields whether the end of the block commits."""
         with one_worker(self.database) as is_nested, ExitStack() as stack:
-            is_own = not is_nested and self._takes_transaction(stack)
+            is_own = self._commits(commit, is_nested, stack)
             stack.enter_context(self._committing() if is_own else self._savepoint())
             yield is_own
 
-    def _takes_transaction(self, stack: ExitStack) -> bool:
+    def _commits(self, commit: bool | None, is_nested: bool, stack: ExitStack) -> bool:
         """Decides whether the guard ends the transaction."""
-        return has_transaction(self.database) is False or not self._has_written()
+        if commit is None:
+            return not is_nested and self._takes_transaction(stack)
+        if commit and (is_nested or self._is_in_block(stack)):
+            raise refuse_commit()
+        if not commit and not is_nested and not self._begin():
+            raise refuse_savepoint()
+        return commit
+
+    def _is_in_block(self, stack: ExitStack) -> bool:
+        """Tells whether the library shows a transaction that the program has begun."""
+        return False
+
+    def _begin(self) -> bool:
+        """Prepares a savepoint. Returns false if no transaction is open or begins by itself."""
+        return bool(has_transaction(self.database)) or getattr(self.database, "autocommit", False) is not True
+
+    def _takes_transaction(self, stack: ExitStack) -> bool:
+        """Decides for a call without the argument `commit`."""
+        if has_transaction(self.database) is False or not self._has_written():
+            return True
+        leaves_commit()
+        return False
 
     def _has_written(self) -> bool:
         return any(row[0] for row in self.execute(HAS_WRITTEN).rows)
@@ -128,16 +161,32 @@ def _ended_by_block() -> UsageError:
 
 
 class _Psycopg2(Handle):
-    def _takes_transaction(self, stack: ExitStack) -> bool:
+    def _enter(self, stack: ExitStack) -> bool:
+        """Returns false inside `with connection:`, of which there is no other sign. Otherwise the stack commits."""
         is_open = has_transaction(self.database)
-        if is_open and (self.database.autocommit or self._has_written()):
-            return False
         try:
             stack.enter_context(self.database)
-        except sys.modules["psycopg2"].ProgrammingError:  # the only sign that the program is in `with connection:`
+        except sys.modules["psycopg2"].ProgrammingError:
             return False
         if not is_open and not self.database.autocommit:
             stack.close()  # so that the block can use `with connection:` itself
+        return True
+
+    def _is_in_block(self, stack: ExitStack) -> bool:
+        return bool(has_transaction(self.database) and self.database.autocommit) or not self._enter(stack)
+
+    def _begin(self) -> bool:
+        with ExitStack() as stack:
+            has_one = super()._begin() or not self._enter(stack)
+        return has_one
+
+    def _takes_transaction(self, stack: ExitStack) -> bool:
+        is_open = has_transaction(self.database)
+        if is_open and not self.database.autocommit and self._has_written():
+            leaves_commit()  # also inside `with connection:`, because the test for that would end the transaction
+            return False
+        if self._is_in_block(stack):
+            return False
         return takes_implicit(True) if is_open else True
 
 
@@ -151,18 +200,29 @@ class _Psycopg(Handle):
             return Result(cursor.rowcount, [list(it) for it in cursor.fetchall()] if query.has_rows else [])
 
     @contextmanager
-    def transaction(self) -> Iterator[bool]:
+    def transaction(self, commit: bool | None = None) -> Iterator[bool]:
         database = self.database
         if database.pgconn.pipeline_status:
             with database.pipeline():
                 pass  # the status is known only after the results of all queued statements
         with one_worker(database) as is_nested:
-            is_own = not is_nested and not has_transaction(database)
-            if not is_nested and is_implicit_in_psycopg(database):
-                is_own = takes_implicit(not self._has_written())
+            is_own = self._commits(commit, is_nested, ExitStack())
             # A block of psycopg forbids `rollback()`, so it is only used where it is needed.
             with self._committing() if is_own and not database.autocommit else database.transaction():
                 yield is_own
+
+    def _is_in_block(self, stack: ExitStack) -> bool:
+        return bool(has_transaction(self.database)) and not is_implicit_in_psycopg(self.database)
+
+    def _begin(self) -> bool:
+        if not has_transaction(self.database) and not self.database.autocommit:
+            self.execute(BEGINS_TRANSACTION)
+        return bool(has_transaction(self.database))
+
+    def _takes_transaction(self, stack: ExitStack) -> bool:
+        if is_implicit_in_psycopg(self.database):
+            return takes_implicit(not self._has_written())
+        return not has_transaction(self.database)
 
 
 def is_implicit_in_psycopg(connection: Any) -> bool:
@@ -172,10 +232,25 @@ def is_implicit_in_psycopg(connection: Any) -> bool:
 
 class _Django(Handle):
     @contextmanager
-    def transaction(self) -> Iterator[bool]:
-        is_own = self.database.get_autocommit()
-        with sys.modules["django.db.transaction"].atomic(using=self.database.alias):
-            yield is_own
+    def transaction(self, commit: bool | None = None) -> Iterator[bool]:
+        database, atomic = self.database, sys.modules["django.db.transaction"].atomic
+        is_own = database.get_autocommit()
+        is_manual = not is_own and not database.in_atomic_block
+        if commit is False and is_own:
+            raise refuse_savepoint()
+        if commit is None and is_manual:
+            leaves_commit()
+        with ExitStack() as stack:
+            if commit and is_manual:
+                stack.enter_context(self._committing())
+            try:
+                # A durable block refuses an outer one, except that of a `TestCase`.
+                stack.enter_context(atomic(database.alias, durable=True) if commit else atomic(database.alias))
+            except RuntimeError as error:
+                if not commit or not database.in_atomic_block:
+                    raise
+                raise refuse_commit() from error
+            yield is_own or bool(commit)
 
     def can_commit(self) -> bool:
         """After an error that the block has caught, the last statement of the guard reports the rollback."""
@@ -184,33 +259,18 @@ class _Django(Handle):
 
     def keep_lock(self, fence: Fence, resource: str) -> None:
         database = self.database
-        if not fence.lease or any(it._from_testcase for it in getattr(database, "atomic_blocks", ())):
+        if not fence.hold or is_in_django_test(database):
             return  # a `TestCase` never commits
-        if not (database.in_atomic_block and database.commit_on_exit):
-            note_write(fence, resource, database.connection)
-        elif not any(isinstance(it, _OnCommit) and it.fence.lease is fence.lease for it in _hooks(database)):
-            hook = _OnCommit(fence)
-            database.on_commit(hook)
-            database.run_on_commit[-1][0].clear()  # the program can continue after the rollback of a savepoint
+        transaction = django_transaction(database)
+        if transaction:
             is_callers = partial(_is_current_in_django, database)
-            add_write(fence, FencedWrite(resource, lambda: hook in _hooks(database), hook, is_callers))
-
-
-def _hooks(database: Any) -> list[object]:
-    """Django takes a hook from this list after the commit or the rollback."""
-    return [it[1] for it in list(database.run_on_commit)]
+            add_write(fence, FencedWrite(resource, transaction.is_open, transaction, is_callers))
+        else:
+            note_write(fence, resource, database.connection)
 
 
 def _is_current_in_django(database: Any) -> bool:
     return sys.modules["django.db"].connections[database.alias] is database
-
-
-class _OnCommit:
-    def __init__(self, fence: Fence) -> None:
-        self.fence = fence
-
-    def __call__(self) -> None:
-        _release_after_commit(self.fence)
 
 
 class _SqlAlchemyConnection(Handle):
@@ -221,12 +281,19 @@ class _SqlAlchemyConnection(Handle):
     def _connection(self) -> Any:
         return self.database
 
+    def _is_in_block(self, stack: ExitStack) -> bool:
+        connection = self.database
+        # A `Connection` of version 1.4 has no `commit`, and begins no transaction by itself.
+        is_explicit = connection._trans_context_manager or not hasattr(connection, "commit")
+        return bool(connection.in_transaction() and (is_explicit or connection.in_nested_transaction()))
+
+    def _begin(self) -> bool:
+        return begin_in_connection(self._connection())
+
     def _takes_transaction(self, stack: ExitStack) -> bool:
         if not self.database.in_transaction():
             return True
-        # A `Connection` of version 1.4 has no `commit`, and begins no transaction by itself.
-        is_explicit = self.database._trans_context_manager or not hasattr(self.database, "commit")
-        if is_explicit or self.database.in_nested_transaction() or _is_variable(self.database.get_transaction()):
+        if self._is_in_block(stack) or is_variable(self.database.get_transaction()):
             return False
         return takes_implicit(self.commits_reads and not self._has_written())
 
@@ -244,49 +311,15 @@ class _SqlAlchemyConnection(Handle):
                 raise _ended_by_block() from error
 
     def keep_lock(self, fence: Fence, resource: str) -> None:
-        if not fence.lease:
+        if not fence.hold:
             return
         connection = self._connection()
-        transaction = connection.get_transaction()
         # With the isolation level AUTOCOMMIT, SQLAlchemy has a transaction that the database knows nothing of.
-        if transaction is None or has_transaction(connection.connection.driver_connection) is False:
+        if connection.get_transaction() is None or has_transaction(connection.connection.driver_connection) is False:
             return
-        reference = weakref.ref(transaction)
-        if all(it.transaction != reference for it in fence.lease.writes):
-            is_callers = partial(_is_used_by_caller, weakref.ref(self.given), weakref.ref(self.database))
-            add_write(
-                fence, FencedWrite(resource, lambda: getattr(reference(), "is_active", False), reference, is_callers)
-            )
-            self._after_transaction(fence)
-
-    def _after_transaction(self, fence: Fence) -> None:
-        """The events of a `Connection` come before the commit, so they are of no use."""
-
-
-def _is_used_by_caller(given: Callable[[], Any], database: Callable[[], Any]) -> bool:
-    handle = given()
-    if hasattr(handle, "session_factory"):
-        with suppress(Exception):  # the function for the scope fails outside of a request
-            session = handle.registry() if handle.registry.has() else None
-            return session is not None and getattr(session, "sync_session", session) is database()
-        return False
-    return handle is not None and _is_variable(handle)
-
-
-def _is_variable(value: object) -> bool:
-    """Tells whether a running function of the program has the value as a variable, or as an attribute of its object."""
-    frame: FrameType | None = sys._getframe(1)
-    while frame:
-        if frame.f_globals is globals():
-            frame = frame.f_back
-            continue
-        variables = list(frame.f_locals.values())
-        with suppress(AttributeError, KeyError):
-            variables += object.__getattribute__(frame.f_locals["self"], "__dict__").values()
-        if any(it is value for it in variables):
-            return True
-        frame = frame.f_back
-    return False
+        transaction = connection_transaction(connection)
+        is_callers = partial(is_used_by_caller, weakref.ref(self.given), weakref.ref(self.database))
+        add_write(fence, FencedWrite(resource, transaction.is_open, transaction, is_callers))
 
 
 class _SqlAlchemySession(_SqlAlchemyConnection):
@@ -294,18 +327,22 @@ class _SqlAlchemySession(_SqlAlchemyConnection):
         return self.database.connection()
 
     @contextmanager
-    def transaction(self) -> Iterator[bool]:
+    def transaction(self, commit: bool | None = None) -> Iterator[bool]:
         """A session can be bound to a connection that has a transaction. Its commit then leaves that one open."""
         session, bind = self.database, self.database.get_bind()
         if not (hasattr(bind, "in_transaction") and bind.in_transaction()):
-            with super().transaction() as is_own:
+            with super().transaction(commit) as is_own:
                 yield is_own
             return
         # A rollback of the session can end that transaction too, so the block always gets a savepoint.
         with one_worker(session) as is_nested:
-            ends_session = not is_nested and self._takes_transaction(ExitStack())
+            ends_session = self._commits(commit, is_nested, ExitStack())
+            if commit and not (self._begin() and self._owns_its_transactions()):
+                raise refuse_commit()
             try:
                 with session.begin_nested():
+                    if commit is None and ends_session and self._leaves_commit_to(bind):
+                        leaves_commit()
                     yield False
             except BaseException:
                 if ends_session and self._owns_its_transactions():
@@ -315,19 +352,36 @@ class _SqlAlchemySession(_SqlAlchemyConnection):
             if ends_session:
                 session.commit()
 
+    def _leaves_commit_to(self, bind: Any) -> bool:
+        """Tells whether the session has joined a transaction that no block has begun."""
+        self._connection()
+        return not self._owns_its_transactions() and not bind._trans_context_manager and hasattr(bind, "commit")
+
     def _owns_its_transactions(self) -> bool:
         """Tells whether the session would commit the transaction or savepoint of each of its connections."""
         transaction = self.database.get_transaction()
         return transaction is not None and all(it[2] for it in transaction._connections.values())
 
+    def _is_in_block(self, stack: ExitStack) -> bool:
+        session = self.database
+        is_explicit = session._trans_context_manager or session.in_nested_transaction() or self._was_begun()
+        return bool(session.in_transaction() and is_explicit)
+
+    def _was_begun(self) -> bool:
+        """Since version 2.0, a session shows a bare `begin()`, or a `begin_nested()` that came first."""
+        origin = getattr(self.database.get_transaction(), "origin", None)
+        return origin is not None and origin.name == "BEGIN"
+
+    def _begin(self) -> bool:
+        return begin_in_session(self.database) and super()._begin()
+
     def _takes_transaction(self, stack: ExitStack) -> bool:
         session = self.database
         if not session.in_transaction():
             return True
-        if session._trans_context_manager or session.in_nested_transaction() or _is_variable(session.get_transaction()):
+        if session._trans_context_manager or session.in_nested_transaction() or is_variable(session.get_transaction()):
             return False
-        origin = getattr(session.get_transaction(), "origin", None)  # since version 2.0
-        if origin and origin.name == "BEGIN":  # by a bare `begin()`, or by a `begin_nested()` that came first
+        if self._was_begun():
             return takes_implicit(False)
         has_changes = session.new or session.deleted or any(map(session.is_modified, session.dirty))
         return takes_implicit(self.commits_reads and not has_changes and not self._has_written())
@@ -342,43 +396,10 @@ class _SqlAlchemySession(_SqlAlchemyConnection):
                 return True
         return False
 
-    def _after_transaction(self, fence: Fence) -> None:
-        session = self.database
-        if "holdfast" not in session.info:
-            sys.modules["sqlalchemy"].event.listen(session, "after_transaction_end", _after_session_transaction)
-        session.info.setdefault("holdfast", []).append(fence)
-
-
-def _after_session_transaction(session: Any, transaction: Any) -> None:
-    while transaction.parent is None and session.info.get("holdfast"):
-        _release_after_commit(session.info["holdfast"].pop())
-
-
-def _release_after_commit(fence: Fence) -> None:
-    if fence.lease and not as_task(current_worker()):  # an event loop must not wait for the cluster
-        fence.lease.leases.kept.release_finished(fence.token)
-
-
-def takes_implicit(is_taken: bool) -> bool:
-    """Warns of a transaction that a library has begun by itself, at an earlier statement of the program.
-
-    After mere reads, synchronous programs rely on the commit by the guard. Otherwise the program must commit.
-    """
-    outcome = "It has only read, so the block commits it" if is_taken else "The block does not commit it"
-    warnings.warn(
-        f"fenced_transaction has found a transaction that no block has begun. {outcome}. End that transaction"
-        " first, or begin it with a block such as `with session.begin():`, which then decides on the commit",
-        RuntimeWarning,
-        stacklevel=_level_of_program(),
-    )
-    return is_taken
-
-
-def _level_of_program() -> int:
-    frame, level = sys._getframe(1), 1
-    while frame.f_back and frame.f_globals.get("__name__", "").startswith(("holdfast.", "contextlib")):
-        frame, level = frame.f_back, level + 1
-    return level
+    def keep_lock(self, fence: Fence, resource: str) -> None:
+        super().keep_lock(fence, resource)
+        if fence.hold and self.database.in_transaction():
+            session_transaction(self.database).leases.add(fence.hold.lease)
 
 
 @contextmanager
@@ -399,25 +420,30 @@ def one_worker(connection: object) -> Iterator[bool]:
 def keeping_lock(fence: Fence, resource: str) -> Iterator[None]:
     """Lets a release inside the block of a fenced transaction wait for the end of that block."""
     is_running = True
-    add_write(fence, FencedWrite(resource, lambda: is_running, fence))
+    block = Transaction(lambda: is_running)
+    add_write(fence, FencedWrite(resource, block.is_open, block))
     try:
         yield
     finally:
         is_running = False
-        _release_after_commit(fence)
+        block.release_locks()
 
 
 def note_write(fence: Fence, resource: str, connection: Any) -> None:
     """Lets the release warn if the driver is in a transaction then."""
-    if fence.lease and has_transaction(connection):
+    if fence.hold and has_transaction(connection):
         add_write(fence, FencedWrite(resource, transaction_test(connection), None))
 
 
 def add_write(fence: Fence, write: FencedWrite) -> None:
-    if fence.lease:
-        with fence.lease.leases.lock:
-            # Of the connections that cannot tell, the last one suffices for a warning.
-            fence.lease.writes = [*(it for it in fence.lease.writes if it.transaction and it.is_open()), write]
+    hold = fence.hold
+    if hold:
+        with hold.lease.lock:
+            # The last write of each transaction suffices, and the last one of all connections that cannot tell.
+            others = [it for it in hold.writes if it.transaction not in (None, write.transaction) and it.is_open()]
+            hold.writes = [*others, write]
+        if write.transaction:
+            write.transaction.leases.add(hold.lease)
 
 
 def handle_of(database: Any) -> Handle:
@@ -425,9 +451,7 @@ def handle_of(database: Any) -> Handle:
     if is_async(database):
         raise InvalidArgument(f"database is {describe(database)}; import the guards for it from holdfast.guard.aio")
     if "django" in packages and hasattr(database, "vendor"):
-        is_proxy = type(database).__name__.endswith("ConnectionProxy")  # it stands for the connection of each thread
-        own = sys.modules["django.db"].connections[database.alias] if is_proxy else database
-        return _Django(own, Dialect("format", database.vendor))
+        return _Django(own_connection(database), Dialect("format", database.vendor))
     if "sqlalchemy" in packages:
         if hasattr(database, "session_factory"):  # threads share a `scoped_session`, but not its session
             handle = handle_of(database())
@@ -449,12 +473,3 @@ def handle_of(database: Any) -> Handle:
         f"database is {describe(database)}; it must be a DB-API connection, a Connection or Session of SQLAlchemy, or"
         " django.db.connection. Take a connection from a pool or an engine first"
     )
-
-
-def is_async(database: object) -> bool:
-    names = [f"{it.__module__}.{it.__name__}".lower() for it in type(database).__mro__]
-    return any("async" in it or it.startswith("aio") for it in names)
-
-
-def describe(database: object) -> str:
-    return f"a {type(database).__module__}.{type(database).__name__}"

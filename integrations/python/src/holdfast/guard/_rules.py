@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import warnings
-from collections.abc import Callable, Generator, Mapping
+from collections.abc import Callable, Generator, Hashable, Mapping
 from dataclasses import dataclass
 from typing import Any, Generic, NamedTuple, TypeVar
 
@@ -91,14 +91,22 @@ class Fence:
             raise InvalidArgument(f"held is {held!r}; it must be a held lock or its token")
         self.token = token
         # The child of a fork can work for its parent, and does not know whether that still holds the lock.
-        self.lease = held._lease if isinstance(held, HeldState) and not held._lease.leases.route.is_inherited else None
+        self.hold = held._hold if isinstance(held, HeldState) and not held._lease.leases.route.is_inherited else None
 
     def is_held(self) -> bool:
-        return self.lease is not None and self.lease.is_held()
+        return self.hold is not None and self.hold.is_held()
+
+    def is_first_write(self, target: Hashable) -> bool:
+        """Tells whether only an earlier hold with the same token can have written a row or a resource."""
+        return self.hold is not None and self.hold.written is not None and target not in self.hold.written
+
+    def note_write(self, target: Hashable) -> None:
+        if self.hold and self.hold.written is not None:
+            self.hold.written.add(target)
 
     def check(self) -> None:
-        if self.lease and not self.lease.is_held():
-            error = HoldEnded(f"the write was refused, because {self.lease.error()}", "LOST")
+        if self.hold and not self.hold.is_held():
+            error = HoldEnded(f"the write was refused, because {self.hold.error()}", "LOST")
             error.token = self.token
             raise error
 
@@ -139,17 +147,18 @@ class Fence:
 
     def _check_unless_released(self) -> None:
         """A lock that the program has released in the block is kept until its end."""
-        kept = list(self.lease.leases.kept.locks) if self.lease else []
-        if not any(it.lease.token == self.token and it.lease.is_live() for it in kept):
+        if self.hold and (self.hold.loss() or not self.hold.lease.is_live()):
             self.check()
 
     def _present(self, dialect: Dialect, resources: list[str], again: bool) -> Steps:
         for name in resources:
             sql = _Statement(dialect)
-            call = f"SELECT holdfast.present({sql.bind(name)}, {sql.token(self.token)}, {sql.bind(again)})"
+            accepts_equal = again or self.is_first_write(name)
+            call = f"SELECT holdfast.present({sql.bind(name)}, {sql.token(self.token)}, {sql.bind(accepts_equal)})"
             newest = (yield sql.query(call)).rows[0][0]
             if newest is not None:
                 raise self.stale(name, int(newest))
+            self.note_write(name)
 
 
 @dataclass
@@ -173,8 +182,11 @@ class Update:
                 f"`where` must select one row of {self.table}, and only the guard may set {self.column}"
             )
         self.fence.check()
+        row = self.table, self.column, frozenset((name, str(it)) for name, it in self.where.items())
+        self.once = self.once and not self.fence.is_first_write(row)
         for _ in range(_MAX_TRIES):
             if (yield from self._try_in_mysql() if self.dialect.is_mysql else self._try()):
+                self.fence.note_write(row)
                 yield from self._check_column()
                 return
         # The update sees the newer token and the query does not, because it reads from a snapshot.
@@ -191,7 +203,7 @@ class Update:
         try:
             self._judge((yield self._read()))
         except (RowMissing, StaleToken):
-            if self.fence.lease:
+            if self.fence.hold:
                 # PyMySQL notices the transaction only after a statement without rows, and mysqlclient after a row.
                 yield Query("DO 0")
                 yield Query("SELECT 1")

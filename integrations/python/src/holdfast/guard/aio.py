@@ -11,19 +11,11 @@ from collections.abc import AsyncIterator, Mapping
 from contextlib import AbstractAsyncContextManager, AsyncExitStack, asynccontextmanager, suppress
 from typing import Any, Protocol, Union
 
+from .._drivers import describe, has_transaction, is_async, packages_of
 from .._errors import InvalidArgument, RowMissing, StaleToken
 from .._held import HeldState
-from ._drivers import has_transaction, packages_of
-from ._handles import (
-    describe,
-    handle_of,
-    is_async,
-    is_implicit_in_psycopg,
-    keeping_lock,
-    note_write,
-    one_worker,
-    takes_implicit,
-)
+from ._commits import check_argument, refuse_commit, refuse_savepoint, takes_implicit
+from ._handles import BEGINS_TRANSACTION, handle_of, is_implicit_in_psycopg, keeping_lock, note_write, one_worker
 from ._rules import Block, Dialect, Fence, Query, Result, Steps, Update
 
 __all__ = ["Database", "RowMissing", "StaleToken", "fenced_transaction", "fenced_update", "present"]
@@ -75,19 +67,27 @@ async def _write(handle: _Handle, fence: Fence, resource: str, steps: Steps) -> 
 
 
 def fenced_transaction(
-    database: Database, held: HeldState | int, resource: str | None = None, *, once: bool = False
+    database: Database,
+    held: HeldState | int,
+    resource: str | None = None,
+    *,
+    once: bool = False,
+    commit: bool | None = None,
 ) -> AbstractAsyncContextManager[None]:
     """Like `holdfast.guard.fenced_transaction`, for `async with`."""
+    check_argument(commit)
     fence = Fence(held)
     resources = fence.resources(_handle_of(database).dialect, resource)
-    return _Block(lambda: _transaction(_handle_of(database), fence, resources, once))
+    return _Block(lambda: _transaction(_handle_of(database), fence, resources, once, commit))
 
 
 @asynccontextmanager
-async def _transaction(handle: _Handle, fence: Fence, resources: list[str], once: bool) -> AsyncIterator[None]:
+async def _transaction(
+    handle: _Handle, fence: Fence, resources: list[str], once: bool, commit: bool | None
+) -> AsyncIterator[None]:
     fence.check()
     with keeping_lock(fence, resources[0]):
-        async with handle.transaction() as is_own:
+        async with handle.transaction(commit) as is_own:
             await handle.run(fence.present(handle.dialect, resources, once))
             if not is_own:
                 await handle.keep_lock(fence, resources[0])
@@ -121,9 +121,11 @@ class _Asyncpg:
         return Result(int((await self.database.execute(query.sql, *query.parameters)).split()[-1]), [])
 
     @asynccontextmanager
-    async def transaction(self) -> AsyncIterator[bool]:
+    async def transaction(self, commit: bool | None) -> AsyncIterator[bool]:
         is_own = not has_transaction(self.database)
         with one_worker(self.database):
+            if commit not in (None, is_own):
+                raise refuse_commit() if commit else refuse_savepoint()
             async with self.database.transaction():
                 yield is_own
 
@@ -143,14 +145,31 @@ class _Psycopg(_Asyncpg):
             return Result(cursor.rowcount, [list(it) for it in await cursor.fetchall()] if query.has_rows else [])
 
     @asynccontextmanager
-    async def transaction(self) -> AsyncIterator[bool]:
+    async def transaction(self, commit: bool | None) -> AsyncIterator[bool]:
         if self.database.pgconn.pipeline_status:
             async with self.database.pipeline():
                 pass  # the status is known only after the results of all queued statements
-        if is_implicit_in_psycopg(self.database):
+        database = self.database
+        if commit is False and not has_transaction(database) and not database.autocommit:
+            await self.execute(BEGINS_TRANSACTION)
+        if commit is None and is_implicit_in_psycopg(database):
             takes_implicit(False)
-        async with super().transaction() as is_own:
+        takes_open = commit and is_implicit_in_psycopg(database)
+        async with self._committing() if takes_open else super().transaction(commit) as is_own:
             yield is_own
+
+    @asynccontextmanager
+    async def _committing(self) -> AsyncIterator[bool]:
+        with one_worker(self.database) as is_nested:
+            if is_nested:
+                raise refuse_commit()
+            try:
+                yield True
+            except BaseException:
+                with suppress(Exception):  # the first error explains a broken connection
+                    await self.database.rollback()
+                raise
+            await self.database.commit()
 
 
 class _SqlAlchemy:
@@ -165,8 +184,8 @@ class _SqlAlchemy:
         await self._database.run_sync(lambda _: self._handle.run(steps))
 
     @asynccontextmanager
-    async def transaction(self) -> AsyncIterator[bool]:
-        block = self._handle.transaction()
+    async def transaction(self, commit: bool | None) -> AsyncIterator[bool]:
+        block = self._handle.transaction(commit)
         is_own = await self._database.run_sync(lambda _: block.__enter__())
         error: tuple[Any, Any, Any] = None, None, None
         try:

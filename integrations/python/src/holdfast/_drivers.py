@@ -17,6 +17,15 @@ def packages_of(value: object) -> list[str]:
     return [".".join(path[:length]) for path in paths for length in range(len(path), 0, -1)]
 
 
+def is_async(database: object) -> bool:
+    names = [f"{it.__module__}.{it.__name__}".lower() for it in type(database).__mro__]
+    return any("async" in it or it.startswith("aio") for it in names)
+
+
+def describe(database: object) -> str:
+    return f"a {type(database).__module__}.{type(database).__name__}"
+
+
 def has_transaction(connection: Any) -> bool | None:
     """Returns None for a driver that does not tell."""
     packages = packages_of(connection)

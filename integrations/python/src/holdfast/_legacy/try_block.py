@@ -18,7 +18,8 @@ from collections.abc import Iterator
 from types import CodeType, FrameType
 from typing import Any, NamedTuple
 
-from ._bytecode import LEAVES, Block, Step, catches, result_of_await, steps_of
+from .._workers import outside_contextlib
+from .bytecode import LEAVES, Block, Step, catches, result_of_await, steps_of
 
 _MAX_STATES = 5_000
 _CAN_AWAIT = inspect.CO_COROUTINE | inspect.CO_ASYNC_GENERATOR | inspect.CO_GENERATOR
@@ -103,13 +104,6 @@ def accepts_none(frame: FrameType) -> bool:
 def _warn(frame: FrameType, message: str) -> None:
     module, registry = frame.f_globals.get("__name__", ""), frame.f_globals.setdefault("__warningregistry__", {})
     warnings.warn_explicit(message, RuntimeWarning, frame.f_code.co_filename, frame.f_lineno, module, registry)
-
-
-def outside_contextlib(frame: FrameType) -> FrameType:
-    """Returns the frame of the program that uses an exit stack or a `contextmanager`, or else the frame itself."""
-    while frame.f_back and frame.f_globals.get("__name__") == "contextlib":
-        frame = frame.f_back
-    return frame
 
 
 def _expects_not_acquired(frame: FrameType) -> bool:

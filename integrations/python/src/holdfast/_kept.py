@@ -1,0 +1,248 @@
+"""The locks that last until a transaction ends: because the program has named it, or because a guard has written."""
+
+from __future__ import annotations
+
+import functools
+from typing import NamedTuple
+
+from ._errors import UsageError
+from ._holds import CLOSED, FencedWrite, Hold
+from ._leases import Lease, Leases, Limits, Request, Use
+from ._threads import Poller
+from ._timing import now
+from ._transactions import Transaction
+from ._workers import Caller, current_caller, log
+
+_MAX_KEPT_SECONDS = 30  # after the end of the block
+_FIRST_POLL, _MAX_POLL = 0.002, 0.05
+_EXPLICIT_FORM = "write `locks.lock(name, until=session)`, or commit inside the block of the lock"
+
+_warned: set[str] = set()
+
+
+class Ask(NamedTuple):
+    """A call that wants a lock."""
+
+    request: Request
+    caller: Caller
+    transaction: Transaction | None
+    """From the option `until`."""
+    is_renewed: bool
+
+
+class _TransactionHold(Hold):
+    """The hold of a call with `until`. It ends when its transaction and its block have both ended."""
+
+    def __init__(self, locks: KeptLocks, lease: Lease, limits: Limits, ask: Ask, transaction: Transaction) -> None:
+        super().__init__(lease, limits, ask.request.names, locks.keep)
+        self.transaction, self.caller, self._locks = transaction, ask.caller, locks
+
+    def begin(self) -> None:
+        self.transaction.require(self)
+        self._locks.watch(self.lease)
+
+    def cancel(self) -> None:
+        self.leave()  # the transaction can continue without the lock
+
+    def needs_release(self) -> bool:
+        return False
+
+    def _on_release(self) -> None:
+        self.settle()
+
+    def settle(self) -> None:
+        if not self.is_in_block and not self.transaction.is_open():
+            self._pass_on()
+            self.leave()
+
+    def close(self) -> None:
+        self.settle()
+        if self.is_live():
+            self.lease.lose(CLOSED)
+
+
+class _Kept(Use):
+    """Continues a hold that the program has released, until the transactions of its fenced writes have ended."""
+
+    def __init__(self, hold: Hold, writes: list[FencedWrite]) -> None:
+        super().__init__(hold.lease, hold.limits)
+        self.writes, self._caller, self._since = writes, current_caller(), now()
+
+    def is_needed(self) -> bool:
+        return any(it.is_open() for it in self.writes)
+
+    def belongs_to(self, ask: Ask) -> bool:
+        """Tells whether a call would wait for itself."""
+        return self._caller is ask.caller or any(
+            it.is_open() and (_is_same(it.transaction, ask.transaction) or it.is_callers()) for it in self.writes
+        )
+
+    def settle(self) -> None:
+        if not self.is_needed():
+            self.leave()
+        elif not self.is_live():
+            self.give_up(str(self.error()))
+        elif now() - self._since >= _MAX_KEPT_SECONDS:
+            self.give_up(f"the transaction of its fenced write is still open {_MAX_KEPT_SECONDS} s after its block")
+
+    def give_up(self, cause: str) -> None:
+        with self.lease.lock:
+            if list(self.lease.uses) == [self] and self.is_needed():
+                log.warning("%s ends before its commit (%s); %s", self.lease.request.title, cause, _EXPLICIT_FORM)
+            self.leave()
+
+
+class Obstacle(NamedTuple):
+    """A lease with a name that a call wants."""
+
+    lease: Lease
+    own: list[_Kept]
+    """The uses that the caller has kept, but cannot take back."""
+
+    def remains(self) -> bool:
+        """Releases the lease if nothing needs it. Returns true if it only waits for the commit of a fenced write."""
+        for kept in self.own:
+            kept.give_up("its transaction asks for it again, and cannot get the same grant")
+        if self.lease.settle():
+            self.lease.release()
+            return False
+        return all(isinstance(it, _Kept) for it in list(self.lease.uses))
+
+
+class KeptLocks:
+    """The leases of one client in one process that wait for the end of a transaction."""
+
+    def __init__(self, leases: Leases) -> None:
+        self._leases = leases
+        self._by_name: dict[str, set[Lease]] = {}
+        # No library reports each end of a transaction after it has happened.
+        self._poller = Poller("holdfast-commit", _FIRST_POLL, _MAX_POLL)
+
+    def new_hold(self, lease: Lease, ask: Ask, limits: Limits) -> Hold:
+        hold = (
+            _TransactionHold(self, lease, limits, ask, ask.transaction)
+            if ask.transaction
+            else Hold(lease, limits, ask.request.names, self.keep)
+        )
+        lease.add(hold)
+        return hold
+
+    def keep(self, hold: Hold) -> None:
+        """Continues a hold that is about to end, if one of its fenced writes is not committed."""
+        lease, writes = hold.lease, [it for it in hold.writes if it.is_open()]
+        for it in writes:
+            if not it.transaction and it.resource not in _warned:
+                _warned.add(it.resource)
+                log.warning(
+                    "%s is released while the connection that wrote to %s is in a transaction. If that write is not"
+                    " committed yet, the next holder reads old data; put the whole transaction inside the block of the"
+                    " lock",
+                    *(lease.request.title, it.resource),
+                )
+        writes = [it for it in writes if it.transaction and not _hold_for(lease, it.transaction)]
+        if writes:
+            lease.add(_Kept(hold, writes))
+            self.watch(lease)
+
+    def watch(self, lease: Lease) -> None:
+        names = lease.request.names
+        with self._leases.lock:
+            is_new = lease not in self._by_name.get(names[0], ())
+            for name in names:
+                self._by_name.setdefault(name, set()).add(lease)
+        if is_new:
+            self._poller.add(functools.partial(self._poll, lease))
+
+    def _poll(self, lease: Lease) -> bool:
+        if self._leases.route.is_inherited:
+            return True
+        with lease.lock:
+            if not lease.settle():
+                if any(isinstance(it, (_Kept, _TransactionHold)) for it in lease.uses):
+                    return False
+                self._forget(lease)
+                return True
+        self._leases.releases.submit(lease.release).add_done_callback(lambda _: self._forget(lease))
+        return True
+
+    def _forget(self, lease: Lease) -> None:
+        with self._leases.lock:
+            for name in lease.request.names:
+                self._by_name[name].discard(lease)
+                if not self._by_name[name]:
+                    del self._by_name[name]
+
+    def has_any(self, names: list[str]) -> bool:
+        return any(isinstance(it, str) and it in self._by_name for it in names)
+
+    def _overlapping(self, ask: Ask) -> set[Lease]:
+        return {lease for name in ask.request.names for lease in list(self._by_name.get(name, ()))}
+
+    def take_back(self, ask: Ask, limits: Limits) -> Hold | None:
+        """Returns a new hold of a lease that the transaction or the caller has already. It sends no request."""
+        hold = self.join(ask, limits)
+        for lease in self._overlapping(ask) if ask.is_renewed else ():
+            hold = hold or self._take_back(lease, ask, limits)
+        return hold
+
+    def join(self, ask: Ask, limits: Limits) -> Hold | None:
+        """Serves a call with `until` whose transaction has taken one of the locks in the same way."""
+        for lease in self._overlapping(ask) if ask.transaction else ():
+            with lease.lock:
+                first = _hold_for(lease, ask.transaction)
+                if first:
+                    if not first.is_live():
+                        raise first.error()
+                    return self._add_hold(lease, ask, limits)
+        return None
+
+    def _take_back(self, lease: Lease, ask: Ask, limits: Limits) -> Hold | None:
+        with lease.lock:
+            if lease.settle() or not lease.is_live():
+                return None
+            kept = [it for it in lease.uses if isinstance(it, _Kept) and it.belongs_to(ask)]
+            named = [it for it in lease.uses if isinstance(it, _TransactionHold) and not it.is_in_block]
+            if len(kept) + len(named) < len(lease.uses):
+                return None  # a block has the lock, or another caller has kept it
+            if named and (ask.transaction or all(it.caller is not ask.caller for it in named)):
+                return None
+            if not named and (lease.notice or not lease.request.equals(ask.request)):
+                return None
+            hold = self._add_hold(lease, ask, limits)
+            hold.writes, hold.written = [write for it in kept for write in it.writes], set()
+            for it in kept:
+                it.leave()
+            return hold
+
+    def _add_hold(self, lease: Lease, ask: Ask, limits: Limits) -> Hold:
+        held, wanted = lease.request, ask.request
+        if not held.covers(wanted):
+            raise UsageError(
+                f"the call for {_describe(wanted)} would wait for its own transaction, which holds {_describe(held)}"
+                " until it ends; ask for all names and the strongest mode in the first call, as with `lock_all`"
+            )
+        hold = self.new_hold(lease, ask, limits)
+        hold.begin()
+        return hold
+
+    def obstacles(self, ask: Ask) -> list[Obstacle]:
+        """Must run in the calling thread or task."""
+        return [
+            Obstacle(lease, [it for it in list(lease.uses) if isinstance(it, _Kept) and it.belongs_to(ask)])
+            for lease in self._overlapping(ask)
+        ]
+
+
+def _hold_for(lease: Lease, transaction: Transaction | None) -> _TransactionHold | None:
+    named = (it for it in list(lease.uses) if isinstance(it, _TransactionHold))
+    return next((it for it in named if _is_same(it.transaction, transaction)), None)
+
+
+def _is_same(first: Transaction | None, second: Transaction | None) -> bool:
+    return first is not None and second is not None and first.is_same(second)
+
+
+def _describe(request: Request) -> str:
+    terms = request.terms
+    mode = f"{terms['permits']} of {terms['capacity']} permits" if "permits" in terms else terms["mode"].lower()
+    return f"{request.title} ({mode})"
