@@ -19,7 +19,8 @@ import holdfast.aio
 from holdfast.guard import fenced_update
 
 TIMEOUT = float(os.environ.get("TIMEOUT", "60"))
-held, waits = {}, {}
+MAX_THREADS = 2000
+held, waits, rushes = {}, {}, {}
 
 
 def options(words):
@@ -39,9 +40,17 @@ def increment(file):
     Path(file).write_text(str(value + 1))
 
 
+def count_granted_and_lost(results):
+    granted = [it for it in results if isinstance(it, (holdfast.Held, holdfast.aio.Held))]
+    return f"{len(granted)} {sum(not it.is_held for it in granted)}"
+
+
 class Threads:
     def __init__(self):
         self.locks = holdfast.connect(timeout=TIMEOUT)
+
+    def next_line(self):
+        return sys.stdin.readline()
 
     def lock(self, name, *words):
         return keep(self.locks.lock(name, **options(words)))
@@ -129,6 +138,32 @@ class Threads:
         with ThreadPoolExecutor(int(count)) as threads:
             return sum(map(bool, threads.map(take, range(int(count)))))
 
+    def rush(self, prefix, count, *words):
+        numbers, results, start = iter(range(int(count))), [], threading.Event()
+
+        def call():
+            start.wait()
+            for i in numbers:
+                results.append(self.locks.try_lock(f"{prefix}/{i}", **options(words)))
+
+        threads = [threading.Thread(target=call, daemon=True) for _ in range(min(int(count), MAX_THREADS))]
+        for thread in threads:
+            thread.start()
+        start.set()
+        rushes[prefix] = threads, results
+
+    def rush_end(self, prefix):
+        threads, results = rushes[prefix]
+        for thread in threads:
+            thread.join()
+        return count_granted_and_lost(results)
+
+    def on_loss(self, name, file):
+        held[name].on_lost(lambda _: Path(file).touch())
+
+    def hang_on_loss(self, name):
+        held[name].on_lost(lambda _: threading.Event().wait())
+
     def begin(self, name):
         keep(self.locks.lock(name, ttl=600).__enter__())
 
@@ -158,7 +193,14 @@ class Threads:
 class Tasks(Threads):
     def __init__(self):
         self.locks = holdfast.aio.connect(timeout=TIMEOUT)
-        self.run = asyncio.new_event_loop().run_until_complete
+        self.loop = asyncio.new_event_loop()
+        self.run = self.loop.run_until_complete
+
+    def next_line(self):
+        """The loop runs between the commands as soon as it has a crowd."""
+        if not rushes:
+            return super().next_line()
+        return self.run(self.loop.run_in_executor(None, super().next_line))
 
     async def take(self, call):
         return keep(await call)
@@ -220,6 +262,24 @@ class Tasks(Threads):
 
         return sum(map(bool, self.run(take_all())))
 
+    def rush(self, prefix, count, *words):
+        async def call(i):
+            return await self.locks.try_lock(f"{prefix}/{i}", **options(words))
+
+        rushes[prefix] = [self.loop.create_task(call(i)) for i in range(int(count))]
+
+    def rush_end(self, prefix):
+        return count_granted_and_lost(self.run(asyncio.gather(*rushes[prefix], return_exceptions=True)))
+
+    async def listen(self, name, listener):
+        held[name].on_lost(listener)
+
+    def on_loss(self, name, file):
+        self.run(self.listen(name, lambda _: Path(file).touch()))
+
+    def hang_on_loss(self, name):
+        self.run(self.listen(name, lambda _: waits.update({name: asyncio.create_task(asyncio.Event().wait())})))
+
     def begin(self, name):
         self.lock(name, "ttl=600")
         self.run(held[name].__aenter__())
@@ -243,7 +303,7 @@ class Tasks(Threads):
 
 signal.signal(signal.SIGINT, signal.default_int_handler)  # a parent in the background ignores it
 driver = Tasks() if sys.argv[1:] == ["asyncio"] else Threads()
-for line in sys.stdin:
+for line in iter(driver.next_line, ""):
     verb, *arguments = line.split()
     try:
         result = getattr(driver, {"try": "try_"}.get(verb, verb.replace("-", "_")))(*arguments)

@@ -565,6 +565,19 @@ class ThreadsInMemory(WithDouble, Threads):
         waiter.result().release()
         self.assertRaisesRegex(holdfast.InvalidArgument, "has no holder", self.cluster.expire, self.name)
 
+    def test_a_mutex_can_be_acquired_again_after_a_loss_without_a_release(self):
+        lock = self.locks.mutex(self.name, ttl=TTL)
+        lock.acquire()
+        lost = lock.held
+        lost._lease.lose("its holder has hung")  # the cluster still has it
+        self.assertTrue(lock.acquire(blocking=False))
+        self.assertGreater(lock.held.token, lost.token)
+        self.cluster.expire(self.name)
+        with self.assertRaises(LockLost), lock:
+            self.cluster.expire(self.name)
+            self.assertRaisesRegex(UsageError, "not reentrant", lock.acquire)
+        self.assertRaises(UsageError, lock.release)
+
     def test_a_revoked_lock_gets_its_notice_and_its_grace_period(self):
         held = self.locks.lock(self.name, ttl=TTL)
         self.cluster.revoke(self.name, 100, "repair")
@@ -591,7 +604,13 @@ class ThreadsInMemory(WithDouble, Threads):
 
 
 class TasksInMemory(WithDouble, Tasks):
-    pass
+    async def test_a_mutex_can_be_acquired_again_after_a_loss_without_a_release(self):
+        lock = self.locks.mutex(self.name, ttl=TTL)
+        await lock.acquire()
+        self.cluster.expire(self.name)
+        self.assertTrue(await lock.acquire())
+        await lock.release()
+        self.assert_free()
 
 
 if __name__ == "__main__":

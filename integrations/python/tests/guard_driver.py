@@ -1,4 +1,4 @@
-"""Runs the programs of GuardScenariosIT and BankIT. The class Steps there explains each step.
+"""Runs the programs of the guard scenarios and BankIT. The class Steps there explains each step.
 
 One interpreter serves threads and asyncio. For a synchronous library, it never suspends, and runs in a thread.
 """
@@ -52,7 +52,7 @@ class Program:
     is_handle_unknown = False
 
     def __init__(self, number, library):
-        self.number, self.library, self.balances = number, library, {}
+        self.number, self.library, self.balances, self.tokens = number, library, {}, []
         self.locks = async_locks if library.is_async else locks
 
     @property
@@ -77,6 +77,19 @@ class Program:
     def lock(self, names, ttl_ms, body):
         return inside(self.locks.lock_all(names, ttl=ttl_ms / 1000), lambda held: self.run(body, held=held))
 
+    def lock_until(self, names, ttl_ms, max_hold_ms, body):
+        def work(database):
+            options = {"ttl": ttl_ms / 1000, "max_hold": max_hold_ms / 1000 or None, "until": self.handle(database)}
+            return inside(self.locks.lock_all(names, **options), lambda it: self.run(body, held=it, database=database))
+
+        return self.connected(work)
+
+    async def report_token(self):
+        self.tokens.append(str(self.held.token))
+
+    async def check(self):
+        self.held.check()
+
     def token(self, token, body):
         return self.run(body, held=int(token))
 
@@ -87,8 +100,11 @@ class Program:
         return inside(self.library.transaction(), lambda database: self.run(body, database=database))
 
     def fenced(self, resource, body):
+        return self.fenced_commit(resource, None, body)
+
+    def fenced_commit(self, resource, commit, body):
         def work(database):
-            block = self.guard.fenced_transaction(self.handle(database), self.held, resource)
+            block = self.guard.fenced_transaction(self.handle(database), self.held, resource, commit=commit)
             return inside(block, lambda _: self.run(body, database=database))
 
         return self.connected(work)
@@ -135,13 +151,13 @@ class Program:
 async def report(program, steps):
     try:
         await program.run(steps)
-        say(id=program.number, state="ended")
+        say(id=program.number, state="ended", tokens=program.tokens)
     except Exception as e:  # noqa: BLE001 (the test gets it)
         name = next((it for it in ERRORS if isinstance(e, getattr(holdfast, it))), None)
         name = name or ("Failed" if isinstance(e, Failed) else "Other")
         tokens = {it: str(getattr(e, it, None) or "") for it in ("token", "newest")}
         message = traceback.format_exc() if name == "Other" else str(e)
-        say(id=program.number, state="ended", error=name, message=message, **tokens)
+        say(id=program.number, state="ended", error=name, message=message, tokens=program.tokens, **tokens)
 
 
 def run_without_loop(coroutine):

@@ -324,15 +324,6 @@ class SqlAlchemySession(ImplicitTransactions, KeepsLock, unittest.TestCase):
     def begin(self):
         return self.database.begin()
 
-    def test_a_lock_that_waits_long_for_the_end_of_a_transaction_is_reported(self):
-        locks = InMemoryCluster().connect()
-        with mock.patch("holdfast._leases._MAX_COMMIT_WAIT", 0), self.assertLogs("holdfast") as logged:
-            with self.assertRaises(RowMissing), locks.lock("a", ttl=600) as held:
-                self.update(held, where={"id": 3})
-            until(lambda: any("commit or roll back" in it for it in logged.output))
-        self.database.rollback()
-        self.await_free(locks)
-
     def test_a_dropped_session_frees_the_lock(self):
         locks, session = InMemoryCluster().connect(), self.database.session_factory()
         with locks.lock("a", ttl=600) as held:
@@ -340,24 +331,6 @@ class SqlAlchemySession(ImplicitTransactions, KeepsLock, unittest.TestCase):
         self.assertIsNotNone(locks.get("a"))
         del session
         until(lambda: gc.collect() >= 0 and locks.get("a") is None)
-
-    def test_the_next_request_of_a_thread_waits_for_the_commit_although_it_only_tries(self):
-        def request(session):
-            with locks.try_lock("a", ttl=600) as held:
-                fenced_update(session, held, TABLE, where={"id": 1})
-
-        locks, thread = InMemoryCluster().connect(), ThreadPoolExecutor(1)
-        with self.database.session_factory() as first, self.database.session_factory() as second:
-            thread.submit(request, first).result()
-            token = locks.get("a").holders[0].token
-            later = thread.submit(request, second)
-            until(lambda: locks._process().waits())
-            self.assertTrue(locks.check("a", token))
-            first.commit()
-            later.result(30)
-            with self.assertLogs("holdfast") as logs:
-                ThreadPoolExecutor(1).submit(request, second).result(30)
-            self.assertIn("takes it again", logs.output[0])
 
     def test_a_transaction_does_not_commit_an_earlier_truncation(self):
         self.database.execute(sqlalchemy.text("TRUNCATE " + QUOTED.replace(":", r"\:")))

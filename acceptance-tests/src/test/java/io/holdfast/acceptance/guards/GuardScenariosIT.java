@@ -235,8 +235,10 @@ class GuardScenariosIT extends GuardScenarios {
     @Tag("extended") // CI has the other scenarios with the newest libraries
     void the_forms_that_only_python_has_work_with_the_oldest_and_the_newest_libraries() throws Exception {
         for (String python : List.of("/usr/bin/python3", GuardDriver.PYTHON)) {
-            assertThat(servers.runWithServers(python, GuardDriver.INTEGRATIONS + "/python/tests/guards.py"))
-                    .endsWith("OK");
+            for (String file : List.of("guards.py", "transactions.py")) {
+                assertThat(servers.runWithServers(python, GuardDriver.INTEGRATIONS + "/python/tests/" + file))
+                        .containsPattern("\\nOK( \\(skipped=1\\))?$");
+            }
         }
     }
 }

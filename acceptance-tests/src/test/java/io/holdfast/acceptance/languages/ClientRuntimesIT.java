@@ -48,6 +48,7 @@ class ClientRuntimesIT {
         System.out.println(run("python=$from/../target/python-" + version + "/bin/python\n" + """
                 $python --version
                 $python $from/python/tests/faults.py
+                $python $from/python/tests/crowds.py
                 $python $from/python/tests/try_blocks.py
                 $python $from/python/tests/forms.py
                 """));

@@ -1,0 +1,577 @@
+"""Locks that last until a transaction ends, and the argument `commit`, in the forms that only Python has.
+
+GuardScenariosIT runs this with the PostgreSQL of DATABASE_URL. TransactionScenariosIT has the rules for all languages.
+"""
+
+import asyncio
+import contextlib
+import contextvars
+import gc
+import importlib.util
+import os
+import time
+import unittest
+import warnings
+from concurrent.futures import ThreadPoolExecutor
+from unittest import mock
+
+import django.conf
+import django.db
+import django.test
+import psycopg2
+import sqlalchemy
+import sqlalchemy.orm
+from forms import until
+from libraries import place
+
+from holdfast import InvalidArgument, LockLost, NotAcquired, RowMissing, StaleToken, UsageError
+from holdfast.guard import aio, fenced_transaction, fenced_update
+from holdfast.guard._commits import _log_once
+from holdfast.guard._handles import handle_of
+from holdfast.guard._rules import Query
+from holdfast.testing import InMemoryCluster
+
+URL = os.environ["DATABASE_URL"]
+HAS_NEW_DRIVERS = importlib.util.find_spec("psycopg") and importlib.util.find_spec("asyncpg")
+ENGINE = sqlalchemy.create_engine(URL.replace("postgresql:", "postgresql+psycopg2:"), future=True)
+TTL = 600  # a lock that is free afterwards was released
+ADD = "UPDATE counters SET n = n + 1 WHERE id = 1"
+
+DJANGO = {key.upper().replace("DATABASE", "NAME"): value for key, value in place(URL).items()}
+django.conf.settings.configure(DATABASES={"default": {"ENGINE": "django.db.backends.postgresql", **DJANGO}})
+django.setup()
+
+
+def admin(sql):
+    with contextlib.closing(psycopg2.connect(URL)) as connection, connection, connection.cursor() as cursor:
+        cursor.execute(sql)
+        return cursor.fetchone()[0] if cursor.description else None
+
+
+def stored():
+    return admin("SELECT n FROM counters WHERE id = 1")
+
+
+def in_thread(function, *arguments):
+    return ThreadPoolExecutor(1).submit(function, *arguments)
+
+
+@contextlib.contextmanager
+def no_warning():
+    with warnings.catch_warnings(), mock.patch("holdfast._workers.log.warning") as warning:
+        warnings.simplefilter("error", RuntimeWarning)
+        yield
+    warning.assert_not_called()
+
+
+def setUpModule():
+    admin("CREATE TABLE IF NOT EXISTS counters (id int PRIMARY KEY, n int, last_fencing_token bigint)")
+
+
+class WithLocks:
+    def setUp(self):
+        admin("DELETE FROM counters; INSERT INTO counters VALUES (1, 0), (2, 0)")
+        admin("DELETE FROM holdfast.fencing WHERE resource = 'a'")
+        self.cluster = InMemoryCluster()
+        self.locks, self.other = self.cluster.connect(), self.cluster.connect()
+
+    def is_locked(self, name="a"):
+        return self.other.get(name) is not None
+
+    def await_free(self):
+        until(lambda: not self.is_locked())
+
+
+class WithDatabase(WithLocks):
+    def setUp(self):
+        super().setUp()
+        self.database = self.connect()
+        self.addCleanup(self.database.close)
+
+    def add(self):
+        handle_of(self.database).execute(Query(ADD))
+
+    def write(self, held, row=1, **options):
+        fenced_update(self.database, held, "counters", add={"n": 1}, where={"id": row}, **options)
+
+
+class Commits(WithDatabase):
+    """`begin` opens a block of the program. After `begins_by_itself`, any statement opens a transaction."""
+
+    def fenced(self, commit):
+        return fenced_transaction(self.database, 1, "a", commit=commit)
+
+    def begins_by_itself(self):
+        pass
+
+    def test_with_true_the_block_commits_or_undoes_an_earlier_write_too(self):
+        self.begins_by_itself()
+        with no_warning():
+            self.add()
+            with self.assertRaises(KeyError), self.fenced(True):
+                raise KeyError
+            self.add()
+            with self.fenced(True):
+                self.add()
+        self.assertEqual(stored(), 2)
+
+    def test_true_is_refused_in_a_block_of_the_program_which_can_continue(self):
+        with self.begin():
+            self.add()
+            with self.assertRaisesRegex(UsageError, "commit=False"), self.fenced(True):
+                self.add()
+            self.assertEqual(stored(), 0)
+        with self.fenced(True), self.assertRaises(UsageError), self.fenced(True):
+            self.add()
+        self.assertEqual(stored(), 1)
+
+    def test_with_false_the_block_is_a_savepoint_also_as_the_first_statement(self):
+        self.begins_by_itself()
+        with no_warning():
+            with self.fenced(False):
+                self.add()
+            with self.assertRaises(KeyError), self.fenced(False):
+                self.add()
+                raise KeyError
+            self.assertEqual(stored(), 0)
+            with self.fenced(True):
+                pass
+        self.assertEqual(stored(), 1)
+
+    def test_false_is_refused_in_autocommit_mode(self):
+        self.autocommit()
+        with self.assertRaisesRegex(UsageError, "commit=True"), self.fenced(False):
+            self.add()
+        self.assertEqual(stored(), 0)
+
+    def test_without_the_argument_a_commit_that_is_left_to_the_program_is_reported(self):
+        self.begins_by_itself()
+        self.add()
+        with warnings.catch_warnings(record=True) as caught, mock.patch("holdfast._workers.log.warning") as logged:
+            warnings.simplefilter("always")
+            _log_once.cache_clear()
+            with self.fenced(None):
+                self.add()
+        self.assertIn("commit=True", str([it.message for it in caught] + logged.call_args_list))
+        self.assertEqual(stored(), 0)
+
+    def test_the_argument_is_a_boolean(self):
+        self.assertRaises(InvalidArgument, self.fenced, "no")
+
+
+class Until(WithDatabase):
+    def lock(self, name="a", **options):
+        return self.locks.lock(name, ttl=TTL, until=self.database, **options)
+
+    def assert_free_after_commit(self):
+        self.assertFalse(self.is_locked())
+
+    def test_a_lock_without_a_block_lasts_until_the_commit_and_needs_no_variable(self):
+        with no_warning(), self.begin():
+            token = self.lock().token
+            gc.collect()
+            self.assertTrue(self.other.check("a", token))
+        self.assert_free_after_commit()
+
+    def test_the_handle_is_valid_until_the_rollback_and_a_savepoint_does_not_end_it(self):
+        with self.assertRaises(KeyError), self.begin():
+            with contextlib.suppress(IndexError), self.savepoint(), self.lock() as held:
+                raise IndexError
+            with self.savepoint():
+                self.write(held)
+            self.assertEqual((held.lost.is_set(), self.is_locked()), (False, True))
+            raise KeyError
+        self.await_free()
+        self.assertFalse(held.is_held)
+
+    def test_a_block_keeps_the_lock_beyond_the_commit(self):
+        with contextlib.ExitStack() as block:
+            with self.begin():
+                held = block.enter_context(self.lock())
+            held.check()
+            self.assertTrue(self.is_locked())
+        self.assertFalse(self.is_locked())
+
+    def test_the_transaction_gets_what_its_lock_covers_and_is_refused_the_rest(self):
+        with self.begin():
+            first = self.locks.lock_all(["a", "b"], ttl=TTL, until=self.database)
+            with self.lock("b", shared=True, wait=0) as second:
+                self.assertEqual((second.token, second.names), (first.token, ("b",)))
+            self.lock("shared", shared=True)
+            self.assertRaisesRegex(UsageError, "wait for its own", self.lock, "shared")
+            self.lock("permits", capacity=3, permits=2)
+            self.lock("permits", capacity=3, wait=0)
+            self.assertRaises(UsageError, self.lock, "permits", capacity=3, permits=3)
+        until(lambda: not any(map(self.is_locked, ["a", "b", "shared", "permits"])))
+
+    def test_an_ordinary_call_gets_the_lock_after_the_block_and_only_in_its_own_thread(self):
+        with self.begin():
+            with self.lock() as first:
+                self.assertIsNone(self.locks.try_lock("a"))
+            self.assertIsNone(in_thread(self.locks.try_lock, "a").result())
+            with self.locks.lock("a", wait=0, max_hold=100) as second:
+                self.assertEqual(second.token, first.token)
+                self.assertIsNone(self.locks.try_lock("a"))
+            self.assertFalse(second.is_held)
+            self.assertGreater(first.remaining, 100)
+        self.assert_free_after_commit()
+
+    def test_a_mutex_takes_the_option_for_each_transaction(self):
+        token = self.locks.mutex("a", ttl=TTL, until=self.database)(lambda: self.other.leader("a").token)
+        with self.begin():
+            first = token()
+            self.assertEqual(token(), first)
+        with self.begin():
+            self.assertGreater(token(), first)
+
+    def test_the_end_of_the_connection_frees_the_lock(self):
+        with self.begin():
+            self.lock()
+            self.database.close()
+            self.await_free()
+
+    def test_close_reports_a_loss_and_leaves_the_lock_to_its_transaction(self):
+        with contextlib.suppress(LockLost), self.begin():
+            held = self.lock()
+            self.locks.close()
+            self.assertEqual((held.is_held, self.is_locked()), (False, True))
+        self.await_free()
+
+    def block(self, **options):
+        with self.locks.lock("a", **{"ttl": TTL, "wait": 0, **options}) as held:
+            self.write(held, once=True)
+        return held
+
+    def test_a_kept_lock_comes_back_with_a_new_handle_and_new_limits(self):
+        with no_warning(), self.begin():
+            first = self.block(max_hold=100)
+            with self.locks.lock("a", wait=0) as second:
+                self.assertEqual((first.is_held, second.token), (False, first.token))
+                self.assertGreater(second.remaining, 100)
+                self.write(second, once=True)
+                self.write(second, row=2)
+                self.assertRaises(StaleToken, self.write, second, once=True)
+                self.assertRaises(StaleToken, self.write, second, row=2, once=True)
+        self.assertEqual(stored(), 2)
+
+    def test_each_block_can_present_its_token_once(self):
+        with self.begin():
+            for _ in range(2):
+                with self.locks.lock("a", ttl=TTL, wait=0) as held:
+                    with fenced_transaction(self.database, held, once=True):
+                        self.add()
+                    with self.assertRaises(StaleToken), fenced_transaction(self.database, held, once=True):
+                        self.add()
+        self.assertEqual(stored(), 2)
+
+    def test_a_kept_lock_that_came_back_lasts_until_the_end_of_its_block(self):
+        with self.begin():
+            self.block()
+            held = self.locks.lock("a")
+        self.assertTrue(held.is_held and self.is_locked())
+        held.release()
+        self.assertFalse(self.is_locked())
+
+    def test_a_kept_lock_is_renewed_while_it_comes_back_again_and_again(self):
+        with self.begin():
+            first = self.block(ttl=3)
+            granted_at = first._lease.renewed_at
+            while first._lease.renewed_at == granted_at:
+                with self.locks.lock("a", wait=0) as held:
+                    self.assertEqual(held.token, first.token)
+
+    def test_a_kept_lock_is_replaced_if_it_is_being_revoked_or_has_another_mode(self):
+        with self.begin(), self.assertLogs("holdfast") as logged:
+            first = self.block()
+            self.cluster.revoke("a", grace=100)
+            second = self.block()
+            self.assertLess(first.token, second.token)
+            self.assertLess(second.token, self.block(shared=True).token)
+        self.assertEqual(["ends before its commit" in it for it in logged.output], [True, True])
+
+    def test_a_kept_lock_has_a_limit_unless_the_transaction_then_names_it(self):
+        with self.begin():
+            first = self.block()
+            self.assertEqual(self.lock().token, first.token)
+            with mock.patch("holdfast._kept._MAX_KEPT_SECONDS", 0), self.assertLogs("holdfast") as logged:
+                with self.assertRaises(RowMissing), self.locks.lock("b", ttl=TTL) as held:
+                    self.write(held, row=3)
+                until(lambda: not self.is_locked("b"))
+            self.assertRegex("".join(logged.output), "^[^,]*b ends before its commit.*until=")
+            self.assertTrue(self.is_locked())
+
+
+class SqlAlchemy(Until, Commits):
+    def begin(self):
+        return self.database.begin()
+
+    def savepoint(self):
+        return self.database.begin_nested()
+
+    def test_a_transaction_begins_by_itself_and_a_failed_wait_leaves_no_lock(self):
+        with self.other.lock("a"):
+            self.assertRaises(NotAcquired, self.lock, wait=0)
+        self.lock()
+        with self.fenced(True):
+            self.add()
+        self.assert_free_after_commit()
+
+    def test_a_commit_with_a_lost_lock_fails_and_leaves_no_write_in_the_pool(self):
+        for writes_first in (True, False):
+            with self.assertRaisesRegex(LockLost, "rolled back"), self.begin():
+                if writes_first:
+                    self.add()
+                self.lock()
+                self.add()
+                self.cluster.expire("a")
+                self.assertRaises(LockLost, self.lock)
+            self.database.rollback()
+            with self.begin(), self.lock():
+                self.add()
+            self.await_free()
+        self.assertEqual(stored(), 2)
+
+    def test_a_broken_connection_frees_the_lock(self):
+        self.lock()
+        pid = self.database.execute(sqlalchemy.text("SELECT pg_backend_pid()")).scalar()
+        admin(f"SELECT pg_terminate_backend({pid})")
+        until(lambda: not admin(f"SELECT count(*) FROM pg_stat_activity WHERE pid = {pid}"))
+        self.assertRaises(sqlalchemy.exc.DBAPIError, self.add)
+        self.await_free()
+        self.assertRaises(UsageError, self.lock)
+
+    def test_the_transaction_counts_and_not_the_thread(self):
+        token = self.lock().token
+        self.assertEqual(in_thread(self.lock).result(30).token, token)
+        with contextlib.closing(self.connect()) as second:
+            self.assertIsNone(self.locks.try_lock("a", until=second))
+
+    def test_two_waiting_calls_of_one_transaction_both_get_the_lock(self):
+        self.add()
+        with self.other.lock("a"):
+            calls = [in_thread(lambda: self.locks.lock("a", ttl=3, until=self.database)) for _ in range(2)]
+            until(lambda: self.other.get("a").waiters == 2)
+        self.assertEqual(calls[0].result(30).token, calls[1].result(30).token)
+        self.assertEqual(self.other.get("a").waiters, 0)
+
+    def test_another_thread_with_the_same_handle_gets_a_kept_lock_back(self):
+        self.assertEqual(self.block().token, in_thread(self.block).result(20).token)
+
+
+class SqlAlchemyConnection(SqlAlchemy, unittest.TestCase):
+    def connect(self):
+        return ENGINE.connect()
+
+    def autocommit(self):
+        self.database.execution_options(isolation_level="AUTOCOMMIT")
+
+    def assert_free_after_commit(self):
+        self.await_free()
+
+    def test_autocommit_mode_and_other_libraries_are_refused(self):
+        self.autocommit()
+        self.assertRaisesRegex(UsageError, "open transaction", self.lock)
+        for handle in (ENGINE, self.database.connection.driver_connection, True):
+            self.assertRaisesRegex(InvalidArgument, "commit inside its block", self.locks.lock, "a", until=handle)
+        self.assertFalse(self.is_locked())
+
+
+class SqlAlchemySession(SqlAlchemy, unittest.TestCase):
+    def connect(self):
+        return sqlalchemy.orm.Session(ENGINE, future=True)
+
+    def autocommit(self):
+        self.database.bind = ENGINE.execution_options(isolation_level="AUTOCOMMIT")
+
+    def test_the_wait_for_a_lock_takes_no_connection(self):
+        before = ENGINE.pool.checkedout()
+        held = self.lock()
+        self.assertEqual(ENGINE.pool.checkedout(), before)
+        self.assertEqual(self.locks.lock("a", until=self.database.connection(), wait=0).token, held.token)
+
+    def test_a_dropped_session_frees_the_lock(self):
+        self.locks.lock("a", ttl=TTL, until=self.connect())
+        until(lambda: gc.collect() >= 0 and not self.is_locked())
+
+    def test_each_thread_has_its_own_transaction_of_a_scoped_session(self):
+        self.database = sqlalchemy.orm.scoped_session(self.connect)
+        self.lock()
+        self.assertIsInstance(in_thread(lambda: self.lock(wait=0)).exception(), NotAcquired)
+        self.database.remove()
+        self.assertFalse(self.is_locked())
+
+    def test_the_lock_lasts_until_the_end_of_a_transaction_that_the_session_has_joined(self):
+        with ENGINE.begin() as outer:
+            for _ in range(2):
+                with sqlalchemy.orm.Session(outer, future=True) as session, session.begin():
+                    held = self.locks.lock("a", ttl=TTL, wait=0, until=session)
+                self.assertTrue(held.is_held)
+            with self.assertRaises(UsageError), fenced_transaction(session, held, commit=True):
+                pass
+        self.await_free()
+
+    def test_the_next_request_of_a_thread_waits_for_the_commit_although_it_only_tries(self):
+        def request(session):
+            with locks.lock("a", ttl=TTL, wait=0) as held:
+                fenced_update(session, held, "counters", where={"id": 1})
+            return held.token
+
+        locks, thread = self.locks, ThreadPoolExecutor(1)
+        with self.connect() as second:
+            token = thread.submit(contextvars.copy_context().run, request, self.database).result()
+            later = thread.submit(contextvars.copy_context().run, request, second)
+            until(lambda: self.locks._process().queues)
+            self.assertTrue(self.other.check("a", token))
+            self.database.commit()
+            self.assertGreater(later.result(30), token)
+
+
+class Django(Until, Commits, unittest.TestCase):
+    def connect(self):
+        return django.db.connection
+
+    def begin(self):
+        return django.db.transaction.atomic()
+
+    savepoint = begin
+
+    def begins_by_itself(self):
+        self.database.set_autocommit(False)
+
+    def autocommit(self):
+        pass
+
+    def test_a_connection_outside_of_atomic_is_refused(self):
+        self.assertRaisesRegex(UsageError, "transaction.atomic", self.lock)
+        self.begins_by_itself()
+        with self.begin():
+            self.assertRaises(UsageError, self.lock)
+        self.assertFalse(self.is_locked())
+
+
+class InDjangoTestCase(WithLocks, django.test.TestCase):
+    @unittest.skipIf(django.VERSION < (4, 1), "this version does not show the blocks of a test")
+    def test_the_outermost_block_of_the_program_is_the_transaction(self):
+        with django.db.transaction.atomic():
+            with django.db.transaction.atomic():
+                held = self.locks.lock("a", ttl=TTL, until=django.db.connection)
+            self.assertEqual(self.locks.lock("a", wait=0, until=django.db.connection).token, held.token)
+        self.await_free()
+
+    def test_a_fenced_transaction_that_must_commit_is_not_refused(self):
+        with fenced_transaction(django.db.connection, 1, "a", commit=True):
+            handle_of(django.db.connection).execute(Query(ADD))
+        self.assertEqual(handle_of(django.db.connection).execute(Query("SELECT sum(n) FROM counters")).rows, [[1]])
+
+
+class Psycopg2(Commits, unittest.TestCase):
+    def connect(self):
+        return psycopg2.connect(URL)
+
+    def begin(self):
+        return self.database
+
+    def autocommit(self):
+        self.database.autocommit = True
+
+    def test_both_values_work_in_autocommit_mode_if_there_is_a_transaction(self):
+        self.autocommit()
+        with self.assertRaises(KeyError), self.begin():
+            with self.fenced(False):
+                self.add()
+            raise KeyError
+        with self.fenced(True):
+            self.add()
+        self.assertEqual(stored(), 1)
+
+
+if HAS_NEW_DRIVERS:
+    import asyncpg
+    import psycopg
+    from sqlalchemy.ext.asyncio import AsyncSession, async_scoped_session, create_async_engine
+
+    class Psycopg(Psycopg2):
+        def connect(self):
+            return psycopg.connect(URL)
+
+        def begin(self):
+            return self.database.transaction()
+
+    class Tasks(WithLocks, unittest.IsolatedAsyncioTestCase):
+        async def asyncSetUp(self):
+            self.locks = self.cluster.connect_async()
+            self.engine = create_async_engine(URL.replace("postgresql:", "postgresql+asyncpg:"))
+            self.session = AsyncSession(self.engine)
+            self.addAsyncCleanup(self.engine.dispose)
+            self.addAsyncCleanup(self.session.close)
+
+        async def test_the_lock_is_free_when_the_commit_returns(self):
+            async with self.locks.lock("a", ttl=TTL, until=self.session) as held:
+                await self.session.execute(sqlalchemy.text(ADD))
+            self.assertEqual((await self.locks.try_lock("a", until=self.session)).token, held.token)
+            release = held._lease.leases.release
+            with mock.patch.object(held._lease.leases, "release", lambda *it: time.sleep(0.1) or release(*it)):
+                await self.session.commit()
+                self.assertFalse(self.is_locked())
+            await held.lost.wait()
+
+        async def test_a_commit_with_a_lost_lock_fails(self):
+            async with self.engine.connect() as connection:
+                for database in (self.session, connection):
+                    await self.locks.lock("a", ttl=TTL, until=database)
+                    await database.execute(sqlalchemy.text(ADD))
+                    self.cluster.expire("a")
+                    with self.assertRaises(LockLost):
+                        await database.commit()
+                    await database.rollback()
+                    await database.execute(sqlalchemy.text(ADD))
+                    await database.commit()
+            self.assertEqual(stored(), 2)
+
+        async def test_a_scoped_session_is_that_of_the_calling_task(self):
+            sessions = async_scoped_session(lambda: AsyncSession(self.engine), asyncio.current_task)
+            await asyncio.create_task(self.locks.lock("a", ttl=TTL, until=sessions))
+            await sessions.commit()
+            self.assertFalse(self.is_locked())
+            self.assertRaisesRegex(InvalidArgument, "holdfast.aio", self.other.lock, "a", until=sessions)
+
+        async def test_only_one_call_of_the_task_gets_a_kept_lock_back(self):
+            async with self.locks.lock("a", ttl=TTL) as first:
+                await aio.fenced_update(self.session, first, "counters", where={"id": 1})
+
+            async def child(locks):
+                async with locks.lock("a") as held:
+                    return held.token
+
+            other_task = asyncio.create_task(child(self.locks))
+            while not self.other.get("a").waiters:
+                await asyncio.sleep(0.01)
+            results = await asyncio.gather(self.locks.try_lock("a"), self.locks.try_lock("a"))
+            self.assertEqual([it and it.token for it in results], [first.token, None])
+            await results[0].release()
+            await self.session.commit()
+            self.assertGreater(await other_task, first.token)
+
+        async def test_the_argument_commit_works_with_each_library(self):
+            async with await psycopg.AsyncConnection.connect(URL) as connection:
+                for database, add in ((connection, ADD), (self.session, sqlalchemy.text(ADD))):
+                    before = stored()
+                    with no_warning():
+                        await database.execute(add)
+                        with self.assertRaises(KeyError):
+                            async with aio.fenced_transaction(database, 1, "a", commit=True):
+                                raise KeyError
+                        async with aio.fenced_transaction(database, 1, "a", commit=False):
+                            await database.execute(add)
+                        self.assertEqual(stored(), before)
+                        async with aio.fenced_transaction(database, 1, "a", commit=True):
+                            await database.execute(add)
+                    self.assertEqual(stored(), before + 2)
+            async with asyncpg.create_pool(URL, min_size=1) as pool, pool.acquire() as connection:
+                with self.assertRaisesRegex(UsageError, "autocommit"):
+                    async with aio.fenced_transaction(connection, 1, "a", commit=False):
+                        pass
+
+
+if __name__ == "__main__":
+    unittest.main()
