@@ -79,10 +79,11 @@ class Crowds(unittest.TestCase):
             with mock.patch("holdfast._acquire.Acquire.step", lambda *_: resume.wait()):
                 tasks = [asyncio.create_task(locks.lease(str(i), ttl=600)) for i in range(1000)]
                 await asyncio.sleep(0)
-                self.assertLess(len(self.process.queues), 100)
+                entered = len(self.process.queues)
             for task in tasks[:-100]:
                 task.cancel()
             resume.set()
+            self.assertLess(entered, 100)
             self.assertTrue(all(await asyncio.wait_for(asyncio.gather(*tasks[-100:]), 60)))
 
         asyncio.run(run())

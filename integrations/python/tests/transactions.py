@@ -536,8 +536,10 @@ if HAS_NEW_DRIVERS:
             self.assertRaisesRegex(InvalidArgument, "holdfast.aio", self.other.lock, "a", until=sessions)
 
         async def test_only_one_call_of_the_task_gets_a_kept_lock_back(self):
+            session = AsyncSession(self.engine)
+            self.addAsyncCleanup(session.close)
             async with self.locks.lock("a", ttl=TTL) as first:
-                await aio.fenced_update(self.session, first, "counters", where={"id": 1})
+                await aio.fenced_update(session, first, "counters", where={"id": 1})
 
             async def child(locks):
                 async with locks.lock("a") as held:
@@ -549,7 +551,7 @@ if HAS_NEW_DRIVERS:
             results = await asyncio.gather(self.locks.try_lock("a"), self.locks.try_lock("a"))
             self.assertEqual([it and it.token for it in results], [first.token, None])
             await results[0].release()
-            await self.session.commit()
+            await session.commit()
             self.assertGreater(await other_task, first.token)
 
         async def test_the_argument_commit_works_with_each_library(self):

@@ -145,6 +145,7 @@ class Lease(Ending):
         self.refused_at: float | None = None
         self.group: RenewalGroup | None = None
         self._cluster_id, self._limits = grant.cluster_id, Limits()
+        self._is_settling = False
         self._releasing = threading.Lock()
         self._was_known: bool | None = None
         self.extend(grant.sent, [it["notice"] for it in granted.get("holds", [granted]) if "notice" in it])
@@ -172,8 +173,11 @@ class Lease(Ending):
             self.uses.pop(use, None)
             if not self.uses:
                 self._end(RELEASED)
-            elif use.limits != Limits():
-                self._limits = reduce(Limits.within, [it.limits for it in self.uses])
+            elif use.limits != Limits() and not self._is_settling:
+                self._update_limits()
+
+    def _update_limits(self) -> None:
+        self._limits = reduce(Limits.within, [it.limits for it in self.uses])
 
     def ends_at(self) -> float:
         """Returns the time at which the lease is lost unless it is renewed."""
@@ -213,8 +217,14 @@ class Lease(Ending):
     def settle(self) -> bool:
         """Removes the uses whose transactions have ended. Returns true if none is left, so that `release` is due."""
         with self.lock:
-            for use in list(self.uses):
-                use.settle()
+            uses, self._is_settling = list(self.uses), True  # a transaction can have thousands
+            try:
+                for use in uses:
+                    use.settle()
+            finally:
+                self._is_settling = False
+            if self.uses and list(self.uses) != uses:
+                self._update_limits()
             return not self.uses
 
     def release(self) -> bool:
@@ -361,10 +371,9 @@ class RenewalGroup:
             for lease in leases:
                 lease.is_live()
         for lease in sorted((it for it in leases if it.ends_at() < end), key=Lease.ends_at):
-            if now() < lease.ends_at() < end and self._has_moved_before(lease.ends_at()):
-                return
-            if not lease.is_live():
-                self.members.discard(lease)
+            while lease.is_live() and (ends_at := lease.ends_at()) < end:
+                if self._has_moved_before(ends_at):
+                    return
         self._has_moved_before(end)
 
     def _has_moved_before(self, end: float) -> bool:

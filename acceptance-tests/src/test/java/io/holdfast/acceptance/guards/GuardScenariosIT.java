@@ -222,6 +222,12 @@ class GuardScenariosIT extends GuardScenarios {
 
         assertThat(servers.number(Server.POSTGRESQL, "SELECT balance FROM accounts WHERE id = 1"))
                 .isEqualTo(10);
+
+        servers.execute(Server.POSTGRESQL, "UPDATE accounts SET balance = 40 WHERE id = 1");
+        String[] until = {GuardDriver.PYTHON, GuardDriver.INTEGRATIONS + "/python/examples/debit_until.py"};
+        for (String expected : List.of("debited", "declined")) {
+            assertThat(servers.runWithServers(until)).isEqualTo(expected);
+        }
     }
 
     @Test
