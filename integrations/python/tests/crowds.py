@@ -4,6 +4,7 @@ import asyncio
 import logging
 import threading
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
 from forms import until
@@ -12,6 +13,7 @@ import holdfast.aio
 from holdfast import Unavailable
 from holdfast._leases import Lease, Limits, Request, Use
 from holdfast._nodes import Answer
+from holdfast._threads import Pool
 from holdfast._timing import now
 from holdfast.testing import InMemoryCluster
 
@@ -55,17 +57,38 @@ class Crowds(unittest.TestCase):
 
     def test_one_round_of_renewals_looks_at_each_lease_a_few_times(self):
         count, looks, is_active = 20_000, [], Lease.is_active
-        leases = [self.old_lease(str(i)) for i in range(count)]
         self.process.nodes.call = lambda *_: Answer({}, now(), "")
         with mock.patch.object(Lease, "is_active", lambda it: looks.append(None) or is_active(it)):
-            with mock.patch("holdfast._leases.RenewalGroup.start"):
-                for lease in leases:
-                    self.process.renew(lease)
-            leases[0].group.start()
+            leases = self.renew_overdue(count)
             until(lambda: leases[-1].age() < 0.3)
         self.assertLess(len(looks), 10 * count)  # a scan for each of the 40 requests would need 20 times
-        for lease in leases:
-            lease.lose("the test has ended")
+
+    def test_a_call_for_a_further_lock_waits_while_the_renewals_are_behind(self):
+        paths, resume, call = [], threading.Event(), self.process.nodes.call
+        self.addCleanup(resume.set)
+
+        def slow_call(route, path, *others):
+            paths.append(path)
+            return resume.wait() and Answer({}, now(), "") if "renew" in path else call(route, path, *others)
+
+        self.process.nodes.call, self.process.timeout = slow_call, 600
+        self.renew_overdue(1500)
+        until(lambda: paths)
+        with mock.patch("holdfast._leases._MAX_ADMISSION_DELAY", 600), ThreadPoolExecutor(1) as thread:
+            later = thread.submit(self.locks.lease, "a", ttl=600)
+            until(lambda: later.done() or self.process.route.calls._running)
+            resume.set()
+            later.result(30)
+        self.assertEqual(paths[:3], ["leases/renew"] * 3)
+
+    def renew_overdue(self, count):
+        leases = [self.old_lease(str(i)) for i in range(count)]
+        with mock.patch("holdfast._leases.RenewalGroup.start"):
+            for lease in leases:
+                self.process.renew(lease)
+                self.addCleanup(lease.lose, "the test has ended")
+        leases[0].group.start()
+        return leases
 
     def old_lease(self, name):
         lease = Lease(self.process, Request([name], 600, {}), Answer({"granted": {"token": 1}}, now() - 300, ""))
@@ -87,6 +110,13 @@ class Crowds(unittest.TestCase):
             self.assertTrue(all(await asyncio.wait_for(asyncio.gather(*tasks[-100:]), 60)))
 
         asyncio.run(run())
+
+    def test_calls_that_follow_each_other_share_a_thread(self):
+        pool = Pool("holdfast-test", 10)
+        with mock.patch("holdfast._threads._MAX_IDLE_SECONDS", 60):
+            first = pool.submit(threading.current_thread).result(30)
+            until(lambda: pool._idle or not first.is_alive())
+            self.assertIs(pool.submit(threading.current_thread).result(30), first)
 
     def test_many_losses_wake_the_event_loop_once(self):
         async def run():

@@ -263,8 +263,8 @@ class Acquire:
         try:
             # An open request that renews a place in the cluster's queue passes new calls.
             with process.route.calls.permit(started, process.timeout, max_wait, is_open and self._is_queued) as left:
-                if not self._is_queued and left > timing.MIN_ATTEMPT:
-                    process.give_way()
+                if not self._is_queued:
+                    left -= process.await_renewals(left / 2)
                 self._check_wanted()
                 answer = self._send(is_open, max(left, timing.MIN_ATTEMPT))
         except HoldfastError as e:

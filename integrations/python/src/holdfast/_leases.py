@@ -28,6 +28,7 @@ RELEASED = "it was released"
 
 _MAX_RENEWALS = 500  # in one request, so that long names fit
 _MAX_GIVE_WAY_SECONDS = 0.25
+_MAX_ADMISSION_DELAY, _ADMISSION_POLL = 2, 0.1  # a release can wait for the connection of such a call
 _MAX_BACKGROUND_RELEASES = 16
 _WORKER_POLL = 0.25
 
@@ -144,7 +145,9 @@ class Lease(Ending):
         self.progressed_at = now()
         self.refused_at: float | None = None
         self.group: RenewalGroup | None = None
-        self._cluster_id, self._limits = grant.cluster_id, Limits()
+        self.limits = Limits()
+        """The strictest limits of its uses."""
+        self._cluster_id = grant.cluster_id
         self._is_settling = False
         self._releasing = threading.Lock()
         self._was_known: bool | None = None
@@ -152,7 +155,7 @@ class Lease(Ending):
 
     def extend(self, sent: float, notices: list[Json]) -> None:
         seconds = min([self.request.ttl, *(int(it.get("remainingMs", 0)) / 1000 for it in notices)])
-        self.renewed_at, self.refused_at = sent, None
+        self.renewed_at, self.renewable_at, self.refused_at = sent, sent + self.request.ttl / 4, None
         self.deadline = sent + timing.usable_time(seconds)
         if notices and not self.notice:
             self.notice = Notice(notices[0].get("reason", ""), notices[0].get("by", ""))
@@ -162,7 +165,7 @@ class Lease(Ending):
     def add(self, use: Use) -> None:
         with self.lock:
             self.uses[use] = None
-            self._limits, self.progressed_at = self._limits.within(use.limits), now()
+            self.limits, self.progressed_at = self.limits.within(use.limits), now()
         if self.notice:
             use.revoked.set()
         if self.cause:
@@ -177,25 +180,26 @@ class Lease(Ending):
                 self._update_limits()
 
     def _update_limits(self) -> None:
-        self._limits = reduce(Limits.within, [it.limits for it in self.uses])
+        self.limits = reduce(Limits.within, [it.limits for it in self.uses])
 
     def ends_at(self) -> float:
         """Returns the time at which the lease is lost unless it is renewed."""
-        return min(self.deadline, self._limits.last_deadline)
+        return min(self.deadline, self.limits.last_deadline)
 
     def age(self) -> float:
         """Returns the part of the TTL that has passed since the last renewal."""
         return (now() - self.renewed_at) / self.request.ttl
 
     def is_active(self) -> bool:
-        return now() - self.progressed_at <= self._limits.progress_within
+        within = self.limits.progress_within
+        return within == math.inf or now() - self.progressed_at <= within
 
     def is_live(self) -> bool:
         if self._causes or self.leases.route.is_inherited:
             return False
         if self._cluster_id not in ("", self.leases.nodes.cluster_id):
             self.lose("its cluster was replaced")
-        elif now() >= self._limits.last_deadline <= self.deadline:
+        elif now() >= self.limits.last_deadline <= self.deadline:
             self.lose("it was held for longer than max_hold")
         elif now() >= self.deadline:
             cause = "its lease was not renewed in time" if self.is_active() else "its holder reported no progress"
@@ -267,11 +271,12 @@ class Leases:
         if is_new:
             lease.group.start()
 
-    def give_way(self) -> None:
-        """Pauses a call for a further lock while the renewals are behind, because they share the interpreter's lock."""
-        end = now() + _MAX_GIVE_WAY_SECONDS
-        while any(it.is_behind for it in list(self.groups.values())) and now() < end:
-            time.sleep(_MAX_GIVE_WAY_SECONDS / 5)
+    def await_renewals(self, timeout: float) -> float:
+        """Delays a call for a further lock while the renewals are behind. Returns the length of the delay."""
+        start, limit = now(), min(timeout, _MAX_ADMISSION_DELAY)
+        while any(it.is_behind for it in list(self.groups.values())) and now() - start < limit:
+            time.sleep(_ADMISSION_POLL)
+        return now() - start
 
     def report(self, callback: Callable[[], object]) -> None:
         """Runs a function of the program in a new thread, without waiting for its start."""
@@ -370,7 +375,8 @@ class RenewalGroup:
             self._cluster_id = self._leases.nodes.cluster_id
             for lease in leases:
                 lease.is_live()
-        for lease in sorted((it for it in leases if it.ends_at() < end), key=Lease.ends_at):
+        ending = [it for it in leases if it.deadline < end or it.limits.last_deadline < end]
+        for lease in sorted(ending, key=Lease.ends_at):
             while lease.is_live() and (ends_at := lease.ends_at()) < end:
                 if self._has_moved_before(ends_at):
                     return
@@ -386,7 +392,7 @@ class RenewalGroup:
     def _renew(self, leases: list[Lease]) -> None:
         # Leases that are nearly due share the request. One that was refused is sent alone, when no other one is due.
         start = now()
-        due = [it for it in leases if start - it.renewed_at >= it.request.ttl / 4 and it.is_active()]
+        due = [it for it in leases if it.renewable_at <= start and it.is_active()]
         due.sort(key=lambda it: it.deadline)
         accepted = [it for it in due if it.refused_at is None]
         refused = [it for it in due if it.refused_at is not None and start - it.refused_at > it.request.ttl / 10]
@@ -402,9 +408,10 @@ class RenewalGroup:
     def _send_for_one_tick(self, due: list[Lease]) -> None:
         end = now() + self._tick
         for batch in _batches(due):
-            self.is_behind = len(due) > _MAX_RENEWALS and batch[0].age() > 0.4 and not self._is_failing
+            age = batch[0].age()
+            self.is_behind = len(due) > _MAX_RENEWALS and age > 0.4
             self._send(batch)
-            if self._is_failing or now() >= end:
+            if self._is_failing or now() >= end or age < 1 / 3:
                 return
 
     def _send(self, due: list[Lease]) -> None:

@@ -7,6 +7,7 @@ import time
 from collections import deque
 from collections.abc import Callable
 from concurrent.futures import Future
+from contextlib import suppress
 from typing import Any, TypeVar
 
 from ._timing import now
@@ -14,6 +15,7 @@ from ._workers import log
 
 _T = TypeVar("_T")
 
+_MAX_IDLE_SECONDS = 0.2
 _MAX_POLL_LOAD = 0.2  # of the time
 
 
@@ -53,12 +55,17 @@ class Pool:
         self._name, self._free = name, threading.Semaphore(limit)
         self._calls: deque[tuple[Callable[[], Any], Future[Any]]] = deque()
         self._urgent: deque[tuple[Callable[[], Any], Future[Any]]] = deque()
+        self._idle: list[threading.Lock] = []
+        """Each idle thread waits for one of these locks."""
 
     def submit(self, call: Callable[[], _T], is_urgent: bool = False) -> Future[_T]:
         """Runs a call in the order of arrival. Urgent calls pass the others."""
         result: Future[_T] = Future()
         result.set_running_or_notify_cancel()  # a cancelled task must not cancel its release
         (self._urgent if is_urgent else self._calls).append((call, result))
+        with suppress(IndexError):
+            self._idle.pop().release()
+            return result
         if self._free.acquire(blocking=False):
             try:
                 threading.Thread(target=self._work, name=self._name, daemon=True).start()
@@ -72,6 +79,8 @@ class Pool:
             try:
                 call, result = (self._urgent or self._calls).popleft()
             except IndexError:
+                if self._await_call():
+                    continue
                 self._free.release()
                 if (self._urgent or self._calls) and self._free.acquire(blocking=False):
                     continue  # a call has come just before the release
@@ -80,6 +89,20 @@ class Pool:
                 result.set_result(call())
             except BaseException as e:  # noqa: BLE001 (the caller gets it)
                 result.set_exception(e)
+            del call, result
+
+    def _await_call(self) -> bool:
+        """Waits briefly, because a new thread for each call would cost more than the call."""
+        woken = threading.Lock()
+        woken.acquire()
+        self._idle.append(woken)
+        if not (self._urgent or self._calls):
+            woken.acquire(timeout=_MAX_IDLE_SECONDS)
+        try:
+            self._idle.remove(woken)
+        except ValueError:  # `submit` has chosen this thread
+            return True
+        return bool(self._urgent or self._calls)
 
 
 class Poller:
