@@ -91,7 +91,7 @@ class Crowds(unittest.TestCase):
         return leases
 
     def old_lease(self, name):
-        lease = Lease(self.process, Request([name], 600, {}), Answer({"granted": {"token": 1}}, now() - 300, ""))
+        lease = Lease(self.process, Request([name], 600, {}), Answer({"granted": {"token": 1}}, now() - 400, ""))
         lease.add(Use(lease, Limits()))
         return lease
 

@@ -29,6 +29,8 @@ RELEASED = "it was released"
 _MAX_RENEWALS = 500  # in one request, so that long names fit
 _MAX_GIVE_WAY_SECONDS = 0.25
 _MAX_ADMISSION_DELAY, _ADMISSION_POLL = 2, 0.1  # a release can wait for the connection of such a call
+_AGE_WHEN_BEHIND = 0.6  # of the TTL
+_SCAN_PAUSE_PER_LEASE = 2e-5  # so that looking for deadlines takes a small part of the time
 _MAX_BACKGROUND_RELEASES = 16
 _WORKER_POLL = 0.25
 
@@ -324,7 +326,7 @@ class Leases:
 class RenewalGroup:
     """Leases with similar TTLs. One thread renews them on its own connection, and another one reports deadlines.
 
-    Each thread looks at all leases about once per tick, however many requests or deadlines the tick has.
+    One scan of all leases serves many requests or deadlines, so the work grows only in proportion to their number.
     """
 
     def __init__(self, leases: Leases, shortest_ttl: float) -> None:
@@ -370,7 +372,8 @@ class RenewalGroup:
                 self._leases.lock.release()
 
     def _expire(self, leases: list[Lease]) -> None:
-        end = now() + self._tick
+        # A new lease has almost half of its TTL left, so the next scan finds its deadline in time.
+        end = now() + max(self._tick, min(len(leases) * _SCAN_PAUSE_PER_LEASE, self._shortest_ttl / 4))
         if self._cluster_id != self._leases.nodes.cluster_id:
             self._cluster_id = self._leases.nodes.cluster_id
             for lease in leases:
@@ -397,7 +400,7 @@ class RenewalGroup:
         accepted = [it for it in due if it.refused_at is None]
         refused = [it for it in due if it.refused_at is not None and start - it.refused_at > it.request.ttl / 10]
         if any(it.age() >= 1 / 3 for it in accepted):
-            self._send_for_one_tick(accepted)
+            self._send_many(accepted)
             return
         self.is_behind = False
         if refused and refused[0].is_live():
@@ -405,11 +408,12 @@ class RenewalGroup:
         else:
             time.sleep(self._tick)
 
-    def _send_for_one_tick(self, due: list[Lease]) -> None:
-        end = now() + self._tick
+    def _send_many(self, due: list[Lease]) -> None:
+        """Stops early enough to notice the leases that have become due meanwhile."""
+        end = now() + self._shortest_ttl / 8
         for batch in _batches(due):
             age = batch[0].age()
-            self.is_behind = len(due) > _MAX_RENEWALS and age > 0.4
+            self.is_behind = len(due) > _MAX_RENEWALS and age > _AGE_WHEN_BEHIND
             self._send(batch)
             if self._is_failing or now() >= end or age < 1 / 3:
                 return
