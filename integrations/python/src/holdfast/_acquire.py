@@ -18,12 +18,12 @@ from . import _timing as timing
 from ._errors import HoldfastError, InvalidArgument, NotAcquired, Unavailable
 from ._holds import Hold
 from ._kept import Ask, KeptLocks, Obstacle
-from ._leases import Lease, Leases, Limits, Request, new_id
+from ._leases import NO_LIMITS, Lease, Leases, Limits, Request, new_id
 from ._nodes import Answer, Json, Nodes
 from ._threads import Signal
 from ._timing import now
 from ._transactions import Transaction
-from ._workers import Caller, current_caller, log, remaining_work
+from ._workers import Caller, current_caller, known_caller, log, remaining_work
 
 Seconds = Union[float, timedelta]
 
@@ -158,7 +158,8 @@ class Acquire:
         self.request = Request(names, round(seconds("ttl", ttl, 0.1, _MAX_TTL_SECONDS), 3), terms)
         self.hold: Hold | None = None
         self._process = process
-        self._ask = Ask(self.request, caller or current_caller(), transaction, is_renewed)
+        caller = caller or (current_caller() if transaction else known_caller())
+        self._ask = Ask(self.request, caller, transaction, is_renewed)
         self._max_wait = math.inf if wait is None else seconds("wait", wait, 0)
         self._end = (started or now()) + self._max_wait
         self._obstacles: list[Obstacle] = []
@@ -217,7 +218,8 @@ class Acquire:
                 it.begin_turn()
 
     def _limits(self) -> Limits:
-        return Limits(now() + self._max_hold, self._progress)
+        limits = Limits(now() + self._max_hold, self._progress)
+        return NO_LIMITS if limits == NO_LIMITS else limits
 
     def begin_turn(self) -> None:
         """Lets this call leave the queue of the process, and enter that of the cluster."""

@@ -95,13 +95,19 @@ class _Lost(threading.Event):
 class Held(HeldState):
     """One grant of a lock, which is renewed until it is released or lost. One `with` block can use it."""
 
-    def __init__(self, hold: Hold) -> None:
-        super().__init__(hold)
-        self.lost: threading.Event = _Lost(hold)
+    # The events are created on demand, because the garbage collector stops the renewals while it visits all objects.
+
+    @functools.cached_property
+    def lost(self) -> threading.Event:
         """Is set before another client can get the lock: at a loss, and at the release."""
-        self.revoked: threading.Event = threading.Event()
+        return _Lost(self._hold)
+
+    @functools.cached_property
+    def revoked(self) -> threading.Event:
         """Is set together with `notice`."""
-        hold.revoked.listen(self.revoked.set)
+        event = threading.Event()
+        self._hold.revoked.listen(event.set)
+        return event
 
     def on_lost(self, callback: Callable[[LockLost], object]) -> None:
         """Calls a function in a new thread when the lock is lost. A release does not call it."""

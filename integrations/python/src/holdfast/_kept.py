@@ -24,7 +24,7 @@ class Ask(NamedTuple):
     """A call that wants a lock."""
 
     request: Request
-    caller: Caller
+    caller: Caller | None
     transaction: Transaction | None
     """From the option `until`."""
     is_renewed: bool

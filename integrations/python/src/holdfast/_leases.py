@@ -74,7 +74,12 @@ class Limits(NamedTuple):
     progress_within: float = math.inf
 
     def within(self, other: Limits) -> Limits:
+        if other is NO_LIMITS:
+            return self
         return Limits(min(self.last_deadline, other.last_deadline), min(self.progress_within, other.progress_within))
+
+
+NO_LIMITS = Limits()
 
 
 class Ending:
@@ -147,7 +152,7 @@ class Lease(Ending):
         self.progressed_at = now()
         self.refused_at: float | None = None
         self.group: RenewalGroup | None = None
-        self.limits = Limits()
+        self.limits = NO_LIMITS
         """The strictest limits of its uses."""
         self._cluster_id = grant.cluster_id
         self._is_settling = False
@@ -178,7 +183,7 @@ class Lease(Ending):
             self.uses.pop(use, None)
             if not self.uses:
                 self._end(RELEASED)
-            elif use.limits != Limits() and not self._is_settling:
+            elif use.limits != NO_LIMITS and not self._is_settling:
                 self._update_limits()
 
     def _update_limits(self) -> None:

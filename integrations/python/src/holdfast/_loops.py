@@ -40,9 +40,9 @@ class _Inbox:
 _inboxes: weakref.WeakValueDictionary[int, _Inbox] = weakref.WeakValueDictionary()
 
 
-def in_loop(callback: Callable[..., object]) -> Callable[..., None]:
-    """Returns a function for any thread, which runs the callback in the present event loop."""
-    loop = asyncio.get_running_loop()
+def in_loop(callback: Callable[..., object], loop: asyncio.AbstractEventLoop | None = None) -> Callable[..., None]:
+    """Returns a function for any thread, which runs the callback in an event loop: by default, the present one."""
+    loop = loop or asyncio.get_running_loop()
     inbox = _inboxes.get(id(loop)) or _inboxes.setdefault(id(loop), _Inbox())
     return functools.partial(inbox.post, loop, callback)
 

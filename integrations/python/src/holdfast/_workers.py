@@ -43,10 +43,16 @@ class Caller:
 _caller: ContextVar[Caller] = ContextVar("holdfast_caller")
 
 
+def known_caller() -> Caller | None:
+    """Returns None if the present caller has never kept a lock for a transaction."""
+    caller = _caller.get(None)
+    return caller if caller and caller.worker() is current_worker() else None  # a new task inherits the context
+
+
 def current_caller() -> Caller:
-    caller, worker = _caller.get(None), current_worker()
-    if caller is None or caller.worker() is not worker:  # a new task inherits the context
-        caller = Caller(worker)
+    caller = known_caller()
+    if not caller:
+        caller = Caller(current_worker())
         _caller.set(caller)
     return caller
 

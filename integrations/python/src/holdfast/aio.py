@@ -30,10 +30,10 @@ from ._held import HeldState
 from ._holds import Hold
 from ._loops import Admission, in_loop, wait_for_signal
 from ._mutex import BoundAtEntry, F, MutexState, Owner, is_attempt, too_late, works_later
-from ._threads import Pool
+from ._threads import Pool, Signal
 from ._timing import now
 from ._transactions import own_session, transaction_of_async
-from ._workers import Caller, Worker, as_task, current_caller, current_worker
+from ._workers import Caller, Worker, as_task, current_caller, current_worker, known_caller
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -175,11 +175,21 @@ def _decorate(function: F, block: Callable[[], Any]) -> F:
     return cast(F, locked)
 
 
-class _Lost(asyncio.Event):
-    def __init__(self, hold: Hold) -> None:
-        super().__init__()
+class _Event(asyncio.Event):
+    """Follows a signal, in the loop that has taken the lock."""
+
+    def __init__(self, signal: Signal, loop: asyncio.AbstractEventLoop) -> None:
+        super().__init__(**({"loop": loop} if sys.version_info < (3, 10) else {}))
+        if signal.is_set:
+            self.set()
+        else:
+            signal.listen(in_loop(self.set, loop))
+
+
+class _Lost(_Event):
+    def __init__(self, hold: Hold, loop: asyncio.AbstractEventLoop) -> None:
+        super().__init__(hold.ended, loop)
         self._hold = hold
-        hold.ended.listen(in_loop(self.set))
 
     def is_set(self) -> bool:
         return not self._hold.is_live()
@@ -190,10 +200,15 @@ class Held(HeldState):
 
     def __init__(self, hold: Hold, threads: _Threads) -> None:
         super().__init__(hold)
-        self.lost: asyncio.Event = _Lost(hold)
-        self.revoked = asyncio.Event()
-        self._threads = threads
-        hold.revoked.listen(in_loop(self.revoked.set))
+        self._threads, self._loop = threads, asyncio.get_running_loop()
+
+    @functools.cached_property
+    def lost(self) -> asyncio.Event:
+        return _Lost(self._hold, self._loop)
+
+    @functools.cached_property
+    def revoked(self) -> asyncio.Event:
+        return _Event(self._hold.revoked, self._loop)
 
     def on_lost(self, callback: Callable[[LockLost], object]) -> None:
         """Calls a function in the event loop when the lock is lost. A release does not call it."""
@@ -295,7 +310,9 @@ class Client:
         # Open waits cannot fill the pool, so they never block the release for which they wait.
         return self._pools.get(os.getpid()) or self._pools.setdefault(os.getpid(), _Threads(MAX_OPEN_WAITS + 8))
 
-    async def _acquire(self, names: list[str], options: dict[str, Any], caller: Caller, is_renewed: bool) -> Hold:
+    async def _acquire(
+        self, names: list[str], options: dict[str, Any], caller: Caller | None, is_renewed: bool
+    ) -> Hold:
         process, threads, started = self._client._process(), self._threads, now()
         transaction = await transaction_of_async(options.pop("until", None))
         with threads.admission.ticket() as ticket:
@@ -324,7 +341,7 @@ class Client:
 
     def _prepare(self, names: list[str], options: Mapping[str, Any]) -> _Start:
         """Binds a call to the present task, because `wait_for` can run it in another one."""
-        caller = current_caller()
+        caller = current_caller() if "until" in options else known_caller()
         if "until" in options and as_task(current_worker()):  # a decorator is created without a task
             options = {**options, "until": own_session(options["until"])}
 
@@ -360,7 +377,7 @@ class Client:
     ) -> Coroutine[Any, Any, int | None]:
         async def run() -> int | None:
             options = {"ttl": ttl, "wait": 0, "value": value, "label": label}
-            hold = await _or_none(self._acquire([name], options, current_caller(), False))
+            hold = await _or_none(self._acquire([name], options, None, False))
             return hold.lease.token if hold else None
 
         return _Call("locks.lease(name, ttl=...)", run)
