@@ -6,8 +6,11 @@ import logging
 import os
 import sys
 import threading
+import weakref
 from contextlib import suppress
+from contextvars import ContextVar
 from pathlib import Path
+from types import FrameType
 from typing import TYPE_CHECKING, Any, Union
 
 if TYPE_CHECKING:
@@ -25,6 +28,40 @@ def current_worker() -> Worker:
         with suppress(RuntimeError):  # no event loop runs
             task = sys.modules["asyncio"].current_task()
     return task or threading.current_thread()
+
+
+class Caller:
+    """Stands for one thread or task in one context of `contextvars`.
+
+    A server gives each request its own context, so the requests that follow each other in a thread are other callers.
+    """
+
+    def __init__(self, worker: Worker) -> None:
+        self.worker = weakref.ref(worker)
+
+
+_caller: ContextVar[Caller] = ContextVar("holdfast_caller")
+
+
+def known_caller() -> Caller | None:
+    """Returns None if the present caller has never kept a lock for a transaction."""
+    caller = _caller.get(None)
+    return caller if caller and caller.worker() is current_worker() else None  # a new task inherits the context
+
+
+def current_caller() -> Caller:
+    caller = known_caller()
+    if not caller:
+        caller = Caller(current_worker())
+        _caller.set(caller)
+    return caller
+
+
+def outside_contextlib(frame: FrameType) -> FrameType:
+    """Returns the frame of the program that uses an exit stack or a `contextmanager`, or else the frame itself."""
+    while frame.f_back and frame.f_globals.get("__name__") == "contextlib":
+        frame = frame.f_back
+    return frame
 
 
 def as_task(worker: Worker) -> asyncio.Task[Any] | None:

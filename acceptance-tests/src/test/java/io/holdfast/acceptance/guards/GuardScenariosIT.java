@@ -222,6 +222,12 @@ class GuardScenariosIT extends GuardScenarios {
 
         assertThat(servers.number(Server.POSTGRESQL, "SELECT balance FROM accounts WHERE id = 1"))
                 .isEqualTo(10);
+
+        servers.execute(Server.POSTGRESQL, "UPDATE accounts SET balance = 40 WHERE id = 1");
+        String[] until = {GuardDriver.PYTHON, GuardDriver.INTEGRATIONS + "/python/examples/debit_until.py"};
+        for (String expected : List.of("debited", "declined")) {
+            assertThat(servers.runWithServers(until)).isEqualTo(expected);
+        }
     }
 
     @Test
@@ -235,8 +241,10 @@ class GuardScenariosIT extends GuardScenarios {
     @Tag("extended") // CI has the other scenarios with the newest libraries
     void the_forms_that_only_python_has_work_with_the_oldest_and_the_newest_libraries() throws Exception {
         for (String python : List.of("/usr/bin/python3", GuardDriver.PYTHON)) {
-            assertThat(servers.runWithServers(python, GuardDriver.INTEGRATIONS + "/python/tests/guards.py"))
-                    .endsWith("OK");
+            for (String file : List.of("guards.py", "transactions.py")) {
+                assertThat(servers.runWithServers(python, GuardDriver.INTEGRATIONS + "/python/tests/" + file))
+                        .containsPattern("\\nOK( \\(skipped=1\\))?$");
+            }
         }
     }
 }
