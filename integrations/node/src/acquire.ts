@@ -4,11 +4,14 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Waiting } from "./call-limit.js";
 import { HoldfastError, InvalidArgument, NotAcquired, Unavailable, checkKeys, millis } from "./errors.js";
 import { abandonAtExit, forget } from "./exit.js";
-import { beginWait, endWait } from "./kept.js";
-import type { HoldLimits } from "./leases.js";
+import type { Handle } from "./guard/types.js";
+import { pendingReleases } from "./kept.js";
+import type { HoldLimits } from "./lease.js";
 import type { Answer, Body, Transport } from "./nodes.js";
-import { Request, abandon, newId } from "./request.js";
+import { Queue } from "./queue.js";
+import { Request, abandon, newId, type Terms } from "./request.js";
 import * as timing from "./timing.js";
+import { inTurn, onAbort } from "./turns.js";
 
 export interface LockOptions {
   /** The time for which the lock outlives a holder that has died. The default is 10 s. */
@@ -30,11 +33,16 @@ export interface LockOptions {
   progressWithinMs?: number;
   /** The longest time for which the lock is held. Then it is lost, and no longer renewed. */
   maxHoldMs?: number;
+  /**
+   * Holds the lock until the block and this open transaction have both ended. Pass the handle of the transaction, as
+   * for a guard. If the transaction asks again, it gets the same lock at once, with the same token.
+   */
+  until?: Handle;
 }
 
 /** @internal More than a timer can wait, so no timer may get a time that grows with the TTL. */
 export const MAX_TTL_MS = 400 * 86_400_000;
-const OPTIONS = "ttlMs waitMs signal shared capacity permits value label progressWithinMs maxHoldMs".split(" ");
+const OPTIONS = "ttlMs waitMs signal shared capacity permits value label progressWithinMs maxHoldMs until".split(" ");
 const MAX_OPEN_WAITS = 32; // requests that a node keeps open until the grant; further waits poll
 const MAX_WAITS_PER_LOCK = 16; // in the queue of the cluster; further ones queue in this process
 
@@ -44,9 +52,15 @@ export function checkOptions(options: LockOptions): LockOptions {
   return options;
 }
 
+/** @internal A call can start later, when the program has changed its options for the next call. */
+export function copyOptions(options: LockOptions): LockOptions {
+  const isPlain = Object.getPrototypeOf(checkOptions(options)) === Object.prototype;
+  return isPlain ? { ...options } : Object.fromEntries(OPTIONS.map((it) => [it, options[it as keyof LockOptions]]));
+}
+
 /** @internal The waits of one client. */
 export class Waits {
-  readonly queues = new Map<string, Acquire[]>();
+  readonly queues = new Map<string, { asking: Set<Acquire>; waiting: Queue<Acquire> }>();
   open = 0;
 }
 
@@ -55,8 +69,10 @@ export class Acquire {
   readonly request: Request;
   readonly limits: HoldLimits;
   readonly #cancelled = new AbortController();
-  readonly #turn = new AbortController();
   readonly #body: Record<string, unknown>;
+  /** Ends the present pause of a call that waits in this process. */
+  #wake?: () => void;
+  #laterCalls?: Set<Acquire>;
   #end: number;
   #isQueued = false;
   #holder = "";
@@ -65,25 +81,27 @@ export class Acquire {
     private readonly nodes: Transport,
     private readonly waits: Waits,
     names: readonly string[],
-    private readonly options: LockOptions,
+    readonly options: LockOptions,
+    calledAt: number,
+    private readonly closed: AbortSignal,
   ) {
-    const { shared, capacity, permits, value = "" } = checkOptions(options);
+    const { shared, capacity, permits, value = "" } = options;
     for (const name of names) {
       if (typeof name !== "string") throw new InvalidArgument(`name is ${String(name)}; it must be a string`);
     }
     if (capacity === undefined ? permits !== undefined : shared) {
       throw new InvalidArgument("permits needs a capacity, and a semaphore cannot be shared");
     }
-    this.request = new Request(names, Math.floor(millis("ttlMs", options.ttlMs ?? 10_000, 100, MAX_TTL_MS)));
-    this.#end = performance.now() + millis("waitMs", options.waitMs ?? Infinity, 0, Infinity);
+    const terms: Terms =
+      capacity === undefined
+        ? { mode: shared ? "SHARED" : "EXCLUSIVE", value }
+        : { mode: "SEMAPHORE", value, capacity, permits: permits ?? 1 };
+    this.request = new Request(names, Math.floor(millis("ttlMs", options.ttlMs ?? 10_000, 100, MAX_TTL_MS)), terms);
+    this.#end = calledAt + millis("waitMs", options.waitMs ?? Infinity, 0, Infinity);
     this.limits = {
       progressWithinMs: millis("progressWithinMs", options.progressWithinMs ?? Infinity, 1, Infinity),
       maxHoldMs: millis("maxHoldMs", options.maxHoldMs ?? Infinity, 1, Infinity),
     };
-    const terms =
-      capacity === undefined
-        ? { mode: shared ? "SHARED" : "EXCLUSIVE", value }
-        : { mode: "SEMAPHORE", value, capacity, permits: permits ?? 1 };
     const wants = names.map((name) => ({ name, terms }));
     this.#body = {
       ...(wants.length === 1 ? wants[0] : { wants }),
@@ -95,35 +113,86 @@ export class Acquire {
 
   cancel(reason: unknown): void {
     this.#cancelled.abort(reason);
-    this.#turn.abort();
+    this.#wake?.();
+  }
+
+  /** Throws if the call is cancelled. In a crowd, `cancel` comes some turns after the signal or the close. */
+  checkCancelled(): void {
+    const cause = [this.closed, this.options.signal].find((it) => it?.aborted);
+    if (cause) this.cancel(cause.reason);
+    this.#cancelled.signal.throwIfAborted();
+  }
+
+  /** Pauses until the call is woken, or for the given time. */
+  async #rest(ms: number): Promise<void> {
+    this.checkCancelled();
+    let timer: NodeJS.Timeout | undefined;
+    await new Promise<void>((resolve) => {
+      this.#wake = resolve;
+      timer = setTimeout(inTurn, Math.min(ms, timing.MAX_LOCAL_PAUSE_MS), resolve);
+    });
+    clearTimeout(timer);
+    this.checkCancelled();
+  }
+
+  /** Waits a while for a call of the same transaction. The wait runs out only if another client holds the lock. */
+  async awaitEarlier(earlier: Acquire): Promise<void> {
+    if (!this.#leftMs && earlier.#isQueued) throw earlier.#timedOut();
+    (earlier.#laterCalls ??= new Set()).add(this);
+    await this.#rest(Math.max(this.#leftMs, timing.PAUSE_AFTER_ERROR_MS));
+  }
+
+  wakeLaterCalls(): void {
+    this.#laterCalls?.forEach((it) => inTurn(() => it.#wake?.()));
   }
 
   /** The program has released a kept lock, so a call with a limit is not refused for it, and its wait begins later. */
-  async #awaitKept(releases: Promise<unknown>[]): Promise<void> {
-    if (releases.length === 0 || this.#end === Infinity) return;
-    const [start, { signal }] = [performance.now(), this.#cancelled];
-    await Promise.race([Promise.all(releases), new Promise((it) => signal.addEventListener("abort", it))]);
+  async #awaitKept(releases: Promise<void>[]): Promise<void> {
+    const start = performance.now();
+    let isDone = false;
+    void Promise.all(releases).then(() => ((isDone = true), inTurn(() => this.#wake?.())));
+    while (!isDone) await this.#rest(Infinity);
     this.#end += performance.now() - start;
   }
 
-  /** Passes the grant to `keep`, with no pause in which a cancellation could come between them. */
-  async run<T>(keep: (grant: Answer) => T): Promise<T> {
+  /** Only some calls for one lock ask the cluster. The others wait in this process. */
+  #joinQueue(): { hasTurn: () => boolean; leave: () => void } {
+    const [{ queues }, { title }] = [this.waits, this.request];
+    const queue = queues.get(title) ?? { asking: new Set<Acquire>(), waiting: new Queue<Acquire>() };
+    const { asking, waiting } = queue;
+    queues.set(title, queue);
+    (asking.size < MAX_WAITS_PER_LOCK ? asking : waiting).add(this);
+    const leave = () => {
+      waiting.delete(this);
+      const next = asking.delete(this) && waiting.shift();
+      if (next) {
+        asking.add(next);
+        next.#wake?.();
+      } else if (asking.size === 0) queues.delete(title);
+    };
+    return { hasTurn: () => asking.has(this), leave };
+  }
+
+  /**
+   * Passes the grant to `keep`, with no pause in which a cancellation could come between them. If `reuse` gives a
+   * result, no request is sent.
+   */
+  async run<T>(keep: (grant: Answer) => T, reuse?: () => Promise<T | undefined>): Promise<T> {
     const { signal } = this.options;
-    signal?.throwIfAborted();
-    const cancel = () => this.cancel(signal?.reason);
-    signal?.addEventListener("abort", cancel);
-    const queue = this.waits.queues.get(this.request.title) ?? [];
-    this.waits.queues.set(this.request.title, queue);
-    if (queue.push(this) <= MAX_WAITS_PER_LOCK) this.#turn.abort();
+    this.checkCancelled();
+    const stopListening = signal && onAbort(signal, () => this.cancel(signal.reason));
+    const place = this.#joinQueue();
     abandonAtExit(this.request, this.nodes, () => this.cancel(new HoldfastError("the program ends", "CANCELLED")));
     try {
-      await this.#awaitKept(beginWait(this.request));
-      while (this.#leftMs && !this.#turn.signal.aborted) {
-        await pause(Math.min(this.#leftMs, timing.MAX_LOCAL_PAUSE_MS), this.#turn.signal);
-      }
+      const reused = reuse && (await reuse());
+      if (reused) return reused;
+      const releases = this.#end === Infinity ? [] : pendingReleases(this.request.names);
+      await (releases.length > 0 && this.#awaitKept(releases));
+      this.checkCancelled();
+      while (this.#leftMs && !place.hasTurn()) await this.#rest(this.#leftMs);
       for (;;) {
         const grant = await this.#step();
-        this.#cancelled.signal.throwIfAborted();
+        this.checkCancelled();
         if (grant) return keep(grant);
       }
     } catch (error) {
@@ -133,11 +202,8 @@ export class Acquire {
       throw error;
     } finally {
       forget(this.request);
-      endWait(this.request);
-      signal?.removeEventListener("abort", cancel);
-      queue.splice(queue.indexOf(this), 1);
-      queue.slice(0, MAX_WAITS_PER_LOCK).forEach((it) => it.#turn.abort());
-      if (queue.length === 0) this.waits.queues.delete(this.request.title);
+      stopListening?.();
+      place.leave();
     }
   }
 
@@ -180,7 +246,7 @@ export class Acquire {
   async #send(isOpen: boolean, timeoutMs: number): Promise<Answer> {
     const { nodes, request } = this;
     const { signal } = this.#cancelled;
-    signal.throwIfAborted();
+    this.checkCancelled();
     if (!request.tag) {
       const issuedAt = nodes.recentLeaseTime() ?? (await nodes.leaseTime(timeoutMs, signal));
       this.#body.waitMs = this.#leftMs > timing.ENDLESS_WAIT_MS ? -1 : Math.ceil(this.#leftMs);

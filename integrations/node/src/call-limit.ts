@@ -1,6 +1,8 @@
 // Limits how many calls of a client run at the same time. `_call_limit.py` of the client for Python does the same.
 import { Unavailable } from "./errors.js";
+import { Queue } from "./queue.js";
 import { MAX_LOCAL_PAUSE_MS } from "./timing.js";
+import { inLaterTurn } from "./turns.js";
 
 /** @internal How a call waits for its permit. */
 export interface Waiting {
@@ -18,8 +20,8 @@ export class CallLimit {
   answeredAt = -Infinity;
   /** Why an attempt has failed since then. */
   failure = "";
-  readonly #urgent = new Set<() => void>();
-  readonly #others = new Set<() => void>();
+  readonly #urgent = new Queue<() => void>();
+  readonly #others = new Queue<() => void>();
   #running = 0;
 
   constructor(private readonly limit: number) {}
@@ -32,7 +34,7 @@ export class CallLimit {
     try {
       return await call(leftMs);
     } finally {
-      const [admitNext] = this.#urgent.size > 0 ? this.#urgent : this.#others;
+      const admitNext = this.#urgent.shift() ?? this.#others.shift();
       if (admitNext) admitNext();
       else this.#running--;
     }
@@ -54,7 +56,7 @@ export class CallLimit {
       const admit = () => leave(() => resolve(leftMs()));
       const abort = () => leave(() => reject(signal?.reason));
       const pauseMs = () => Math.max(1, Math.min(leftMs(), MAX_LOCAL_PAUSE_MS));
-      const watch = () => (timer = setTimeout(() => setImmediate(check), pauseMs()));
+      const watch = () => (timer = setTimeout(() => inLaterTurn(check), pauseMs()));
       // Runs after the event loop has read the answers that arrived while it was blocked.
       const check = () => {
         if (!queue.has(admit)) return;

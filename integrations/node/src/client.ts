@@ -1,11 +1,15 @@
 // The client.
 import { setMaxListeners } from "node:events";
-import { Acquire, MAX_TTL_MS, Waits, checkOptions, type LockOptions } from "./acquire.js";
+import { MAX_TTL_MS, checkOptions, type LockOptions } from "./acquire.js";
 import { HoldfastError, InvalidArgument, NotAcquired, Unavailable, checkKeys, millis } from "./errors.js";
 import { Held } from "./held.js";
-import { Lease, Leases } from "./leases.js";
-import { Nodes, callWithPermit, type Answer, type Body, type Settings, type Transport } from "./nodes.js";
+import { Leases } from "./leases.js";
+import type { LeaseUse } from "./lease-use.js";
+import { LockCalls } from "./lock-calls.js";
+import { Nodes, callWithPermit, type Body, type Settings, type Transport } from "./nodes.js";
 import { warn } from "./request.js";
+import { callInTask, runInTask, type Caller } from "./tasks.js";
+import { admission } from "./turns.js";
 import { checkResult, checkWork } from "./work.js";
 
 export interface Leader {
@@ -47,20 +51,23 @@ export function connect(endpoints: string | readonly string[] = [], settings: Se
 export class Client implements AsyncDisposable {
   readonly #nodes: Transport;
   readonly #leases: Leases;
-  readonly #waits = new Waits();
-  readonly #calls = new Map<Acquire, Promise<unknown>>();
+  readonly #calls: LockCalls;
   readonly #closed = new AbortController();
 
   /** @internal */
   constructor(nodes: Transport, leases = new Leases(nodes)) {
     this.#nodes = nodes;
     this.#leases = leases;
+    this.#calls = new LockCalls(leases, this.#closed.signal);
     setMaxListeners(0, this.#closed.signal);
   }
 
-  /** Takes a lock and renews it until it is released. Declare the result with `await using`. */
-  async lock(name: string, options: LockOptions = {}): Promise<Held> {
-    return new Held(await this.#hold([name], options));
+  /**
+   * Takes a lock and renews it until it is released. Declare the result with `await using`, or pass the option `until`,
+   * with which the end of a transaction releases it.
+   */
+  lock(name: string, options: LockOptions = {}): Promise<Held> {
+    return callInTask((caller) => this.#lock([name], options, caller));
   }
 
   /**
@@ -69,44 +76,47 @@ export class Client implements AsyncDisposable {
    * @deprecated Work runs without the lock if the result is not awaited and tested; even `await using` accepts null.
    * Use `tryWithLock`, or `lock` with `waitMs: 0`, which throws `NotAcquired`.
    */
-  async tryLock(name: string, options: LockOptions = {}): Promise<Held | null> {
+  tryLock(name: string, options: LockOptions = {}): Promise<Held | null> {
     // `await using` calls nothing for null, so the client cannot tell the unsafe form from the safe one.
     if (!hasWarnedOfTryLock) {
       hasWarnedOfTryLock = true;
       const problem = "tryLock is deprecated, because work runs without the lock unless you await and test its result";
       process.emitWarning(`${problem}; write \`locks.tryWithLock(name, work)\``, "DeprecationWarning");
     }
-    return orNull(this.lock(name, withoutWait(options)));
+    return callInTask(async (caller) => await orNull(this.#lock([name], withoutWait(options), caller)));
   }
 
   /** Takes all of several locks or none, with one token. Such calls cannot deadlock each other. */
-  async lockAll(names: readonly string[], options: LockOptions = {}): Promise<Held> {
-    return new Held(await this.#hold(nameList(names), options));
+  lockAll(names: readonly string[], options: LockOptions = {}): Promise<Held> {
+    return callInTask(async (caller) => await this.#lock(nameList(names), options, caller));
   }
 
   /** Runs work under one lock or several. Throws `LockLost` afterwards if the lock was lost meanwhile. */
   withLock<T>(name: Names, options: LockOptions, work: Work<T>): Promise<T>;
   withLock<T>(name: Names, work: Work<T>): Promise<T>;
-  async withLock<T>(name: Names, second: LockOptions | Work<T>, third?: Work<T>): Promise<T> {
-    const [names, options, work] = blockArguments(name, second, third);
-    return runBlock(await this.#hold(names, options), work);
+  withLock<T>(name: Names, second: LockOptions | Work<T>, third?: Work<T>): Promise<T> {
+    return callInTask(async (caller) => {
+      const [names, options, work] = blockArguments(name, second, third);
+      return runBlock(await this.#calls.hold(names, options, caller), work, caller);
+    });
   }
 
   /** Like `withLock`, but does not wait by default. If another client holds the lock, it runs nothing and gives null. */
   tryWithLock<T>(name: Names, options: LockOptions, work: Work<T>): Promise<{ value: T } | null>;
   tryWithLock<T>(name: Names, work: Work<T>): Promise<{ value: T } | null>;
-  async tryWithLock<T>(name: Names, second: LockOptions | Work<T>, third?: Work<T>): Promise<{ value: T } | null> {
-    const [names, options, work] = blockArguments(name, second, third);
-    const lease = await orNull(this.#hold(names, withoutWait(options)));
-    return lease && { value: await runBlock(lease, work) };
+  tryWithLock<T>(name: Names, second: LockOptions | Work<T>, third?: Work<T>): Promise<{ value: T } | null> {
+    return callInTask(async (caller) => {
+      const [names, options, work] = blockArguments(name, second, third);
+      const use = await orNull(this.#calls.hold(names, withoutWait(options), caller));
+      return use && { value: await runBlock(use, work, caller) };
+    });
   }
 
   /** Takes a lock for `ttlMs`, without renewal or release. Returns its token, or null if the lock is held. */
   async lease(name: string, options: { ttlMs: number; value?: string; label?: string }): Promise<bigint | null> {
     checkKeys("option", options, ["ttlMs", "value", "label"]);
     millis("ttlMs", options.ttlMs, 100, MAX_TTL_MS);
-    const keep = (_: Acquire, grant: Answer) => BigInt(grant.body.granted!.token);
-    return orNull(this.#acquire([name], { ...options, waitMs: 0 }, keep));
+    return orNull(this.#calls.lease(name, { ...options, waitMs: 0 }));
   }
 
   /** Waits until this client is the leader, and publishes a value such as its address. */
@@ -154,9 +164,9 @@ export class Client implements AsyncDisposable {
    */
   async close(): Promise<void> {
     this.#closed.abort(new HoldfastError("the client is closed", "CANCELLED"));
-    this.#calls.forEach((_, acquire) => acquire.cancel(this.#closed.signal.reason));
+    const calls = this.#calls.cancel();
     this.#leases.open.forEach((it) => it.close());
-    await Promise.allSettled([...this.#calls.values(), ...this.#leases.releases]);
+    await Promise.allSettled([...calls, ...this.#leases.releases]);
     this.#nodes.route.close();
   }
 
@@ -165,23 +175,14 @@ export class Client implements AsyncDisposable {
   }
 
   async #read(path: string, query: Record<string, string>, signal?: AbortSignal): Promise<Body> {
+    await admission();
     return (await callWithPermit(this.#nodes, `${path}?${new URLSearchParams(query)}`, null, { signal })).body;
   }
 
-  #hold(names: readonly string[], options: LockOptions): Promise<Lease> {
-    return this.#acquire(names, options, ({ request, limits }, grant) => {
-      const lease = new Lease(this.#leases, request, grant, limits);
-      this.#leases.add(lease);
-      return lease;
-    });
-  }
-
-  async #acquire<T>(names: readonly string[], options: LockOptions, keep: (acquire: Acquire, grant: Answer) => T) {
-    const acquire = new Acquire(this.#nodes, this.#waits, names, options);
-    this.#closed.signal.throwIfAborted();
-    const result = acquire.run((grant) => keep(acquire, grant));
-    this.#calls.set(acquire, result);
-    return result.finally(() => this.#calls.delete(acquire));
+  async #lock(names: readonly string[], options: LockOptions, caller: Caller): Promise<Held> {
+    const use = await this.#calls.hold(names, options, caller);
+    use.withoutBlock(caller);
+    return new Held(use);
   }
 }
 
@@ -194,16 +195,16 @@ function blockArguments<T>(name: Names, second: LockOptions | Work<T>, third?: W
   return [Array.isArray(name) ? nameList(name) : [name as string], options, work] as const;
 }
 
-async function runBlock<T>(lease: Lease, work: Work<T>): Promise<T> {
+async function runBlock<T>(use: LeaseUse, work: Work<T>, caller: Caller): Promise<T> {
   let result: T;
   try {
-    lease.enter();
-    result = checkResult(await work(new Held(lease)));
+    use.enter();
+    result = checkResult(await runInTask(caller, () => work(new Held(use))));
   } catch (error) {
-    await lease.release().catch(() => {}); // the error of the work is the cause
+    await use.endBlock(caller).catch(() => {}); // the error of the work is the cause
     throw error;
   }
-  await lease.release();
+  await use.endBlock(caller);
   return result;
 }
 

@@ -12,10 +12,10 @@ export {
   Unavailable,
   UsageError,
 } from "./errors.js";
-export { fencedTransaction, present, type FencedTransaction } from "./guard/transaction.js";
+export { fencedTransaction, present, type FencedTransaction, type PresentOptions } from "./guard/transaction.js";
 export type { Connection, Database, Handle, Transaction } from "./guard/types.js";
 export { fencedUpdate, type FencedUpdate } from "./guard/update.js";
 export { Held } from "./held.js";
-export type { Notice } from "./leases.js";
+export type { Notice } from "./lease.js";
 export type { Settings } from "./nodes.js";
 export { InMemoryCluster } from "./testing/index.js";

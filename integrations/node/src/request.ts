@@ -17,6 +17,14 @@ export function warnOnce(message: string): void {
   warn(message);
 }
 
+/** How a request wants each of its names. */
+export interface Terms {
+  mode: "EXCLUSIVE" | "SHARED" | "SEMAPHORE";
+  value: string;
+  capacity?: number;
+  permits?: number;
+}
+
 /** It has an owner of its own, and all its retries have the same tag. */
 export class Request {
   readonly owner = newId();
@@ -24,16 +32,27 @@ export class Request {
   readonly path: string;
   readonly subject: object;
   tag?: { id: string; issuedAt: string };
-  /** Whether it is granted and being renewed. */
-  isHeld = false;
 
   constructor(
     readonly names: readonly string[],
     readonly ttlMs: number,
+    readonly terms: Terms,
   ) {
     this.title = names.join(", ");
     this.path = names.length === 1 ? "lock" : "locks";
     this.subject = { owner: this.owner, ...(names.length === 1 ? { name: names[0] } : { names }) };
+  }
+
+  /** Whether a grant of this request gives at least what the other one asks for. */
+  covers({ names, terms }: Request): boolean {
+    const { mode, value, capacity, permits = 0 } = this.terms;
+    const hasMode = mode === terms.mode || (mode === "EXCLUSIVE" && terms.mode === "SHARED");
+    const hasPermits = capacity === terms.capacity && permits >= (terms.permits ?? 0);
+    return hasMode && hasPermits && [value, ""].includes(terms.value) && names.every((it) => this.names.includes(it));
+  }
+
+  equals(other: Request): boolean {
+    return this.covers(other) && other.covers(this);
   }
 }
 

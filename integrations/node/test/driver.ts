@@ -9,6 +9,7 @@ import pg from "pg";
 const locks = connect([], { timeoutMs: Number(process.env.TIMEOUT ?? 60) * 1000 });
 const held = new Map<string, Held>();
 const waits = new Map<string, [AbortController, Promise<Held>]>();
+const rushes = new Map<string, Promise<Held | null>[]>();
 const blocks = new Map<string, () => Promise<unknown>>();
 
 function options(words: string[]): LockOptions {
@@ -100,6 +101,19 @@ async function run(verb: string, name: string, words: string[]): Promise<unknown
       const tokens = Array.from({ length: Number(first) }, (_, i) => locks.lease(`${name}/${i}`, { ttlMs: 600_000 }));
       return (await Promise.all(tokens)).filter(Boolean).length;
     }
+    case "rush": {
+      const own = { ...options(words.slice(1)), waitMs: 0 };
+      const take = (_: unknown, i: number) => locks.lock(`${name}/${i}`, own).catch(() => null);
+      return void rushes.set(name, Array.from({ length: Number(first) }, take));
+    }
+    case "rush-end": {
+      const granted = (await Promise.all(rushes.get(name)!)).filter((it) => it !== null);
+      return `${granted.length} ${granted.filter((it) => !it.isHeld).length}`;
+    }
+    case "on-loss":
+      return lock.onLost(() => writeFileSync(first, ""));
+    case "hang-on-loss":
+      return lock.onLost(() => new Promise(() => {}));
     case "begin":
       return new Promise<void>((begun) => {
         const block = locks.withLock(name, { ttlMs: 600_000 }, (own) => {

@@ -6,7 +6,9 @@ import { test } from "node:test";
 import { connect } from "holdfast";
 import { buildSync } from "esbuild";
 import "./guards-postgres.js";
+import "./kept-locks.js";
 import { ttlMs } from "./support.js";
+import "./until.js";
 import { testUsualForms } from "./usual-forms.js";
 
 const client = () => connect([], { timeoutMs: 60_000 });

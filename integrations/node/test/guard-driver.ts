@@ -6,9 +6,11 @@ import { openLibrary, type Library } from "./libraries.js";
 
 type Step =
   | ["lock", string[], number, Step[]]
+  | ["lock-until", string[], number, number, Step[]]
   | ["token" | "fenced", string, Step[]]
+  | ["fenced-commit", string, boolean, Step[]]
   | ["transaction" | "unknown-handle" | "try", Step[]]
-  | ["release" | "fail" | "pause"]
+  | ["release" | "fail" | "pause" | "report-token" | "check"]
   | ["sql", string]
   | ["claim" | "read", number]
   | ["write" | "store", number, number]
@@ -35,6 +37,7 @@ class Program {
   constructor(
     private readonly id: number,
     private readonly library: Library,
+    private readonly tokens: string[],
   ) {}
 
   async run(steps: Step[], scope: Scope): Promise<void> {
@@ -52,6 +55,14 @@ class Program {
     switch (step[0]) {
       case "lock":
         return locks.withLock(step[1], { ttlMs: step[2] }, (it) => this.run(step[3], { ...scope, held: it }));
+      case "lock-until": {
+        const options = { ttlMs: step[2], maxHoldMs: step[3] || undefined, until: database };
+        return locks.withLock(step[1], options, (it) => this.run(step[4], { ...scope, held: it }));
+      }
+      case "report-token":
+        return this.tokens.push(String(typeof held === "bigint" ? held : held.token));
+      case "check":
+        return (held as Held).check();
       case "token":
         return this.run(step[2], { ...scope, held: BigInt(step[1]) });
       case "release":
@@ -61,6 +72,10 @@ class Program {
       case "fenced": {
         const work = (handle: unknown) => this.run(step[2], { ...scope, handle: handle as Handle });
         return fencedTransaction(database, held, work, { resource: step[1] });
+      }
+      case "fenced-commit": {
+        const work = (handle: unknown) => this.run(step[3], { ...scope, handle: handle as Handle });
+        return fencedTransaction(database, held, work, { resource: step[1], commit: step[2] });
       }
       case "sql":
         return query(step[1]);
@@ -94,12 +109,12 @@ class Program {
 }
 
 async function run({ id, library: name, url, steps }: { id: number; library: string; url: string; steps: Step[] }) {
-  const result = { id, state: "ended", error: "", message: "", token: "", newest: "" };
+  const result = { id, state: "ended", error: "", message: "", token: "", newest: "", tokens: [] as string[] };
   try {
     const key = `${name} ${url}`;
     if (!libraries.has(key)) libraries.set(key, openLibrary(name, url));
     const library = await libraries.get(key)!;
-    await new Program(id, library).run(steps, { handle: library.pool });
+    await new Program(id, library, result.tokens).run(steps, { handle: library.pool });
   } catch (error) {
     const { message, cause, token, newest } = error as StaleToken;
     result.error = Object.entries(ERRORS).find(([, type]) => error instanceof type)?.[0] ?? "Other";

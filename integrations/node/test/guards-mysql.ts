@@ -52,6 +52,17 @@ test("a lock lasts until the transaction ends, not until a savepoint or a later 
   assert.equal(await locks.get("stock"), null);
 });
 
+test("until holds a lock from the start of a transaction to its end", async (context) => {
+  const until = await mysql.createConnection(uri);
+  context.after(() => until.end());
+  await assert.rejects(locks.lock("until", { until }), { name: "UsageError" });
+  await until.beginTransaction();
+  const held = await locks.lock("until", { until });
+  assert.equal((await locks.lock("until", { until, waitMs: 0 })).token, held.token);
+  await until.commit();
+  assert.deepEqual([held.isHeld, await locks.get("until")], [false, null]);
+});
+
 test("a token cannot be presented to MySQL", async () => {
   const refusal = { name: "InvalidArgument", message: /use fencedUpdate/ };
   await assert.rejects(

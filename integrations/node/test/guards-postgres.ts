@@ -1,46 +1,17 @@
 // What only the guards for Node.js have, with PostgreSQL at DATABASE_URL. GuardScenariosIT has the common rules.
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
-import { after, test } from "node:test";
+import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { drizzle } from "drizzle-orm/node-postgres";
-import { fencedTransaction, fencedUpdate, InMemoryCluster, LockLost, present, StaleToken } from "holdfast";
+import { fencedTransaction, fencedUpdate, LockLost, present, StaleToken } from "holdfast";
 import type { Database, FencedUpdate, Handle, Held, Transaction } from "holdfast";
-import knex, { type Knex } from "knex";
+import type { Knex } from "knex";
 import pg from "pg";
-import { DataSource, type EntityManager } from "typeorm";
+import type { EntityManager } from "typeorm";
+import { add, cluster, count, database, increment, inTransaction, locks, newCounter, other } from "./postgres.js";
+import { url, withKnex, withTypeOrm } from "./postgres.js";
 import { TOKEN, ttlMs, until, warningsOf } from "./support.js";
-
-const url = process.env.DATABASE_URL!;
-const cluster = new InMemoryCluster();
-const [locks, other] = [cluster.connect(), cluster.connect()];
-const database = new pg.Pool({ connectionString: url, allowExitOnIdle: true });
-const withKnex = knex({ client: "pg", connection: url, pool: { min: 0 } });
-const withTypeOrm = await new DataSource({ type: "postgres", url }).initialize();
-await database.query("CREATE TABLE counters (id text PRIMARY KEY, n int DEFAULT 0, last_fencing_token bigint)");
-after(() => Promise.all([withKnex.destroy(), withTypeOrm.destroy()]));
-
-async function newCounter(): Promise<string> {
-  return (await database.query("INSERT INTO counters VALUES ($1) RETURNING id", [randomUUID()])).rows[0].id;
-}
-
-const count = async (id: string) => (await database.query("SELECT n FROM counters WHERE id = $1", [id])).rows[0].n;
-const increment = (id: string) => `UPDATE counters SET n = n + 1 WHERE id = '${id}'`;
-const add = (handle: Handle | Database, held: Held | bigint, id: string) =>
-  fencedUpdate(handle, held, "counters", { add: { n: 1 }, where: { id } });
-
-/** Runs work in the application's own transaction, on a connection that no guard has seen. */
-async function inTransaction(work: (client: pg.Client) => Promise<unknown>): Promise<void> {
-  const client = new pg.Client(url);
-  await client.connect();
-  try {
-    await client.query("BEGIN");
-    await work(client);
-    await client.query("COMMIT");
-  } finally {
-    await client.end();
-  }
-}
 
 test("a fenced update accepts the first and an equal token, and refuses an older one", async () => {
   await database.query(`CREATE TABLE "o""dd" (id int, "select" text, stock int, last_fencing_token bigint);
@@ -79,6 +50,26 @@ test("a fenced transaction commits unless its token is stale or its work fails",
   await assert.rejects(insert(held, 3, "SELECT 1 / 0"), /rolled back/);
   await assert.rejects(insert(held, 4, "ROLLBACK"), /has ended the transaction/);
   assert.deepEqual((await database.query("SELECT id FROM payments")).rows, [{ id: 1 }]);
+});
+
+test("the option commit says who commits, and a handle that does not fit it is refused", async () => {
+  const resource = await newCounter();
+  const run = (handle: Handle, commit: boolean) =>
+    fencedTransaction(handle, TOKEN, (sql) => add(sql as Handle, TOKEN, resource), { resource, commit });
+  const connection = await database.connect();
+  for (const handle of [database, connection, withKnex, withTypeOrm, drizzle(database)]) {
+    await assert.rejects(run(handle, false), /^UsageError.*needs an open transaction/);
+    await run(handle, true);
+  }
+  connection.release();
+  await assert.rejects(run(database, "no" as never), { name: "InvalidArgument" });
+  await withKnex.transaction((trx) => assert.rejects(run(trx, true), /^UsageError.*would also commit/));
+  await inTransaction(async (client) => {
+    await assert.rejects(run(client, true), /^UsageError.*would also commit/);
+    await run(client, false);
+    assert.equal(await count(resource), 5);
+  });
+  assert.equal(await count(resource), 6);
 });
 
 test("tokens in a text column are compared as numbers", async () => {
@@ -298,16 +289,6 @@ test("concurrent transactions wait for each other's commit without a warning", a
   }
   assert.deepEqual(await warningsOf(() => Promise.all(Array.from({ length: 6 }, () => inTransaction(request)))), []);
   assert.equal(await count(id), 6);
-});
-
-test("a transaction that tries its own lock again gets it after a delay, with a warning", async () => {
-  const id = await newCounter();
-  const work = async (client: pg.Client) => {
-    await locks.withLock(id, { ttlMs }, (held) => add(client, held, id));
-    await locks.withLock(id, { ttlMs, waitMs: 0 }, (held) => add(client, held, id));
-  };
-  assert.match(String(await warningsOf(() => inTransaction(work))), /is released although the transaction/);
-  assert.deepEqual([await count(id), await other.get(id)], [2, null]);
 });
 
 test("calls that begin together, each in its own transaction, wait for the commit before them", async () => {

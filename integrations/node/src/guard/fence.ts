@@ -1,14 +1,14 @@
 import { inspect } from "node:util";
-import { HoldEnded, InvalidArgument, StaleToken } from "../errors.js";
+import { HoldEnded, InvalidArgument, RowMissing, StaleToken } from "../errors.js";
 import { Held } from "../held.js";
-import type { Lease } from "../leases.js";
+import type { LeaseUse } from "../lease-use.js";
 import { warnOnce } from "../request.js";
 import type { Link } from "./types.js";
 
 /** @internal The hold or the bare token that a guard was given. */
 export class Fence {
   readonly token: bigint;
-  readonly #lease?: Lease;
+  readonly #use?: LeaseUse;
 
   constructor(held: Held | bigint) {
     const token: unknown = typeof held === "object" ? held?.token : held;
@@ -16,19 +16,19 @@ export class Fence {
       throw new InvalidArgument(`held is ${inspect(held)}; it must be a held lock, or its token as a bigint`);
     }
     this.token = token;
-    this.#lease = Held.leaseOf(held);
+    this.#use = Held.useOf(held);
   }
 
   /** Throws if the hold is known to have ended. */
   check(resource: string): void {
-    if (!this.#lease || this.#lease.isHeld()) return;
-    const { message } = this.#lease.ended.signal.reason as Error;
+    if (!this.#use || this.#use.isHeld()) return;
+    const { message } = this.#use.error!;
     throw new HoldEnded(`the write to ${resource} was refused: ${message}`, this.token);
   }
 
   /** Like `check`, but accepts a lock that the program has released, and that is kept for this commit. */
   checkBeforeCommit(resource: string): void {
-    if (!this.#lease?.isLive()) this.check(resource);
+    if (!this.#use?.lease.isLive()) this.check(resource);
   }
 
   /**
@@ -36,14 +36,14 @@ export class Fence {
    * because the program can continue under the lock, for example to insert a missing row.
    */
   async write<T>(link: Link, resource: string, send: () => Promise<T>): Promise<T> {
-    if (this.#lease && !link.onEnd && (await link.isInTransaction())) {
+    if (this.#use && !link.onEnd && (await link.isInTransaction())) {
       warnOnce(
         `The write to ${resource} is in a transaction whose end the guard cannot see, so the lock can be released` +
           " while that transaction is still open. Pass the client of pg itself, or commit before the release",
       );
     }
     this.check(resource);
-    const onEnd = this.#lease?.beginWrite() ?? (() => {});
+    const onEnd = this.#use?.lease.beginWrite(link.connection) ?? (() => {});
     let isPending = false;
     try {
       const result = await send();
@@ -54,6 +54,23 @@ export class Fence {
       return result;
     } finally {
       if (!isPending) onEnd();
+    }
+  }
+
+  /**
+   * Runs the write to one row or resource, and tells it whether to refuse its own token. A hold that was taken back has
+   * the token of an earlier block, so `once` applies only from its second write.
+   */
+  async withOnce(once: boolean, target: () => string, write: (once: boolean) => Promise<void>): Promise<void> {
+    const written = this.#use?.written;
+    const key = written && target();
+    if (!key || written.has(key)) return write(once);
+    written.add(key);
+    try {
+      await write(false);
+    } catch (error) {
+      if (error instanceof RowMissing) written.delete(key);
+      throw error;
     }
   }
 

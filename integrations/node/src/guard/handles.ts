@@ -30,20 +30,24 @@ interface EntityManager extends Library {
 const KNOWN_HANDLES =
   "a pool, connection or transaction of pg, mysql2, knex, Drizzle or TypeORM, or an implementation of `Transaction`";
 
+/** @internal */
+export const RECIPE =
+  'For Prisma, Sequelize, Kysely or postgres.js, adapt the recipe under "Prisma" in docs/developers/node.md';
+
 /** @internal Throws `InvalidArgument` for an unknown handle, at the latest when its connection is borrowed. */
-export function adapt(handle: unknown): Adapter {
-  if (Object(handle) !== handle) throw unknown(handle);
+export function adapt(handle: unknown, role = "the database"): Adapter {
+  if (Object(handle) !== handle) throw unknown(handle, role);
   const it = handle as object;
   const adapter = adaptOwn(it) ?? adaptKnex(it) ?? adaptDrizzle(it) ?? adaptTypeOrm(it) ?? adaptDriver(it);
   if (adapter) return adapter;
-  if (typeof (it as Database).query === "function") return adaptWrapper(it as Database, () => unknown(it));
-  throw unknown(it);
+  if (typeof (it as Database).query === "function") return adaptWrapper(it as Database, () => unknown(it, role));
+  throw unknown(it, role);
 }
 
-function unknown(handle: unknown): InvalidArgument {
+function unknown(handle: unknown, role: string): InvalidArgument {
   const what = Object(handle) === handle ? `an unknown ${handle!.constructor?.name ?? "object"}` : typeof handle;
-  const hint = handle instanceof Promise ? "await it" : `pass ${KNOWN_HANDLES}`;
-  return new InvalidArgument(`the database is ${what}, so nothing was written; ${hint}`);
+  const hint = handle instanceof Promise ? "await it" : `pass ${KNOWN_HANDLES}. ${RECIPE}`;
+  return new InvalidArgument(`${role} is ${what}, so nothing was written; ${hint}`);
 }
 
 function adaptDriver(handle: object): Adapter | undefined {

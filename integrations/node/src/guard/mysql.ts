@@ -41,7 +41,7 @@ export function adaptMysql2(handle: object): Adapter | undefined {
 
 function linkOf(connection: Connection): Link {
   const state = states.get(connection) ?? observe(connection);
-  return {
+  const link: Link = {
     dialect: "mysql",
     connection,
     execute: (sql, values) =>
@@ -53,9 +53,11 @@ function linkOf(connection: Connection): Link {
           resolve({ rows: [], rowCount: result.affectedRows });
         });
       }),
-    isInTransaction: async () => state.isOpen === true,
+    // Only the answer to a statement without rows has the status.
+    isInTransaction: () => link.execute("DO 0", []).then(() => state.isOpen === true),
     onEnd: (callback) => state.onEnd(callback),
   };
+  return link;
 }
 
 /** A connection has no event for the end of a transaction, but each of its commands has one for its own end. */

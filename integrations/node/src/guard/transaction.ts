@@ -1,18 +1,28 @@
 // The guard for PostgreSQL without a column. It needs the schema of `holdfast guard postgres --install`.
 import { AsyncLocalStorage } from "node:async_hooks";
+import { inspect } from "node:util";
 import { InvalidArgument, UsageError, checkKeys } from "../errors.js";
 import type { Held } from "../held.js";
 import { checkWork, checkResult } from "../work.js";
 import { Fence } from "./fence.js";
-import { adapt } from "./handles.js";
+import { RECIPE, adapt } from "./handles.js";
 import { newSavepoint, rolledBack, withNestedTransactions } from "./pg.js";
 import type { Adapter, Connection, Database, Handle, Link } from "./types.js";
 
-export interface FencedTransaction {
+export interface PresentOptions {
   /** The default is the name of the lock. */
   resource?: string;
   /** Also refuses the same token, for a transaction that must not be repeated. */
   once?: boolean;
+}
+
+export interface FencedTransaction extends PresentOptions {
+  /**
+   * Who commits. With true, the guard begins and commits the transaction, and refuses a handle that is in one. With
+   * false, the block is a savepoint in your open transaction, and a handle outside of one is refused. By default, the
+   * guard commits only a transaction that it has begun.
+   */
+  commit?: boolean;
 }
 
 /** One running call of `fencedTransaction`. */
@@ -26,7 +36,8 @@ const enclosing = new AsyncLocalStorage<readonly Block[]>();
 
 /**
  * Runs work in a transaction that has presented the token, or throws `StaleToken`. Commits after the work, or rolls
- * back after an error. If the handle is in a transaction already, the work joins it with a savepoint.
+ * back after an error. If the handle is in a transaction already, the work joins it with a savepoint. The option
+ * `commit` states which of the two you expect.
  */
 export function fencedTransaction<D extends Handle, T>(
   database: D,
@@ -47,6 +58,11 @@ export async function fencedTransaction<T>(
   work: (connection: never) => T | Promise<T>,
   options: FencedTransaction = {},
 ): Promise<T> {
+  checkKeys("option", options, ["resource", "once", "commit"]);
+  const { commit } = options;
+  if (commit !== undefined && typeof commit !== "boolean") {
+    throw new InvalidArgument(`commit is ${inspect(commit)}; it must be true or false`);
+  }
   const presentation = new Presentation(held, options);
   const adapter = adaptForTransaction(database);
   checkWork(work);
@@ -63,10 +79,15 @@ export async function fencedTransaction<T>(
 
   if (adapter.kind === "pool") {
     if (!adapter.begin) throw notPostgres();
+    if (commit === false) throw nobodyCommits();
     return adapter.begin((handle) => inBlock(adapt(handle), (link, block) => run(link, block, handle, true)));
   }
   return inBlock(adapter, async (link, block) => {
-    if (await link.isInTransaction()) return inSavepoint(link, block, () => run(link, block, adapter.joined, false));
+    if (await link.isInTransaction()) {
+      if (commit) throw cannotCommit();
+      return inSavepoint(link, block, () => run(link, block, adapter.joined, false));
+    }
+    if (commit === false) throw nobodyCommits();
     return adapter.begin!((handle) => run(link, block, handle, true));
   });
 }
@@ -75,7 +96,8 @@ export async function fencedTransaction<T>(
  * Presents the token to the open transaction of the handle, or throws `StaleToken`. Call it before the first read, and
  * roll back after an error. The lock lasts until the end of the transaction.
  */
-export async function present(database: Handle, held: Held | bigint, options: FencedTransaction = {}): Promise<void> {
+export async function present(database: Handle, held: Held | bigint, options: PresentOptions = {}): Promise<void> {
+  checkKeys("option", options, ["resource", "once"]);
   const presentation = new Presentation(held, options);
   const adapter = adaptForTransaction(database);
   await adapter.borrow(async (link) => {
@@ -94,8 +116,7 @@ class Presentation {
   readonly #resources: string[];
   readonly #once: boolean;
 
-  constructor(held: Held | bigint, options: FencedTransaction) {
-    checkKeys("option", options, ["resource", "once"]);
+  constructor(held: Held | bigint, options: PresentOptions) {
     this.#fence = new Fence(held);
     this.#resources = options.resource ? [options.resource] : [...((held as Held).names ?? [])].sort();
     this.#once = Boolean(options.once);
@@ -116,9 +137,11 @@ class Presentation {
     const fence = this.#fence;
     for (const name of this.#resources) {
       const sql = "SELECT holdfast.present($1, $2, $3)::text AS newest";
-      const send = async () => (await link.execute(sql, [name, fence.token, !this.#once])).rows[0]!.newest;
-      const newest = await fence.write(link, name, send);
-      if (newest !== null) throw fence.refusal(name, BigInt(newest as string));
+      await fence.withOnce(this.#once, () => JSON.stringify(name), async (once) => {
+        const send = async () => (await link.execute(sql, [name, fence.token, !once])).rows[0]!.newest;
+        const newest = await fence.write(link, name, send);
+        if (newest !== null) throw fence.refusal(name, BigInt(newest as string));
+      });
     }
   }
 }
@@ -128,8 +151,19 @@ function adaptForTransaction(database: unknown): Adapter {
   if (adapter.kind !== "wrapper") return adapter;
   throw new InvalidArgument(
     "the database is an unknown object, whose `query` can send each statement to another connection; pass the Pool or" +
-      " Client of pg itself, a handle of knex, Drizzle or TypeORM, or an implementation of `Transaction`",
+      " Client of pg itself, a handle of knex, Drizzle or TypeORM, or an implementation of `Transaction`. " +
+      RECIPE,
   );
+}
+
+function cannotCommit(): UsageError {
+  const problem = "nothing was written, because `commit: true` would also commit the transaction that the handle is in";
+  return new UsageError(`${problem}; write \`commit: false\` and commit it yourself, or pass a pool`);
+}
+
+function nobodyCommits(): UsageError {
+  const problem = "nothing was written, because `commit: false` needs an open transaction, and the handle is in none";
+  return new UsageError(`${problem}; pass the handle of your transaction, or write \`commit: true\``);
 }
 
 function notPostgres(): InvalidArgument {

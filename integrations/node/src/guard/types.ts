@@ -2,14 +2,15 @@
 
 /**
  * An open transaction on one connection. The guards adapt `pg`, `mysql2`, knex, Drizzle and TypeORM to this interface
- * themselves. Implement it for any other library.
+ * themselves. Implement it for any other library, with one object for each transaction. docs/developers/node.md has an
+ * example under "Prisma".
  */
 export interface Transaction {
   /** The placeholders are `$1`, `$2` and so on with "postgresql", and `?` with "mysql", which includes MariaDB. */
   readonly dialect: "postgresql" | "mysql";
   /** Runs one statement. `rowCount` is the number of rows that an `UPDATE` has affected. */
   execute(sql: string, values: unknown[]): Promise<{ rows: Record<string, unknown>[]; rowCount: number }>;
-  /** Calls a function once, after the commit or the rollback. */
+  /** Calls a function once, after the commit or the rollback, and at once if that is over. */
   onEnd(callback: () => void): void;
 }
 

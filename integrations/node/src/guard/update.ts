@@ -47,7 +47,18 @@ export async function fencedUpdate(
   }
   const [fence, adapter] = [new Fence(held), adapt(database)];
   fence.check(table);
-  await adapter.borrow((link) => new RowUpdate(link, fence, table, { set, add, where, once, column }).run());
+  await fence.withOnce(once, () => rowKey(table, column, where), (once) =>
+    adapter.borrow((link) => new RowUpdate(link, fence, table, { set, add, where, once, column }).run()),
+  );
+}
+
+/** The database takes 1, 1n and "1" for the same value. */
+function rowKey(table: string, column: string, where: FencedUpdate["where"]): string {
+  const condition = Object.keys(where)
+    .sort()
+    .map((name) => [name, where[name]]);
+  const asText = (_: string, it: unknown) => (typeof it === "number" || typeof it === "bigint" ? String(it) : it);
+  return JSON.stringify([table, column, condition], asText);
 }
 
 /** One call of `fencedUpdate` on its connection. */

@@ -4,7 +4,8 @@ import { MAX_TTL_MS } from "../acquire.js";
 import { CallLimit } from "../call-limit.js";
 import { Client } from "../client.js";
 import { millis } from "../errors.js";
-import { Leases, type Lease } from "../leases.js";
+import type { Lease } from "../lease.js";
+import { Leases } from "../leases.js";
 import { MAX_CALLS, readClocks, type Answer, type Body, type Limits, type Transport } from "../nodes.js";
 import { LockTable, type Fields } from "./table.js";
 

@@ -1,0 +1,276 @@
+// One grant of the cluster: its deadline, the calls that use it, and its release.
+import { uptime } from "node:os";
+import { forgetGrant, releaseAtExit } from "./exit.js";
+import { isKept, keep, stopKeeping } from "./kept.js";
+import type { LeaseUse } from "./lease-use.js";
+import type { Leases } from "./leases.js";
+import type { Answer, WireNotice } from "./nodes.js";
+import { release, warn, type Request } from "./request.js";
+import type { Caller } from "./tasks.js";
+import * as timing from "./timing.js";
+
+const CLOCK_SLACK_MS = 1000; // some systems count their uptime in seconds
+const MAX_KEPT_MS = 30_000;
+const EXPLICIT_CALL =
+  "To hold a lock until a transaction ends, write `locks.withLock(name, { until: transaction }, work)`";
+
+/** @internal */
+export interface HoldLimits {
+  progressWithinMs: number;
+  maxHoldMs: number;
+}
+
+/** Announces that an operator revokes a lock. */
+export interface Notice {
+  reason: string;
+  by: string;
+}
+
+/** The limits of a call, and the time at which its `maxHoldMs` ends. */
+type Limits = HoldLimits & { holdUntil: number };
+
+const NO_LIMITS: Limits = { progressWithinMs: Infinity, maxHoldMs: Infinity, holdUntil: Infinity };
+
+function stricter(one: Limits, other: Limits): Limits {
+  const progressWithinMs = Math.min(one.progressWithinMs, other.progressWithinMs);
+  return { ...(one.holdUntil <= other.holdUntil ? one : other), progressWithinMs };
+}
+
+/** @internal A granted request. It is released when its uses and the transactions of its fenced writes have ended. */
+export class Lease {
+  readonly token: string;
+  notice?: Notice;
+  /** Why the lock was lost. A release is not a loss. */
+  causeOfLoss?: string;
+  progressedAt = performance.now();
+  refusedAt?: number;
+  /** The call whose task gets the lease back while it is kept. */
+  keeper?: Caller;
+  /** The use whose block has ended last. */
+  lastUse?: LeaseUse;
+  readonly #clusterId: string;
+  readonly #uses = new Set<LeaseUse>();
+  /** The uses that the program has to end. The others end with their transaction. */
+  readonly #running = new Set<LeaseUse>();
+  /** The number of uncommitted fenced writes for each connection. */
+  #writes?: Map<object, number>;
+  #limits = NO_LIMITS;
+  /** The limits of the calls with `until`, which apply beyond their blocks. */
+  #lastingLimits = NO_LIMITS;
+  #sent: Answer["sent"];
+  #usableMs = 0;
+  #isStopped = false;
+  #freed?: Promise<boolean>;
+  #timer?: NodeJS.Timeout;
+  #keptTimer?: NodeJS.Timeout;
+
+  constructor(
+    readonly leases: Leases,
+    readonly request: Request,
+    { body, sent, clusterId }: Answer,
+  ) {
+    const granted = body.granted!;
+    [this.token, this.#clusterId, this.#sent] = [granted.token, clusterId, sent];
+    releaseAtExit(request, leases.nodes, () => this.#endAtExit());
+    this.extend(
+      sent,
+      (granted.holds ?? [granted]).flatMap((it) => it.notice ?? []),
+    );
+    leases.add(this);
+  }
+
+  extend(sent: Answer["sent"], notices: WireNotice[]): void {
+    const ms = Math.min(this.request.ttlMs, ...notices.map((it) => Number(it.remainingMs ?? 0)));
+    this.#usableMs = timing.usableTime(ms);
+    [this.#sent, this.refusedAt] = [sent, undefined];
+    this.#watch();
+    if (notices[0] && !this.notice) {
+      this.notice = { reason: notices[0].reason ?? "", by: notices[0].by ?? "" };
+      this.#uses.forEach((it) => it.onNotice(this.notice!));
+    }
+  }
+
+  /** Takes a notice that does not come with a renewal, and so extends nothing. */
+  announce(notice: WireNotice): void {
+    const sinceRenewalMs = performance.now() - this.#sent.monotonic;
+    const graceMs = Number(notice.remainingMs);
+    this.extend(this.#sent, [{ ...notice, remainingMs: String(graceMs && graceMs + sinceRenewalMs) }]);
+    this.isLive();
+  }
+
+  #watch(): void {
+    clearTimeout(this.#timer);
+    const ms = Math.max(1, Math.min(1000, Math.ceil(this.remainingMs)));
+    this.#timer = setTimeout(() => this.isLive() && this.#watch(), ms).unref();
+  }
+
+  /** The part of the TTL that has passed since the last renewal. */
+  ageAt(now: number): number {
+    return (now - this.#sent.monotonic) / this.request.ttlMs;
+  }
+
+  isActiveAt(now: number): boolean {
+    return now - this.progressedAt <= this.#limits.progressWithinMs;
+  }
+
+  get remainingMs(): number {
+    const { monotonic, wall, uptime: up } = this.#sent;
+    const now = performance.now();
+    const passed = now - monotonic;
+    // A jump of the wall clock is a suspension of the machine only if the uptime has jumped too.
+    const hasJumped = Date.now() - wall > passed + CLOCK_SLACK_MS;
+    const ofLease = this.#usableMs - (hasJumped ? Math.max(passed, uptime() * 1000 - up) : passed);
+    return Math.min(ofLease, this.#limits.holdUntil - now);
+  }
+
+  /** Whether the lock is being renewed, and is certainly held in the cluster. */
+  isLive(): boolean {
+    if (this.#isStopped) return false;
+    if (this.#clusterId && this.#clusterId !== this.leases.nodes.clusterId) this.lose("its cluster was replaced");
+    else if (this.remainingMs <= 0) this.lose(this.#causeOfExpiry());
+    return !this.#isStopped;
+  }
+
+  #causeOfExpiry(): string {
+    const [now, { holdUntil, maxHoldMs }] = [performance.now(), this.#limits];
+    if (now >= holdUntil) return `it was held for longer than maxHoldMs (${maxHoldMs})`;
+    if (this.notice) return `it was revoked (${this.notice.reason})`;
+    return this.isActiveAt(now) ? "its lease was not renewed in time" : "its holder reported no progress";
+  }
+
+  /** Reports a loss. The program does not have to call `release` afterwards. */
+  lose(cause: string): void {
+    if (this.#isStopped) return;
+    this.causeOfLoss = cause;
+    const wasKept = isKept(this);
+    if (wasKept) this.#warnOfLoss(cause);
+    else forgetGrant(this.request);
+    this.#stop();
+    [...this.#uses].forEach((it) => it.end(cause, true));
+    if (wasKept) void this.#free();
+  }
+
+  #warnOfLoss(cause: string): void {
+    const transaction = this.#lastingLimits === NO_LIMITS ? "the transaction of its fenced write" : "its transaction";
+    warn(`${this.request.title} was lost before ${transaction} ended: ${cause}`);
+  }
+
+  #stop(): void {
+    clearTimeout(this.#timer);
+    clearTimeout(this.#keptTimer);
+    this.#isStopped = true;
+    this.leases.delete(this);
+  }
+
+  /** Whether the program holds the lock until the end of a transaction that is still open. */
+  get isUntil(): boolean {
+    return !this.#freed && this.#uses.size > this.#running.size;
+  }
+
+  /** Whether a transaction can need the lock after the end of a block. */
+  get canBeKept(): boolean {
+    return this.#lastingLimits !== NO_LIMITS || Boolean(this.#writes?.size);
+  }
+
+  /** Adds the use of a call. Its limits replace those of earlier calls, unless these had `until`. */
+  add(use: LeaseUse, limits: HoldLimits, isUntil: boolean): void {
+    this.progressedAt = performance.now();
+    const own = { ...limits, holdUntil: this.progressedAt + limits.maxHoldMs };
+    if (this.#uses.size === 0) this.#limits = this.#lastingLimits = NO_LIMITS;
+    if (isUntil) this.#lastingLimits = stricter(this.#lastingLimits, own);
+    this.#limits = stricter(this.#limits, own);
+    if (limits.maxHoldMs !== Infinity) this.#watch();
+    this.#uses.add(use);
+    if (this.notice) use.onNotice(this.notice);
+    this.resume(use);
+  }
+
+  /** The program has to end this use. */
+  resume(use: LeaseUse): void {
+    this.#running.add(use);
+    clearTimeout(this.#keptTimer);
+    this.#keptTimer = undefined;
+    stopKeeping(this);
+  }
+
+  /** This use lasts until its transaction ends. */
+  suspend(use: LeaseUse): Promise<boolean> {
+    this.#running.delete(use);
+    return this.#releaseOrKeep();
+  }
+
+  /** Ends a use. Gives false if this has released the lock, and the cluster had ended it before. */
+  remove(use: LeaseUse): Promise<boolean> {
+    this.#uses.delete(use);
+    return this.suspend(use);
+  }
+
+  hasWriteOn(connection: object): boolean {
+    return this.#writes?.has(connection) ?? false;
+  }
+
+  /** Delays the release until the returned function is called, at the end of the write's transaction. */
+  beginWrite(connection: object): () => void {
+    const writes = (this.#writes ??= new Map<object, number>());
+    writes.set(connection, (writes.get(connection) ?? 0) + 1);
+    let isOpen = true;
+    return () => {
+      if (!isOpen) return;
+      isOpen = false;
+      const left = writes.get(connection)! - 1;
+      if (left > 0) return void writes.set(connection, left);
+      writes.delete(connection);
+      void this.#releaseOrKeep();
+    };
+  }
+
+  async #releaseOrKeep(): Promise<boolean> {
+    if (this.#running.size > 0) return true;
+    if (this.#freed || (this.#uses.size === 0 && !this.#writes?.size) || !this.isLive()) return this.#free();
+    keep(this);
+    if (this.isUntil) this.#limits = this.#lastingLimits;
+    else this.#keptTimer ??= setTimeout(() => this.releaseEarly("its block ended 30 s ago"), MAX_KEPT_MS).unref();
+    return true;
+  }
+
+  /** Releases a lock that the program has released, and that is kept for the transaction of a fenced write. */
+  releaseEarly(cause: string): void {
+    const problem = `${this.request.title} is released although the transaction of its fenced write is still open`;
+    warn(`${problem}, because ${cause}. ${EXPLICIT_CALL}`);
+    void this.#free();
+  }
+
+  /** A running block can still rely on the lock, so only its end releases it. */
+  close(): void {
+    const uses = [...this.#uses];
+    if (uses.some((it) => it.isInBlock)) return this.lose("the client was closed");
+    uses.forEach((it) => it.end("the client was closed", true));
+    uses.forEach((it) => it.close());
+  }
+
+  /** Returns the token to release, unless a block is running. */
+  #endAtExit(): string | undefined {
+    const uses = [...this.#uses];
+    if (uses.some((it) => it.isInBlock)) return undefined;
+    this.#stop();
+    uses.forEach((it) => it.end("the program ends", false));
+    return this.token;
+  }
+
+  #free(): Promise<boolean> {
+    return (this.#freed ??= this.#send());
+  }
+
+  async #send(): Promise<boolean> {
+    const isUnawaited = isKept(this) && !this.#isStopped;
+    this.#stop();
+    const answer = release(this.leases.nodes, this.request, this.token);
+    this.leases.releases.add(answer);
+    const wasKnown = await answer;
+    this.leases.releases.delete(answer);
+    forgetGrant(this.request);
+    stopKeeping(this);
+    if (!wasKnown && isUnawaited) this.#warnOfLoss("the cluster has ended it");
+    return wasKnown;
+  }
+}

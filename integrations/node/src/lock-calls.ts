@@ -1,0 +1,102 @@
+// Gives each call its lock: one that its transaction or its task has already, or a new one from the cluster.
+import { Acquire, Waits, copyOptions, type LockOptions } from "./acquire.js";
+import { keptLeases } from "./kept.js";
+import { LeaseUse } from "./lease-use.js";
+import { Lease } from "./lease.js";
+import type { Leases } from "./leases.js";
+import type { Caller } from "./tasks.js";
+import { TransactionLocks, waitsForItself } from "./transaction-locks.js";
+import { admission, inTurn } from "./turns.js";
+
+/** @internal The calls of one client that take locks. */
+export class LockCalls {
+  readonly #waits = new Waits();
+  readonly #running = new Map<Acquire, Promise<unknown>>();
+  readonly #transactions = new WeakMap<object, TransactionLocks>();
+
+  constructor(
+    private readonly leases: Leases,
+    private readonly closed: AbortSignal,
+  ) {}
+
+  /** Takes a lock that is renewed. */
+  hold(names: readonly string[], options: LockOptions, caller: Caller): Promise<LeaseUse> {
+    return this.#admit(names, options, (acquire) =>
+      acquire.options.until === undefined ? this.#forBlock(acquire, caller) : this.#forTransaction(acquire, caller),
+    );
+  }
+
+  /** Takes a lock that is neither renewed nor released, and returns its token. */
+  lease(name: string, options: LockOptions): Promise<bigint> {
+    return this.#admit([name], options, (acquire) => acquire.run((grant) => BigInt(grant.body.granted!.token)));
+  }
+
+  /** Cancels all calls after the client was closed, and returns their ends. */
+  cancel(): Promise<unknown>[] {
+    this.#running.forEach((_, acquire) => inTurn(() => acquire.cancel(this.closed.reason)));
+    return [...this.#running.values()];
+  }
+
+  /** A crowd of callers waits here, before it does any work. */
+  #admit<T>(names: readonly string[], options: LockOptions, run: (acquire: Acquire) => Promise<T>): Promise<T> {
+    const [calledAt, own] = [performance.now(), copyOptions(options)];
+    const start = async () => {
+      const acquire = new Acquire(this.leases.nodes, this.#waits, names, own, calledAt, this.closed);
+      acquire.checkCancelled();
+      const result = run(acquire);
+      this.#running.set(acquire, result);
+      return result.finally(() => this.#running.delete(acquire));
+    };
+    return admission()?.then(start) ?? start();
+  }
+
+  #forBlock(acquire: Acquire, caller: Caller): Promise<LeaseUse> {
+    const { request, limits } = acquire;
+    const use = (lease: Lease) => new LeaseUse(lease, request.names, limits, false);
+    const takeBack = async () => {
+      await caller.known;
+      return this.#takeBack(acquire, caller, undefined, use);
+    };
+    const hasKept = keptLeases(request.names).length > 0;
+    return acquire.run((grant) => use(new Lease(this.leases, request, grant)), hasKept ? takeBack : undefined);
+  }
+
+  async #forTransaction(acquire: Acquire, caller: Caller): Promise<LeaseUse> {
+    const { request, limits, options } = acquire;
+    const transaction = await TransactionLocks.of(options.until, this.#transactions);
+    await caller.known;
+    const use = (lease: Lease) => {
+      const it = new LeaseUse(lease, request.names, limits, true);
+      transaction.add(it);
+      return it;
+    };
+    const takeAgain = async () => {
+      for (let earlier; (earlier = transaction.earlierCall(acquire)); ) await acquire.awaitEarlier(earlier);
+      acquire.checkCancelled();
+      const lease = transaction.leaseFor(acquire);
+      return lease ? use(lease) : this.#takeBack(acquire, caller, transaction.connection, use);
+    };
+    transaction.join(acquire);
+    try {
+      return await acquire.run((grant) => use(new Lease(this.leases, request, grant)), takeAgain);
+    } finally {
+      transaction.leave(acquire);
+      acquire.wakeLaterCalls();
+    }
+  }
+
+  /** Takes a lease that is kept for the task or the transaction of the call, which would otherwise wait for itself. */
+  #takeBack(acquire: Acquire, { task }: Caller, connection: object | undefined, use: (lease: Lease) => LeaseUse) {
+    acquire.checkCancelled();
+    const { request } = acquire;
+    const isOwn = (it: Lease) => (task && it.keeper?.task === task) || (connection && it.hasWriteOn(connection));
+    for (const lease of keptLeases(request.names)) {
+      if (lease.leases !== this.leases || !isOwn(lease) || !lease.isLive()) continue;
+      const fits = lease.isUntil ? lease.request.covers(request) : lease.request.equals(request) && !lease.notice;
+      if (fits) return Object.assign(use(lease), { written: new Set<string>() });
+      if (lease.isUntil) throw waitsForItself(acquire, lease);
+      lease.releaseEarly(lease.notice ? "it is being revoked" : `the program asks for ${request.title} in another way`);
+    }
+    return undefined;
+  }
+}

@@ -1,0 +1,91 @@
+// A lock that a guard keeps for an open transaction. tasks.ts tests who gets it back.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { fencedUpdate, present, type Held } from "holdfast";
+import { add, cluster, count, inTransaction, locks, newCounter, other } from "./postgres.js";
+import { ttlMs, until, warningsOf } from "./support.js";
+
+test("a task gets its kept lock back with a new handle, and keeps it again without a write", async () => {
+  const id = await newCounter();
+  const warnings = await warningsOf(() =>
+    inTransaction(async (client) => {
+      const first = await locks.withLock(id, { ttlMs }, (held) => add(client, held, id).then(() => held));
+      await locks.withLock(id, { waitMs: 0 }, (held) => {
+        assert.deepEqual([held.token, held.isHeld, first.isHeld], [first.token, true, false]);
+      });
+      assert.ok(await other.check(id, first.token));
+    }),
+  );
+  assert.deepEqual([warnings, await other.get(id)], [[], null]);
+});
+
+test("a lock that was taken back lasts until the end of its block, after the commit", async () => {
+  const id = await newCounter();
+  await inTransaction(async (client) => {
+    await locks.withLock(id, { ttlMs }, (held) => add(client, held, id));
+    await locks.withLock(id, async (held) => {
+      await client.query("COMMIT");
+      assert.ok(await other.check(id, held.token));
+    });
+    assert.equal(await other.get(id), null);
+  });
+});
+
+test("the limits of a call that takes a lock back replace the earlier ones", async () => {
+  const id = await newCounter();
+  await inTransaction(async (client) => {
+    await locks.withLock(id, { ttlMs, maxHoldMs: 60_000 }, (held) => add(client, held, id));
+    await locks.withLock(id, (held) => assert.ok(held.remainingMs > 60_000));
+    const late = locks.withLock(id, { maxHoldMs: 20 }, (held) => until(() => !held.isHeld));
+    await assert.rejects(late, /^LockLost.*maxHoldMs \(20\)/);
+  });
+});
+
+test("each block can write a row or a resource once", async () => {
+  const id = await newCounter();
+  await inTransaction(async (client) => {
+    const update = (held: Held) => fencedUpdate(client, held, "counters", { add: { n: 1 }, where: { id }, once: true });
+    async function block(held: Held) {
+      for (const write of [update, () => present(client, held, { once: true })]) {
+        await write(held);
+        await assert.rejects(write(held), { name: "StaleToken" });
+      }
+      return held.token;
+    }
+    assert.equal(await locks.withLock(id, block), await locks.withLock(id, block));
+  });
+  assert.equal(await count(id), 2);
+});
+
+test("a task that cannot use its kept lock releases it at once, with a warning", async () => {
+  for (const form of ["names", "mode", "revoked"]) {
+    const id = await newCounter();
+    const warnings = await warningsOf(() =>
+      inTransaction(async (client) => {
+        const token = await locks.withLock(id, { ttlMs }, (held) => add(client, held, id).then(() => held.token));
+        if (form === "revoked") cluster.revoke(id, ttlMs);
+        const [names, shared] = [form === "names" ? [id, `${id}/b`] : id, form === "mode"];
+        await locks.withLock(names, { shared, waitMs: 0 }, (held) => assert.ok(held.token > token));
+      }),
+    );
+    assert.match(String(warnings), /is released although .* because (the program|it is being).*until: transaction/);
+  }
+});
+
+test("a kept lock is released 30 s after its last block, although nobody waits", async (context) => {
+  const id = await newCounter();
+  const warnings = await warningsOf(() =>
+    inTransaction(async (client) => {
+      context.mock.timers.enable({ apis: ["setTimeout"] });
+      await locks.withLock(id, { ttlMs }, (held) => add(client, held, id));
+      context.mock.timers.tick(20_000);
+      await locks.withLock(id, () => context.mock.timers.tick(40_000));
+      context.mock.timers.tick(29_999);
+      assert.ok(await other.get(id));
+      context.mock.timers.tick(1);
+      context.mock.timers.reset();
+      assert.equal(await other.get(id), null);
+    }),
+  );
+  assert.match(String(warnings), /its block ended 30 s ago.*until: transaction/);
+});
