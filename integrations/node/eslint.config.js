@@ -1,4 +1,4 @@
 import js from "@eslint/js";
 import typescript from "typescript-eslint";
 
-export default [{ ignores: ["target"] }, js.configs.recommended, ...typescript.configs.recommended];
+export default [{ ignores: ["**/target"] }, js.configs.recommended, ...typescript.configs.recommended];

@@ -135,9 +135,10 @@ export class Acquire {
     this.checkCancelled();
   }
 
-  /** Waits a while for a call of the same transaction. The wait runs out only if another client holds the lock. */
+  /** Waits a while for a call of the same transaction. Even without a wait, that call has time for one answer. */
   async awaitEarlier(earlier: Acquire): Promise<void> {
-    if (!this.#leftMs && earlier.#isQueued) throw earlier.#timedOut();
+    const isSilent = earlier.#leftMs > 0 && performance.now() > this.#end + timing.MIN_ATTEMPT_MS;
+    if (!this.#leftMs && (earlier.#isQueued || isSilent)) throw earlier.#timedOut();
     (earlier.#laterCalls ??= new Set()).add(this);
     await this.#rest(Math.max(this.#leftMs, timing.PAUSE_AFTER_ERROR_MS));
   }
@@ -167,7 +168,7 @@ export class Acquire {
       const next = asking.delete(this) && waiting.shift();
       if (next) {
         asking.add(next);
-        next.#wake?.();
+        inTurn(() => next.#wake?.());
       } else if (asking.size === 0) queues.delete(title);
     };
     return { hasTurn: () => asking.has(this), leave };
@@ -246,7 +247,7 @@ export class Acquire {
   async #send(isOpen: boolean, timeoutMs: number): Promise<Answer> {
     const { nodes, request } = this;
     const { signal } = this.#cancelled;
-    this.checkCancelled();
+    signal.throwIfAborted();
     if (!request.tag) {
       const issuedAt = nodes.recentLeaseTime() ?? (await nodes.leaseTime(timeoutMs, signal));
       this.#body.waitMs = this.#leftMs > timing.ENDLESS_WAIT_MS ? -1 : Math.ceil(this.#leftMs);

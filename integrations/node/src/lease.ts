@@ -83,7 +83,7 @@ export class Lease {
     const ms = Math.min(this.request.ttlMs, ...notices.map((it) => Number(it.remainingMs ?? 0)));
     this.#usableMs = timing.usableTime(ms);
     [this.#sent, this.refusedAt] = [sent, undefined];
-    this.#watch();
+    this.watch();
     if (notices[0] && !this.notice) {
       this.notice = { reason: notices[0].reason ?? "", by: notices[0].by ?? "" };
       this.#uses.forEach((it) => it.onNotice(this.notice!));
@@ -98,10 +98,11 @@ export class Lease {
     this.isLive();
   }
 
-  #watch(): void {
+  /** Sets the timer for the deadline. */
+  watch(): void {
     clearTimeout(this.#timer);
-    const ms = Math.max(1, Math.min(1000, Math.ceil(this.remainingMs)));
-    this.#timer = setTimeout(() => this.isLive() && this.#watch(), ms).unref();
+    const ms = Math.max(1, Math.min(timing.MAX_LOCAL_PAUSE_MS, Math.ceil(this.remainingMs)));
+    this.#timer = setTimeout(() => this.isLive() && this.watch(), ms).unref();
   }
 
   /** The part of the TTL that has passed since the last renewal. */
@@ -179,7 +180,7 @@ export class Lease {
     if (this.#uses.size === 0) this.#limits = this.#lastingLimits = NO_LIMITS;
     if (isUntil) this.#lastingLimits = stricter(this.#lastingLimits, own);
     this.#limits = stricter(this.#limits, own);
-    if (limits.maxHoldMs !== Infinity) this.#watch();
+    if (limits.maxHoldMs !== Infinity) this.watch();
     this.#uses.add(use);
     if (this.notice) use.onNotice(this.notice);
     this.resume(use);

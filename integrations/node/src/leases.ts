@@ -7,6 +7,8 @@ import { warn } from "./request.js";
 import * as timing from "./timing.js";
 
 const MAX_RENEWALS = 500; // in one request, so that long names fit
+const CHECK_EVERY_MS = 1000;
+const MAX_CLOCK_SHIFT_MS = 500;
 
 type Route = Transport["route"];
 
@@ -16,17 +18,35 @@ export class Leases {
   /** The releases that have no answer yet. */
   readonly releases = new Set<Promise<unknown>>();
   readonly #groups = new Map<number, RenewalGroup>();
+  #checks?: NodeJS.Timeout;
 
   constructor(readonly nodes: Transport) {}
 
   add(lease: Lease): void {
     this.open.add(lease);
     this.#groupOf(lease).add(lease);
+    this.#checks ??= this.#startChecks();
   }
 
   delete(lease: Lease): void {
     this.open.delete(lease);
     this.#groupOf(lease).delete(lease);
+  }
+
+  /** The timer of a lease does not notice that the machine was suspended, or that the cluster was replaced. */
+  #startChecks(): NodeJS.Timeout {
+    const read = () => ({ shiftMs: Date.now() - performance.now(), clusterId: this.nodes.clusterId });
+    let known = read();
+    return setInterval(() => {
+      const now = read();
+      if (this.open.size === 0) {
+        clearInterval(this.#checks);
+        this.#checks = undefined;
+      } else if (Math.abs(now.shiftMs - known.shiftMs) > MAX_CLOCK_SHIFT_MS || now.clusterId !== known.clusterId) {
+        known = now;
+        this.open.forEach((it) => it.isLive() && it.watch());
+      }
+    }, CHECK_EVERY_MS).unref();
   }
 
   #groupOf(lease: Lease): RenewalGroup {

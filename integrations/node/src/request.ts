@@ -2,6 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { callWithPermit, type Body, type Transport } from "./nodes.js";
 import * as timing from "./timing.js";
+import { urgentAdmission } from "./turns.js";
 
 export const newId = (): string => randomBytes(16).toString("base64");
 
@@ -70,6 +71,8 @@ async function tryCall(nodes: Transport, verb: string, request: Request, fields:
 
 /** Returns false if the cluster says that the lock was no longer held. */
 export async function release(nodes: Transport, request: Request, token: string): Promise<boolean> {
+  const turn = urgentAdmission();
+  if (turn) await turn;
   const tag = { id: newId(), issuedAt: nodes.recentLeaseTime() };
   return !(await tryCall(nodes, "release", request, { token, tag })).notHeld;
 }

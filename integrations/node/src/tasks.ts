@@ -21,8 +21,8 @@ export interface Caller {
 interface Step {
   readonly promise: AnyPromise;
   readonly task?: object;
-  /** Only a step of a task has this list. */
-  readonly created?: AnyPromise[];
+  /** In a task, the new promises since the last other event. They can be those of the running async functions. */
+  entered: AnyPromise[];
   /** What the step has done last: it has begun to await `awaited` with `next`, or it has returned to `next`. */
   next?: AnyPromise;
   awaited?: AnyPromise;
@@ -33,27 +33,38 @@ interface Step {
 interface Call {
   readonly caller: Caller;
   readonly result: AnyPromise;
-  readonly step?: Step;
-  /** Whether the task of the step does nothing else until the call ends. */
-  isAwaited: boolean;
+  /** The task that has made the call. It is removed if that task does not wait for the call. */
+  task?: object;
+  /** Can be the promises of the async functions between the task and the call, the outermost one first. */
+  readonly entered: AnyPromise[];
+  /** The first of them that is awaited. */
+  outermost: number;
 }
+
+/** The hooks would make a loop that starts a crowd several times slower, and such a loop delays the renewals. */
+const MAX_RECENT_CALLS = 1000;
 
 /** The only promise that waits for a promise, or null if there are several. */
 const successors = new WeakMap<AnyPromise, AnyPromise | null>();
 const tasks = new WeakMap<AnyPromise, object>();
 let step: Step | undefined;
 let returning: Call | undefined;
-let recent: { calls: Call[]; known: Promise<void> } | undefined;
+let recent: { calls: Call[]; known: Promise<void>; stop: () => void } | undefined;
 let followers = 0;
 let stopHooks: (() => void) | undefined;
 
 /** @internal Starts a call, and finds out its task. The returned promise must go to the program unchanged. */
 export function callInTask<T>(start: (caller: Caller) => Promise<T>): Promise<T> {
-  const { calls, known } = (recent ??= watchReturns());
+  const entered = step?.entered.splice(0) ?? [];
+  const { calls, known, stop } = (recent ??= watchReturns());
   const caller: Caller = { known };
+  if (calls.length === MAX_RECENT_CALLS) {
+    endReturning();
+    stop();
+    return start(caller);
+  }
   const result = start(caller);
-  step?.created?.push(result);
-  returning = { caller, result, step, isAwaited: true };
+  returning = { caller, result, task: step?.task, entered, outermost: entered.length };
   calls.push(returning);
   return result;
 }
@@ -71,7 +82,10 @@ export function runInTask<T>({ task }: Caller, work: () => T | Promise<T>): T | 
 /** @internal Follows all tasks until the returned function is called. */
 export function followTasks(): () => void {
   if (followers++ === 0) stopHooks = startHooks();
+  let isFollowing = true;
   return () => {
+    if (!isFollowing) return;
+    isFollowing = false;
     if (--followers > 0) return;
     stopHooks?.();
     step = undefined;
@@ -96,13 +110,14 @@ function watchReturns(): NonNullable<typeof recent> {
       calls.forEach(assignTask);
       stop();
     });
-  return { calls, known };
+  return { calls, known, stop };
 }
 
-function assignTask({ caller, result, step, isAwaited }: Call): void {
+function assignTask({ caller, result, task, entered, outermost }: Call): void {
   const next = successors.get(result);
   if (!next) return;
-  caller.task = (isAwaited && step?.task) || {};
+  const isAwaited = entered.slice(outermost).every((it) => successors.get(it));
+  caller.task = (isAwaited && task) || {};
   tasks.set(next, caller.task);
 }
 
@@ -112,7 +127,7 @@ function link(promise: AnyPromise, next: AnyPromise): void {
 
 /** A caller that starts or settles another promise runs beside the call. */
 function endReturning(): void {
-  if (returning) returning.isAwaited = false;
+  if (returning) returning.task = undefined;
   returning = undefined;
 }
 
@@ -120,10 +135,13 @@ function init(promise: AnyPromise, parent?: AnyPromise): void {
   if (!parent) endReturning();
   else if (returning) {
     link(parent, promise);
-    if (!step?.created?.includes(parent)) returning.isAwaited = false;
+    const position = returning.entered.indexOf(parent);
+    if (position >= 0) returning.outermost = Math.min(returning.outermost, position);
+    else if (parent !== returning.result && parent !== step?.next) returning.task = undefined;
   }
   if (!step) return;
-  step.created?.push(promise);
+  if (parent) step.entered = [];
+  else if (step.task) step.entered.push(promise);
   step.next = parent && promise;
   step.awaited = parent;
   step.events++;
@@ -136,13 +154,14 @@ function settled(promise: AnyPromise): void {
   if (!step) return;
   step.next = successors.get(promise) ?? undefined;
   step.awaited = undefined;
+  step.entered = [];
 }
 
 function before(promise: AnyPromise): void {
   const task = tasks.get(promise);
   if (task) tasks.delete(promise);
   returning = undefined;
-  step = task || recent ? { promise, task, created: task && [], events: 0 } : undefined;
+  step = task || recent ? { promise, task, entered: [], events: 0 } : undefined;
 }
 
 function after(): void {

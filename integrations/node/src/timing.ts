@@ -9,8 +9,8 @@ export const MAX_RETRY_PAUSE_MS = 200;
 export const PAUSE_AFTER_ERROR_MS = 50;
 export const NOT_OPEN_MS = 1; // asks a node to answer at once; with 0, it would choose the time itself
 export const ENDLESS_WAIT_MS = 1e12; // a longer wait is sent as one without a limit
+export const MIN_ATTEMPT_MS = 500; // so that a busy node can answer, however short the TTL is
 
-const MIN_ATTEMPT_MS = 500; // so that a busy node can answer, however short the TTL is
 const ROUND_TRIPS_PER_ATTEMPT = 7; // a new connection with TLS needs up to three, a request through a follower three more
 const MAX_OPEN_MS = 5000;
 const MAX_POLL_PAUSE_MS = 1000;

@@ -1,9 +1,12 @@
 // The locks that one client holds until one transaction ends.
 import type { Acquire } from "./acquire.js";
 import { LockLost, UsageError } from "./errors.js";
-import { adapt } from "./guard/handles.js";
+import { RECIPE, adapt } from "./guard/handles.js";
 import type { LeaseUse } from "./lease-use.js";
 import type { Lease } from "./lease.js";
+
+/** Concurrent calls share one question, because `pg` warns of concurrent statements. */
+const probes = new WeakMap<object, Promise<boolean>>();
 
 /** @internal */
 export class TransactionLocks {
@@ -23,8 +26,10 @@ export class TransactionLocks {
     if (adapter.kind === "pool") throw notOpen("a pool");
     return adapter.borrow(async (link) => {
       if (!link.onEnd) throw endIsHidden();
-      if (!(await link.isInTransaction())) throw notOpen("a connection without an open transaction");
       const { connection } = link;
+      const probe = probes.get(connection) ?? link.isInTransaction().finally(() => probes.delete(connection));
+      probes.set(connection, probe);
+      if (!(await probe)) throw notOpen("a connection without an open transaction");
       const existing = known.get(connection);
       if (existing) return existing;
       const locks = new TransactionLocks(connection);
@@ -93,5 +98,5 @@ function notOpen(what: string): UsageError {
 
 function endIsHidden(): UsageError {
   const problem = "no lock was taken, because the object in `until` does not report the end of its transaction";
-  return new UsageError(`${problem}; take the lock first, and commit inside its block`);
+  return new UsageError(`${problem}; take the lock first, and commit inside its block. ${RECIPE}`);
 }

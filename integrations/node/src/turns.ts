@@ -6,6 +6,7 @@ import { Queue } from "./queue.js";
 const STEPS_PER_TURN = 100;
 const { setImmediate } = timers; // the real one, also if a test mocks the timers later
 
+const urgentSteps = new Queue<() => void>();
 const steps = new Queue<() => void>();
 const listeners = new WeakMap<AbortSignal, { callbacks: Set<() => void>; listener: () => void }>();
 let stepsLeft = STEPS_PER_TURN;
@@ -21,6 +22,12 @@ export function inLaterTurn(step: () => void): void {
 export function admission(): Promise<void> | undefined {
   schedule();
   return steps.size === 0 && stepsLeft-- > 0 ? undefined : new Promise(inLaterTurn);
+}
+
+/** @internal Like `admission`, but passes the callers that are waiting. */
+export function urgentAdmission(): Promise<void> | undefined {
+  schedule();
+  return urgentSteps.size === 0 && stepsLeft-- > 0 ? undefined : new Promise((resolve) => urgentSteps.add(resolve));
 }
 
 /** @internal Runs a step at once if this turn has room for it, and otherwise in a later one. */
@@ -57,7 +64,9 @@ function schedule(): void {
   isScheduled = true;
   setImmediate(() => {
     isScheduled = false;
-    for (stepsLeft = STEPS_PER_TURN; stepsLeft > 0 && steps.size > 0; stepsLeft--) steps.shift()!();
+    for (stepsLeft = STEPS_PER_TURN; stepsLeft > 0 && urgentSteps.size + steps.size > 0; stepsLeft--) {
+      (urgentSteps.shift() ?? steps.shift()!)();
+    }
     if (stepsLeft < STEPS_PER_TURN) schedule();
   });
 }

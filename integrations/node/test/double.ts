@@ -1,9 +1,10 @@
 // The cluster in memory: the usual forms, and the faults that a test can cause.
 import assert from "node:assert/strict";
 import { createRequire } from "node:module";
+import os from "node:os";
 import { test } from "node:test";
 import { InMemoryCluster } from "holdfast";
-import { ttlMs } from "./support.js";
+import { ttlMs, until } from "./support.js";
 import { testUsualForms } from "./usual-forms.js";
 
 const cluster = new InMemoryCluster();
@@ -44,4 +45,14 @@ test("a revocation without a grace period is a loss at once", async () => {
   cluster.revoke("taken");
   assert.deepEqual([losses, await cluster.connect().get("taken")], [1, null]);
   assert.throws(() => cluster.revoke("taken", -1), { name: "InvalidArgument" });
+});
+
+test("a loss is reported when the machine wakes up from a suspension", async (context) => {
+  const held = await new InMemoryCluster().connect().lock("a", { ttlMs });
+  const [{ signal }, now, uptime] = [held, Date.now(), os.uptime()];
+  context.mock.method(Date, "now", () => now + 3_600_000);
+  context.mock.method(os, "uptime", () => uptime + 3600);
+  const start = performance.now();
+  await until(() => signal.aborted);
+  assert.ok(performance.now() - start < 30_000); // the timer of the lease comes after a minute
 });

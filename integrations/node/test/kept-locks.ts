@@ -37,7 +37,7 @@ test("the limits of a call that takes a lock back replace the earlier ones", asy
     await locks.withLock(id, { ttlMs, maxHoldMs: 60_000 }, (held) => add(client, held, id));
     await locks.withLock(id, (held) => assert.ok(held.remainingMs > 60_000));
     const late = locks.withLock(id, { maxHoldMs: 20 }, (held) => until(() => !held.isHeld));
-    await assert.rejects(late, /^LockLost.*maxHoldMs \(20\)/);
+    assert.match(String(await late.catch(String)), /^LockLost.*maxHoldMs \(20\)/);
   });
 });
 

@@ -90,15 +90,15 @@ const SAME_TASK: Record<string, Form> = {
 for (const [name, form] of Object.entries(SAME_TASK)) {
   test(`a task gets its kept lock back: ${name}`, async () => {
     const it = setUp();
-    const timer = setTimeout(it.commit, 10_000); // ends the wait of a call that has not got the lock back
+    const timer = setInterval(it.commit, 2000); // ends the wait of a call that has not got the lock back
     await form(it);
-    clearTimeout(timer);
+    clearInterval(timer);
     it.commit();
     assert.deepEqual([it.tokens.length > 1, new Set(it.tokens).size], [true, 1]);
   });
 }
 
-/** Serves two requests on one connection. The first one keeps the lock. */
+/** Serves two requests. The first one keeps the lock. */
 async function twoRequests({ keep, ask }: Parameters<Form>[0], maxSockets: number): Promise<void> {
   const server = createServer(async (request, response) => {
     await (request.url === "/keep" ? keep() : ask());
@@ -143,11 +143,17 @@ const OTHER_TASK: Record<string, Form> = {
     await commit;
     await running;
   },
-  async "a job that the keeper starts before it awaits an earlier promise"({ keep, ask }) {
+  async "a job that the keeper starts after its commit has begun"({ keep, ask }) {
     await keep();
-    const commit = sleep(20);
+    const commit = sleep(20).then(() => {});
     const running = (async () => void (await ask()))().catch(assert.fail);
     await commit;
+    await running;
+  },
+  async "a job that the keeper starts during a pause"({ keep, ask }) {
+    await keep();
+    const [pause, running] = [sleep(20), (async () => void (await ask()))()];
+    await pause;
     await running;
   },
   async "jobs that the keeper starts together"({ keep, ask }) {

@@ -111,7 +111,7 @@ test("calls with and without until get each other's lock after its block", async
   await inTransaction(async (until) => {
     const token = await locks.withLock(first, { ttlMs, until }, (held) => held.token);
     assert.equal(await locks.withLock(first, { waitMs: 0 }, (held) => held.token), token);
-    await assert.rejects(locks.lockAll([first, second]), /would wait for itself/);
+    assert.match(String(await locks.lockAll([first, second], { waitMs: 0 }).catch(String)), /would wait for itself/);
     assert.ok(await other.check(first, token));
     const write = () => locks.withLock(second, { ttlMs }, (held) => add(until, held, second).then(() => held.token));
     const [kept] = await Promise.all([write()]);

@@ -232,6 +232,16 @@ class GuardScenariosIT extends GuardScenarios {
     }
 
     @Test
+    @Tag("extended") // Prisma needs 300 MB; CI tests the interface Transaction with pg
+    void the_recipe_for_prisma_works() throws Exception {
+        String script = "cd \"$0\" && npm ci --silent --no-audit --no-fund && npm test";
+
+        assertThat(servers.runWithServers("sh", "-c", script, GuardDriver.INTEGRATIONS + "/node/examples/prisma"))
+                .contains("fail 0")
+                .doesNotContain("pass 0");
+    }
+
+    @Test
     @Tag("extended") // CI has the other scenarios with the newest libraries
     void the_forms_that_only_python_has_work_with_the_oldest_and_the_newest_libraries() throws Exception {
         for (String python : List.of("/usr/bin/python3", GuardDriver.PYTHON)) {
