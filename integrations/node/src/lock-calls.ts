@@ -55,7 +55,7 @@ export class LockCalls {
     const use = (lease: Lease) => new LeaseUse(lease, request.names, limits, false);
     const takeBack = async () => {
       await caller.known;
-      return this.#takeBack(acquire, caller, undefined, use);
+      return caller.task && this.#takeBack(acquire, (it) => it.keeper?.task === caller.task, use);
     };
     const hasKept = keptLeases(request.names).length > 0;
     return acquire.run((grant) => use(new Lease(this.leases, request, grant)), hasKept ? takeBack : undefined);
@@ -64,7 +64,7 @@ export class LockCalls {
   async #forTransaction(acquire: Acquire, caller: Caller): Promise<LeaseUse> {
     const { request, limits, options } = acquire;
     const transaction = await TransactionLocks.of(options.until, this.#transactions);
-    await caller.known;
+    await caller.known; // the program must not continue before its task is known
     const use = (lease: Lease) => {
       const it = new LeaseUse(lease, request.names, limits, true);
       transaction.add(it);
@@ -74,7 +74,7 @@ export class LockCalls {
       for (let earlier; (earlier = transaction.earlierCall(acquire)); ) await acquire.awaitEarlier(earlier);
       acquire.checkCancelled();
       const lease = transaction.leaseFor(acquire);
-      return lease ? use(lease) : this.#takeBack(acquire, caller, transaction.connection, use);
+      return lease ? use(lease) : this.#takeBack(acquire, (it) => it.hasWriteOn(transaction.connection), use);
     };
     transaction.join(acquire);
     try {
@@ -86,10 +86,9 @@ export class LockCalls {
   }
 
   /** Takes a lease that is kept for the task or the transaction of the call, which would otherwise wait for itself. */
-  #takeBack(acquire: Acquire, { task }: Caller, connection: object | undefined, use: (lease: Lease) => LeaseUse) {
+  #takeBack(acquire: Acquire, isOwn: (lease: Lease) => boolean, use: (lease: Lease) => LeaseUse) {
     acquire.checkCancelled();
     const { request } = acquire;
-    const isOwn = (it: Lease) => (task && it.keeper?.task === task) || (connection && it.hasWriteOn(connection));
     for (const lease of keptLeases(request.names)) {
       if (lease.leases !== this.leases || !isOwn(lease) || !lease.isLive()) continue;
       const fits = lease.isUntil ? lease.request.covers(request) : lease.request.equals(request) && !lease.notice;

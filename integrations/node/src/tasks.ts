@@ -46,6 +46,7 @@ const MAX_RECENT_CALLS = 1000;
 
 /** The only promise that waits for a promise, or null if there are several. */
 const successors = new WeakMap<AnyPromise, AnyPromise | null>();
+const works = new WeakSet<AnyPromise>();
 const tasks = new WeakMap<AnyPromise, object>();
 let step: Step | undefined;
 let returning: Call | undefined;
@@ -75,6 +76,7 @@ export function runInTask<T>({ task }: Caller, work: () => T | Promise<T>): T | 
   const stop = followTasks();
   const result = Promise.resolve().then(work);
   tasks.set(result, task);
+  works.add(result);
   queueMicrotask(stop);
   return result;
 }
@@ -149,7 +151,8 @@ function init(promise: AnyPromise, parent?: AnyPromise): void {
 
 function settled(promise: AnyPromise): void {
   if (step) step.events++;
-  if (promise === step?.promise) return;
+  // Each `await` settles a hidden promise. A callback settles its own only if it does not wait for what it has started.
+  if (promise === step?.promise && !successors.has(promise) && !works.has(promise)) return;
   endReturning();
   if (!step) return;
   step.next = successors.get(promise) ?? undefined;

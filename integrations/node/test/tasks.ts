@@ -156,6 +156,17 @@ const OTHER_TASK: Record<string, Form> = {
     await pause;
     await running;
   },
+  async "a job that a callback of the keeper starts"({ keep, ask }) {
+    let running;
+    await keep().then(() => void (running = (async () => void (await ask()))()));
+    await running;
+  },
+  async "a job that the block of another lock starts"({ locks, keep, ask }) {
+    let running;
+    await keep();
+    await locks.withLock("b", () => void (running = (async () => [await sleep(1), await ask()])()));
+    await running;
+  },
   async "jobs that the keeper starts together"({ keep, ask }) {
     await keep();
     await Promise.all([ask(), ask()]);

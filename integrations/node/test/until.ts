@@ -81,6 +81,15 @@ test("concurrent and nested calls of one transaction share a lock, and another t
   });
 });
 
+test("another transaction of the same task does not get the lock", async () => {
+  const [name, second] = [randomUUID(), await database.connect()];
+  await second.query("BEGIN");
+  await inTransaction(async (until) => {
+    await locks.lock(name, { ttlMs, until });
+    assert.equal(await locks.tryWithLock(name, { until: second }, () => {}), null);
+  }).finally(() => second.release(true));
+});
+
 test("a call that waits behind another one of its transaction keeps its own limit", async () => {
   const busy = await other.lock(randomUUID(), { ttlMs });
   await inTransaction(async (until) => {
