@@ -60,10 +60,10 @@ export class LeaseUse {
     if (this.#revoked) void this.revoked;
   }
 
-  /** Tells the program, unless this has happened before. */
-  end(cause: string, isLoss: boolean): void {
-    this.#end ??= { cause, isLoss };
-    this.#ended?.abort(this.error);
+  /** Tells the program, unless this has happened before. A listener of one use sees that the others have ended too. */
+  static endAll(uses: readonly LeaseUse[], cause: string, isLoss: boolean): void {
+    uses.forEach((it) => (it.#end ??= { cause, isLoss }));
+    uses.forEach((it) => it.#ended?.abort(it.error));
   }
 
   /** Gives the lock to a block. It lasts at least until the end of that block. */
@@ -96,7 +96,7 @@ export class LeaseUse {
     return () => {
       if (!isCalled && this.#disposals++ > 0) return Promise.reject(this.#usedTwice());
       isCalled = true;
-      return this.release();
+      return this.#endInTask();
     };
   }
 
@@ -118,7 +118,7 @@ export class LeaseUse {
     this.isUntil = false;
     if (this.isInBlock) return;
     this.#hasEndedWithTransaction = this.isHeld();
-    this.end("its transaction has ended", false);
+    LeaseUse.endAll([this], "its transaction has ended", false);
     void this.lease.remove(this);
   }
 
@@ -127,8 +127,13 @@ export class LeaseUse {
     if (!this.isUntil) void this.lease.remove(this);
   }
 
-  /** The release that the program calls. */
+  /** The release that the program calls. Before the end of the transaction of `until`, it only reports a loss. */
   release(): Promise<void> {
+    if (!this.isUntil) return this.#endInTask();
+    return this.isHeld() ? Promise.resolve() : Promise.reject(this.error);
+  }
+
+  #endInTask(): Promise<void> {
     // If the lock is kept, the program must not continue before its task is known.
     if (this.lease.canBeKept) return callInTask((caller) => this.endBlock(caller).finally(() => caller.known));
     return this.endBlock(undefined);
@@ -144,7 +149,7 @@ export class LeaseUse {
     if (this.#hasEndedWithTransaction) return;
     const wasHeld = this.isHeld();
     this.isInBlock = false;
-    if (!this.isUntil) this.end("it was released", false);
+    if (!this.isUntil) LeaseUse.endAll([this], "it was released", false);
     const wasKnown = await (this.isUntil ? this.lease.suspend(this) : this.lease.remove(this));
     if (!wasHeld) throw this.error;
     // After the deadline, the lease can have expired while its release waited behind many others.

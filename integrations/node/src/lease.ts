@@ -2,7 +2,7 @@
 import { uptime } from "node:os";
 import { forgetGrant, releaseAtExit } from "./exit.js";
 import { isKept, keep, stopKeeping } from "./kept.js";
-import type { LeaseUse } from "./lease-use.js";
+import { LeaseUse } from "./lease-use.js";
 import type { Leases } from "./leases.js";
 import type { Answer, WireNotice } from "./nodes.js";
 import { release, warn, type Request } from "./request.js";
@@ -147,7 +147,7 @@ export class Lease {
     if (wasKept) this.#warnOfLoss(cause);
     else forgetGrant(this.request);
     this.#stop();
-    [...this.#uses].forEach((it) => it.end(cause, true));
+    LeaseUse.endAll([...this.#uses], cause, true);
     if (wasKept) void this.#free();
   }
 
@@ -245,7 +245,7 @@ export class Lease {
   close(): void {
     const uses = [...this.#uses];
     if (uses.some((it) => it.isInBlock)) return this.lose("the client was closed");
-    uses.forEach((it) => it.end("the client was closed", true));
+    LeaseUse.endAll(uses, "the client was closed", true);
     uses.forEach((it) => it.close());
   }
 
@@ -254,7 +254,7 @@ export class Lease {
     const uses = [...this.#uses];
     if (uses.some((it) => it.isInBlock)) return undefined;
     this.#stop();
-    uses.forEach((it) => it.end("the program ends", false));
+    LeaseUse.endAll(uses, "the program ends", false);
     return this.token;
   }
 

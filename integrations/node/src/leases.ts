@@ -106,7 +106,7 @@ class RenewalGroup {
     return [];
   }
 
-  /** Selects the leases for one request, the oldest first. It runs before each request, so it does not sort them all. */
+  /** Selects the leases for one request, the oldest first. It runs often, so it does not sort them all. */
   #oldest(now: number): Lease[] {
     let [oldest, leastAge] = [[] as Lease[], 1 / 4];
     const cut = () => oldest.sort((a, b) => b.ageAt(now) - a.ageAt(now)).slice(0, MAX_RENEWALS);

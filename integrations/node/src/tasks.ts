@@ -1,9 +1,9 @@
 // Tells whether two calls belong to one task: one line of execution, which awaits the first call and then the second.
 //
 // AsyncLocalStorage cannot tell this. `run` does not reach the code after a call, and a value of `enterWith` also
-// reaches siblings in Promise.all and later requests on the same socket. This module follows the awaits themselves, with
-// the promise hooks of V8. A task has one successor at each step. Where there are several, or none is known, the task
-// ends, so its later calls wait like those of any other task.
+// reaches siblings in Promise.all and later requests on the same socket. This module follows the awaits themselves,
+// with the promise hooks of V8. A task has one successor at each step. Where there are several, or none is known, the
+// task ends, so its later calls wait like those of any other task.
 //
 // The hooks slow down all promises. They are on only directly after a call, and while `followTasks` asks for it.
 import { promiseHooks } from "node:v8";

@@ -19,7 +19,8 @@ export async function newCounter(): Promise<string> {
   return (await database.query("INSERT INTO counters VALUES ($1) RETURNING id", [randomUUID()])).rows[0].id;
 }
 
-export const count = async (id: string) => (await database.query("SELECT n FROM counters WHERE id = $1", [id])).rows[0].n;
+export const count = async (id: string) =>
+  (await database.query("SELECT n FROM counters WHERE id = $1", [id])).rows[0].n;
 export const increment = (id: string) => `UPDATE counters SET n = n + 1 WHERE id = '${id}'`;
 export const add = (handle: Handle | Database, held: Held | bigint, id: string) =>
   fencedUpdate(handle, held, "counters", { add: { n: 1 }, where: { id } });

@@ -47,6 +47,7 @@ test("a block that commits keeps the lock until its end, and the next transactio
   const name = randomUUID();
   await inTransaction(async (until) => {
     const token = await locks.withLock(name, { ttlMs, until }, async (held) => {
+      await held.release();
       await until.query("COMMIT");
       assert.ok(held.isHeld && (await other.check(name, held.token)));
       return held.token;
