@@ -13,6 +13,7 @@ import java.util.concurrent.Callable;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -21,12 +22,13 @@ import org.junit.jupiter.params.provider.MethodSource;
  * The servers and drivers for a class of scenarios. Without {@code -Dholdfast.nightly=true} or {@code -Dguards.only=.},
  * only some {@linkplain Combination combinations} run.
  */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class GuardScenarios {
     /** As after a restore; a floating-point number would not tell it from its neighbours. */
     static final long TOKEN = (1L << 60) + 5;
 
-    private static final Map<Language, GuardDriver> DRIVERS = new EnumMap<>(Language.class);
-    static GuardServers servers;
+    private final Map<Language, GuardDriver> drivers = new EnumMap<>(Language.class);
+    GuardServers servers;
 
     @Retention(RetentionPolicy.RUNTIME)
     @ParameterizedTest(name = "{0}")
@@ -39,39 +41,38 @@ abstract class GuardScenarios {
     @interface ForEachFencedTransaction {}
 
     @BeforeAll
-    static void start(@TempDir Path folder) throws Exception {
+    void start(@TempDir Path folder) throws Exception {
         servers = new GuardServers(folder);
     }
 
     @AfterAll
-    static void stop() throws SQLException {
-        DRIVERS.values().forEach(GuardDriver::close);
-        DRIVERS.clear();
+    void stop() throws SQLException {
+        drivers.values().forEach(GuardDriver::close);
         servers.close();
     }
 
-    static GuardDriver driverOf(Combination guard) {
-        return DRIVERS.computeIfAbsent(guard.language(), it -> new GuardDriver(it, servers));
+    GuardDriver driverOf(Combination guard) {
+        return drivers.computeIfAbsent(guard.language(), it -> new GuardDriver(it, servers));
     }
 
-    static Run run(Combination guard, Object... steps) {
+    Run run(Combination guard, Object... steps) {
         return driverOf(guard).start(guard, steps);
     }
 
-    static int newAccount(Combination guard) {
+    int newAccount(Combination guard) {
         return servers.newAccount(guard.server());
     }
 
-    static long change(Combination guard, int account) {
+    long change(Combination guard, int account) {
         return servers.change(guard.server(), account);
     }
 
     /** {@return a new name for locks and resources, which is also a prefix for entries of the ledger} */
-    static String newName(Combination guard) {
+    String newName(Combination guard) {
         return "name-" + newAccount(guard) + "/";
     }
 
-    static void await(Callable<Boolean> condition) {
+    void await(Callable<Boolean> condition) {
         Awaitility.await()
                 .atMost(Duration.ofMinutes(1))
                 .pollDelay(Duration.ZERO)

@@ -223,10 +223,12 @@ class GuardScenariosIT extends GuardScenarios {
         assertThat(servers.number(Server.POSTGRESQL, "SELECT balance FROM accounts WHERE id = 1"))
                 .isEqualTo(10);
 
-        servers.execute(Server.POSTGRESQL, "UPDATE accounts SET balance = 40 WHERE id = 1");
-        String[] until = {GuardDriver.PYTHON, GuardDriver.INTEGRATIONS + "/python/examples/debit_until.py"};
+        servers.execute(Server.POSTGRESQL, "UPDATE accounts SET balance = 70 WHERE id = 1");
+        python[1] = python[1].replace("debit.py", "debit_until.py");
+        node[1] = node[1].replace("debit.js", "debit-until.js");
         for (String expected : List.of("debited", "declined")) {
-            assertThat(servers.runWithServers(until)).isEqualTo(expected);
+            assertThat(servers.runWithServers(python)).isEqualTo(expected);
+            assertThat(servers.runWithServers(node)).isEqualTo(expected);
         }
     }
 

@@ -221,7 +221,7 @@ class TransactionScenariosIT extends GuardScenarios {
     }
 
     /** Runs a block twice in one transaction. In between, another transaction of the process begins to wait. */
-    private static void assertGetsLockAgain(Combination guard, String name, Object block, int tokens) {
+    private void assertGetsLockAgain(Combination guard, String name, Object block, int tokens) {
         Run first = run(guard, transaction(block, PAUSE, block, PAUSE)).awaitPause();
         Run second = run(guard, transaction(block));
         await(() -> servers.waiters(name) == 1);
