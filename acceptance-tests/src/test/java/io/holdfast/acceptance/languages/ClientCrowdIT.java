@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ClientCrowdIT {
     private static final int CALLERS =
             Integer.getInteger("crowd.callers", Boolean.getBoolean("holdfast.nightly") ? 100_000 : 3_000);
-    private static final Duration OLDER_TTL = Duration.ofSeconds(5);
+    private static final Duration OLDER_TTL = Duration.ofSeconds(10);
     private static final Duration LONGEST_RUSH = Duration.ofMinutes(15);
 
     private static RealCluster cluster;
@@ -90,7 +90,7 @@ class ClientCrowdIT {
 
     /** The listener of another lock hangs, and a second crowd waits for the frozen cluster. */
     private static void a_loss_is_reported_before_the_next_grant(Driver driver, Path lost) throws Exception {
-        assertThat(driver.call("lock hung* ttl=2")).matches("\\d+");
+        assertThat(driver.call("lock hung* ttl=8")).matches("\\d+");
         assertThat(driver.call("hang-on-loss hung*")).isEqualTo("ok");
         assertThat(driver.call("on-loss older* " + lost)).isEqualTo("ok");
         NodeProcess node = cluster.leader();
