@@ -210,6 +210,11 @@ export class Lease {
     return this.#writes?.has(connection) ?? false;
   }
 
+  /** The connections whose fenced writes are not committed. */
+  writers(): object[] {
+    return [...(this.#writes?.keys() ?? [])];
+  }
+
   /** Delays the release until the returned function is called, at the end of the write's transaction. */
   beginWrite(connection: object): () => void {
     const writes = (this.#writes ??= new Map<object, number>());

@@ -5,7 +5,7 @@ import { LeaseUse } from "./lease-use.js";
 import { Lease } from "./lease.js";
 import type { Leases } from "./leases.js";
 import type { Caller } from "./tasks.js";
-import { TransactionLocks, waitsForItself } from "./transaction-locks.js";
+import { TransactionLocks, needsUntil, waitsForItself } from "./transaction-locks.js";
 import { admission, inTurn } from "./turns.js";
 
 /** @internal The calls of one client that take locks. */
@@ -91,9 +91,11 @@ export class LockCalls {
     const { request } = acquire;
     for (const lease of keptLeases(request.names)) {
       if (lease.leases !== this.leases || !isOwn(lease) || !lease.isLive()) continue;
-      const fits = lease.isUntil ? lease.request.covers(request) : lease.request.equals(request) && !lease.notice;
-      if (fits) return Object.assign(use(lease), { written: new Set<string>() });
-      if (lease.isUntil) throw waitsForItself(acquire, lease);
+      // One task can serve several transactions, as the worker of a queue does. So the call must name its own.
+      if (lease.isUntil) throw acquire.options.until ? waitsForItself(acquire, lease) : needsUntil(acquire);
+      if (lease.request.equals(request) && !lease.notice) {
+        return Object.assign(use(lease), { written: new Set<string>(), keptFor: lease.writers() });
+      }
       lease.releaseEarly(lease.notice ? "it is being revoked" : `the program asks for ${request.title} in another way`);
     }
     return undefined;

@@ -87,6 +87,12 @@ export function waitsForItself({ request }: Acquire, lease: Lease): UsageError {
   return new UsageError(`the call for ${request.title} would wait for itself, because ${cause}; ${form}`);
 }
 
+/** @internal */
+export function needsUntil({ request }: Acquire): UsageError {
+  const problem = `${request.title} was not taken, because this task holds it until the end of a transaction`;
+  return new UsageError(`${problem}; give this call its transaction too, with \`until\``);
+}
+
 function hasEnded({ request }: Acquire): UsageError {
   const problem = `${request.title} was not taken, because the transaction of \`until\` has ended during the call`;
   return new UsageError(`${problem}; await the call inside the transaction`);

@@ -188,3 +188,19 @@ for (const [name, form] of Object.entries(OTHER_TASK)) {
     assert.deepEqual([beforeCommit, new Set(it.tokens).size], [1, it.tokens.length]);
   });
 }
+
+test("a worker that serves a second transaction can write there only after a claim", async () => {
+  const { locks, keep, commit } = setUp();
+  const execute = async () => ({ rows: [], rowCount: 1 });
+  const second: Transaction = { dialect: "postgresql", execute, onEnd: (callback) => callback() };
+  await keep();
+
+  await locks.withLock("a", { ttlMs }, async (held) => {
+    const write = () => fencedUpdate(second, held, "t", { set: { n: 1 }, where: { id: 1 } });
+    await assert.rejects(write(), /kept for another transaction/);
+    await assert.rejects(write(), /kept for another transaction/);
+    await fencedUpdate(second, held, "t", { where: { id: 1 } });
+    await write();
+  });
+  commit();
+});

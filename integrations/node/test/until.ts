@@ -116,12 +116,11 @@ test("a transaction gets what its lock covers, and is refused what would wait fo
   });
 });
 
-test("calls with and without until get each other's lock after its block", async () => {
+test("a call with until takes a kept lock back, and a call without it is told to name its transaction", async () => {
   const [first, second] = [await newCounter(), await newCounter()];
   await inTransaction(async (until) => {
     const token = await locks.withLock(first, { ttlMs, until }, (held) => held.token);
-    assert.equal(await locks.withLock(first, { waitMs: 0 }, (held) => held.token), token);
-    assert.match(String(await locks.lockAll([first, second], { waitMs: 0 }).catch(String)), /would wait for itself/);
+    assert.match(String(await locks.lock(first, { waitMs: 0 }).catch(String)), /UsageError.*with `until`/);
     assert.ok(await other.check(first, token));
     const write = () => locks.withLock(second, { ttlMs }, (held) => add(until, held, second).then(() => held.token));
     const [kept] = await Promise.all([write()]);

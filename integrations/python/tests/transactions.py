@@ -204,11 +204,14 @@ class Until(WithDatabase):
             self.assertRaises(UsageError, self.lock, "permits", capacity=3, permits=3)
         until(lambda: not any(map(self.is_locked, ["a", "b", "shared", "permits"])))
 
-    def test_an_ordinary_call_gets_the_lock_after_the_block_and_only_in_its_own_thread(self):
+    def test_an_ordinary_call_gets_the_lock_after_the_block_only_if_the_transaction_belongs_to_its_thread(self):
         with self.begin():
             with self.lock() as first:
                 self.assertIsNone(self.locks.try_lock("a"))
             self.assertIsNone(in_thread(self.locks.try_lock, "a").result())
+            if isinstance(self, SqlAlchemy):
+                self.assertRaisesRegex(UsageError, "with `until`", self.locks.try_lock, "a")
+                return
             with self.locks.lock("a", wait=0, max_hold=100) as second:
                 self.assertEqual(second.token, first.token)
                 self.assertIsNone(self.locks.try_lock("a"))
@@ -353,6 +356,19 @@ class SqlAlchemy(Until, Commits):
             until(lambda: self.other.get("a").waiters == 2)
         self.assertEqual(calls[0].result(30).token, calls[1].result(30).token)
         self.assertEqual(self.other.get("a").waiters, 0)
+
+    def test_a_thread_that_serves_a_second_transaction_can_write_there_only_after_a_claim(self):
+        self.block()
+        with contextlib.closing(self.connect()) as second:
+            self.assertIsNone(self.locks.try_lock("a", until=second))
+            with self.locks.lock("a", wait=0) as held:
+                self.database.commit()
+                with self.assertRaisesRegex(LockLost, "kept for another transaction"):
+                    fenced_update(second, held, "counters", {"n": 1}, where={"id": 1})
+                fenced_update(second, held, "counters", where={"id": 1})
+                fenced_update(second, held, "counters", add={"n": 1}, where={"id": 1})
+                second.commit()
+        self.assertEqual(stored(), 2)
 
     def test_another_thread_with_the_same_handle_gets_a_kept_lock_back(self):
         self.assertEqual(self.block().token, in_thread(self.block).result(20).token)

@@ -61,17 +61,32 @@ export class Fence {
    * Runs the write to one row or resource, and tells it whether to refuse its own token. A hold that was taken back has
    * the token of an earlier block, so `once` applies only from its second write.
    */
-  async withOnce(once: boolean, target: () => string, write: (once: boolean) => Promise<void>): Promise<void> {
+  async withOnce(
+    once: boolean,
+    target: () => string,
+    write: (once: boolean, isFirst: boolean) => Promise<void>,
+  ): Promise<void> {
     const written = this.#use?.written;
     const key = written && target();
-    if (!key || written.has(key)) return write(once);
+    if (!key || written.has(key)) return write(once, false);
     written.add(key);
     try {
-      await write(false);
+      await write(false, true);
     } catch (error) {
-      if (error instanceof RowMissing) written.delete(key);
+      if (error instanceof RowMissing || error instanceof HoldEnded) written.delete(key);
       throw error;
     }
+  }
+
+  /**
+   * One task can serve several transactions. If it has got back the lock of another one, it may have read the row
+   * before that one's commit. Only a claim waits for the commit, so a write without one is refused.
+   */
+  requireKeptFor(link: Link, table: string): void {
+    if (this.#use?.keptFor?.includes(link.connection) ?? true) return;
+    const cause = "its lock was kept for another transaction, so this one may have read old values";
+    const remedy = "Take the lock with `until`, or claim the row before you read it";
+    throw new HoldEnded(`the write to ${table} was refused: ${cause}. ${remedy}`, this.token);
   }
 
   refusal(resource: string, newest: bigint): StaleToken {

@@ -47,8 +47,11 @@ export async function fencedUpdate(
   }
   const [fence, adapter] = [new Fence(held), adapt(database)];
   fence.check(table);
-  await fence.withOnce(once, () => rowKey(table, column, where), (once) =>
-    adapter.borrow((link) => new RowUpdate(link, fence, table, { set, add, where, once, column }).run()),
+  await fence.withOnce(once, () => rowKey(table, column, where), (once, isFirst) =>
+    adapter.borrow((link) => {
+      if (isFirst && Object.keys({ ...set, ...add }).length > 0) fence.requireKeptFor(link, table);
+      return new RowUpdate(link, fence, table, { set, add, where, once, column }).run();
+    }),
   );
 }
 

@@ -25,6 +25,8 @@ class FencedWrite(NamedTuple):
     """It is None for a driver that only says whether there is any."""
     is_callers: Callable[[], bool] = lambda: False
     """Whether the calling code works in this transaction, although it is another thread or task."""
+    connection: int | None = None
+    """Identifies the connection of the transaction."""
 
 
 class Hold(Use):
@@ -36,6 +38,8 @@ class Hold(Use):
         self.writes: list[FencedWrite] = []
         self.written: set[Hashable] | None = None
         """The rows and resources that this hold has written, if an earlier hold has had the same token."""
+        self.kept_for: list[FencedWrite] = []
+        """The writes that were not committed when this hold took their lock back."""
         self.is_acquired = False
         """Whether it comes from `acquire` of a mutex."""
         self.worker: Worker | None = None

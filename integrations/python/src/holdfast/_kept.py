@@ -73,9 +73,9 @@ class _Kept(Use):
 
     def belongs_to(self, ask: Ask) -> bool:
         """Tells whether a call would wait for itself."""
-        return self._caller is ask.caller or any(
-            it.is_open() and (_is_same(it.transaction, ask.transaction) or it.is_callers()) for it in self.writes
-        )
+        if ask.transaction:
+            return any(it.is_open() and _is_same(it.transaction, ask.transaction) for it in self.writes)
+        return self._caller is ask.caller or any(it.is_open() and it.is_callers() for it in self.writes)
 
     def settle(self) -> None:
         if not self.is_needed():
@@ -206,10 +206,17 @@ class KeptLocks:
                 return None  # a block has the lock, or another caller has kept it
             if named and (ask.transaction or all(it.caller is not ask.caller for it in named)):
                 return None
+            # One thread or task can serve several sessions, as the worker of a pool does.
+            if not all(it.transaction.belongs_to_thread for it in named):
+                raise UsageError(
+                    f"{lease.request.title} was not taken, because this thread or task holds it until the end of a"
+                    " transaction; give this call its transaction too, with `until`"
+                )
             if not named and (lease.notice or not lease.request.equals(ask.request)):
                 return None
             hold = self._add_hold(lease, ask, limits)
             hold.writes, hold.written = [write for it in kept for write in it.writes], set()
+            hold.kept_for = [it for it in hold.writes if it.is_open()]
             for it in kept:
                 it.leave()
             return hold

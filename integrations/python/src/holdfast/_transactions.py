@@ -20,6 +20,9 @@ _COMMIT_INSIDE = "take the lock first, and commit inside its block"
 class Transaction:
     """One outermost transaction, with the leases that wait for its end."""
 
+    belongs_to_thread = False
+    """Whether each statement of its thread is part of it."""
+
     def __init__(self, is_open: Callable[[], bool]) -> None:
         self.is_open = is_open
         """Any thread can call it."""
@@ -111,6 +114,8 @@ def is_in_django_test(database: Any) -> bool:
 class _DjangoHook(Transaction):
     """An entry of `on_commit`. Django drops it after the commit, the rollback, or the end of the connection."""
 
+    belongs_to_thread = True
+
     def __init__(self, database: Any) -> None:
         super().__init__(lambda: any(it[1] is self for it in list(database.run_on_commit)))
 
@@ -132,6 +137,8 @@ def django_transaction(database: Any) -> Transaction | None:
 
 class _DjangoTestBlock(Transaction):
     """A `TestCase` never commits, so the outermost block of the program, or else the test, is the transaction."""
+
+    belongs_to_thread = True
 
     def __init__(self, database: Any) -> None:
         depth = min(sum(it._from_testcase for it in database.atomic_blocks) + 1, len(database.atomic_blocks))

@@ -39,6 +39,8 @@ def fenced_update(
     """
     fence, handle = Fence(held), handle_of(database)
     update = Update(handle.dialect, fence, table, values or {}, where, add or {}, once, column)
+    if update.needs_keeper():
+        update.require_keeper(handle.connection_id())
     _write(handle, fence, table, update.steps())
 
 

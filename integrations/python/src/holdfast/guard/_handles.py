@@ -150,6 +150,9 @@ class Handle:
         """Tells the hold of a write that is not committed yet."""
         note_write(fence, resource, self.database)
 
+    def connection_id(self) -> int:
+        return id(self.database)
+
 
 def _ended_by_block() -> UsageError:
     return UsageError(
@@ -264,7 +267,7 @@ class _Django(Handle):
         transaction = django_transaction(database)
         if transaction:
             is_callers = partial(_is_current_in_django, database)
-            add_write(fence, FencedWrite(resource, transaction.is_open, transaction, is_callers))
+            add_write(fence, FencedWrite(resource, transaction.is_open, transaction, is_callers, self.connection_id()))
         else:
             note_write(fence, resource, database.connection)
 
@@ -319,7 +322,10 @@ class _SqlAlchemyConnection(Handle):
             return
         transaction = connection_transaction(connection)
         is_callers = partial(is_used_by_caller, weakref.ref(self.given), weakref.ref(self.database))
-        add_write(fence, FencedWrite(resource, transaction.is_open, transaction, is_callers))
+        add_write(fence, FencedWrite(resource, transaction.is_open, transaction, is_callers, self.connection_id()))
+
+    def connection_id(self) -> int:
+        return id(self._connection().connection.driver_connection)
 
 
 class _SqlAlchemySession(_SqlAlchemyConnection):

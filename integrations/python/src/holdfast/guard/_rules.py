@@ -174,6 +174,26 @@ class Update:
     once: bool
     column: str
 
+    def _row(self) -> Hashable:
+        return self.table, self.column, frozenset((name, str(it)) for name, it in self.where.items())
+
+    def needs_keeper(self) -> bool:
+        """Tells whether this writes without a claim, under a lock that was kept for an uncommitted write."""
+        hold = self.fence.hold
+        return bool(hold and hold.kept_for and (self.values or self.add)) and self.fence.is_first_write(self._row())
+
+    def require_keeper(self, connection: int) -> None:
+        """One thread or task can serve several transactions, and may have read the row before the other one's commit."""
+        writes = self.fence.hold.kept_for if self.fence.hold else []
+        if all(it.connection not in (None, connection) for it in writes):
+            error = HoldEnded(
+                f"the write to {self.table} was refused: its lock was kept for another transaction, so this one may"
+                " have read old values. Take the lock with `until`, or claim the row before you read it",
+                "LOST",
+            )
+            error.token = self.fence.token
+            raise error
+
     def steps(self) -> Steps:
         if not isinstance(self.table, str):
             raise InvalidArgument(f"table is {self.table!r}; it must be the name of a table")
@@ -182,7 +202,7 @@ class Update:
                 f"`where` must select one row of {self.table}, and only the guard may set {self.column}"
             )
         self.fence.check()
-        row = self.table, self.column, frozenset((name, str(it)) for name, it in self.where.items())
+        row = self._row()
         self.once = self.once and not self.fence.is_first_write(row)
         for _ in range(_MAX_TRIES):
             if (yield from self._try_in_mysql() if self.dialect.is_mysql else self._try()):

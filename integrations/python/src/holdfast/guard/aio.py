@@ -43,6 +43,8 @@ async def fenced_update(
     """Like `holdfast.guard.fenced_update`."""
     fence, handle = Fence(held), _handle_of(database, accepts_pool=True)
     update = Update(handle.dialect, fence, table, values or {}, where, add or {}, once, column)
+    if update.needs_keeper():
+        update.require_keeper(await handle.connection_id())
     await _write(handle, fence, table, update.steps())
 
 
@@ -132,6 +134,9 @@ class _Asyncpg:
     async def keep_lock(self, fence: Fence, resource: str) -> None:
         note_write(fence, resource, self.database)
 
+    async def connection_id(self) -> int:
+        return id(self.database)
+
 
 class _Psycopg(_Asyncpg):
     dialect = Dialect("format", "postgresql")
@@ -198,6 +203,10 @@ class _SqlAlchemy:
 
     async def keep_lock(self, fence: Fence, resource: str) -> None:
         await self._database.run_sync(lambda _: self._handle.keep_lock(fence, resource))
+
+    async def connection_id(self) -> int:
+        found: int = await self._database.run_sync(lambda _: self._handle.connection_id())
+        return found
 
 
 _Handle = Union[_Asyncpg, _SqlAlchemy]

@@ -15,6 +15,7 @@ import java.util.Optional;
  */
 final class ThreadHolds {
     // For each name, the holds with the newest first. A thread without holds has no map.
+    @SuppressWarnings("ThreadLocalUsage") // each client has its own locks
     private final ThreadLocal<Map<String, List<Hold>>> byName = new ThreadLocal<>();
 
     /** A lock that one thread holds, and how often the thread has entered it. */

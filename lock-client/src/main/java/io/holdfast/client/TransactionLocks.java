@@ -231,11 +231,11 @@ final class TransactionLocks {
         return true;
     }
 
-    private List<Kept> keptOf(List<Want> wants) {
+    private List<Kept> keptOf(List<Want> wants, Thread caller) {
         if (kept.isEmpty()) {
             return List.of();
         }
-        Thread caller = Objects.requireNonNullElse(CALLER.get(), Thread.currentThread());
+
         return wants.stream()
                 .map(it -> kept.get(new Key(it.name(), caller)))
                 .filter(Objects::nonNull)
@@ -243,12 +243,13 @@ final class TransactionLocks {
     }
 
     /**
-     * {@return the kept lock of the caller's thread, if it is what the request asks for}
+     * {@return the kept lock of the current thread, if it is what the request asks for}. An asynchronous call finds
+     * none, because its work can have another transaction.
      *
      * @param renew renews the grants under the terms of the new request
      */
     Optional<HeldLock> takeBack(List<Want> wants, Function<List<Grant>, HeldLock> renew) {
-        for (Kept it : keptOf(wants)) {
+        for (Kept it : keptOf(wants, Thread.currentThread())) {
             if (it.isFor(wants) && it.end()) {
                 HeldLock next = renew.apply(Grant.forNextBlock(it.lock.grants, it.writes));
                 it.lock.keepAlive.close();
@@ -260,7 +261,7 @@ final class TransactionLocks {
 
     /** Releases the kept locks of the caller's thread for which its request to the cluster would wait. */
     void releaseBefore(List<Want> wants) {
-        keptOf(wants)
+        keptOf(wants, Objects.requireNonNullElse(CALLER.get(), Thread.currentThread()))
                 .forEach(it -> it.releaseEarly("the thread of that transaction asks for it in another form, or the"
                         + " lock is lost or being revoked"));
     }

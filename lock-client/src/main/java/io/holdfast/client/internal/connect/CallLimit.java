@@ -76,6 +76,7 @@ final class CallLimit {
         lock.run(Turn.OPEN_CALL, () -> adjust(endpoint, sentNanos, mayHaveWaited));
     }
 
+    @SuppressWarnings("NonAtomicVolatileUpdate") // under the lock
     private void adjust(String endpoint, long sentNanos, boolean mayHaveWaited) {
         answeredAtNanos = clock.nanoTime();
         // This process may have been frozen, so one response cannot count for much more than an attempt.
