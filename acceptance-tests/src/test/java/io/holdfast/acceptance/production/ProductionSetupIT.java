@@ -124,6 +124,7 @@ class ProductionSetupIT {
     /** Turns lines of a crontab into commands, and moves the files of a recipe into the folder of the test. */
     private static String local(String recipe) {
         return recipe.replaceAll("(?m)^(export )?HOLDFAST_(ENDPOINTS|TLS_CA)=.*\n", "")
+                .replace("HOLDFAST_ACCESS_TOKEN_FILE=/etc/report/token\n", "")
                 .replaceAll("(?m)^([\\d*]+ +){5}", "")
                 .replace("\\%", "%")
                 .replace("/usr/local/bin/", "./")
@@ -401,9 +402,11 @@ class ProductionSetupIT {
 
         assertThat(output)
                 .containsPattern("(?m)^ran report.sh \\d+$")
-                .containsPattern("(?m)^ran report.sh$")
                 .containsPattern("ran deploy.sh --token \\d+")
                 .contains("deploy/web released", "ran train.sh");
+        assertThat(setup.run(SHOP, local(recipes.getFirst())))
+                .as("a second host")
+                .doesNotContain("report");
         assertThat(setup.run(SHOP, "cat backups/shop-[0-9]*.sql")).contains("ran bin/pg_dump shop");
     }
 

@@ -11,7 +11,6 @@ import io.holdfast.cli.output.ExitCode;
 import io.holdfast.cli.output.LockJson;
 import io.holdfast.cli.output.LockText;
 import io.holdfast.cli.process.GracefulStop;
-import io.holdfast.cli.process.Supervisor;
 import io.holdfast.client.Acquisition;
 import io.holdfast.client.Grant;
 import io.holdfast.client.HoldfastClient;
@@ -95,8 +94,8 @@ public final class ElectCommand implements Callable<Integer> {
         LockRequest request =
                 LockedRun.request(name, owner, lease).withMaxWait(wait).withValue(value);
         if (!command.isEmpty()) {
-            return new LockedRun(request, command, Supervisor.OnLost.KILL, Supervisor.usualGrace(lease.ttl()))
-                    .run(cluster, ExitCode.NO.code(), false);
+            LockedRun.Refusal refusal = new LockedRun.Refusal(ExitCode.NO.code(), false);
+            return new LockedRun(request, command, LockedRun.Rules.usual(lease.ttl())).run(cluster, refusal, refusal);
         }
         try (HoldfastClient client = cluster.client()) {
             // One scope for both steps, so that a signal directly after the grant also releases the lock.

@@ -11,6 +11,7 @@ import io.holdfast.cli.output.LockText;
 import io.holdfast.cli.output.Printer;
 import io.holdfast.cli.process.CommandSignals;
 import io.holdfast.cli.process.Executables;
+import io.holdfast.cli.process.StandbyRenewal;
 import io.holdfast.cli.process.Supervisor;
 import io.holdfast.client.Acquisition;
 import io.holdfast.client.Grant;
@@ -28,6 +29,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Acquires a lock, runs a command while it renews the lease, and releases the lock when the command has ended. */
@@ -37,19 +40,47 @@ final class LockedRun {
 
     private final LockRequest request;
     private final List<String> command;
-    private final Supervisor.OnLost onLost;
-    private final Duration grace;
+    private final Rules rules;
 
     /**
-     * Creates a run.
+     * When the command runs, and when it is stopped.
      *
-     * @param grace the time between SIGTERM and SIGKILL if the lease is lost
+     * @param grace the time between SIGTERM and SIGKILL
+     * @param period present if the command runs only once in each period
+     * @param recordsFailure whether a failure becomes the value of the hold, so that the history shows it
      */
-    LockedRun(LockRequest request, List<String> command, Supervisor.OnLost onLost, Duration grace) {
+    record Rules(
+            Supervisor.OnLost onLost,
+            Duration grace,
+            Optional<Duration> maxTime,
+            Optional<OncePerPeriod> period,
+            boolean recordsFailure) {
+
+        /** {@return the rules for a command that runs for as long as it has the lock} */
+        static Rules usual(Duration ttl) {
+            return new Rules(
+                    Supervisor.OnLost.KILL, Supervisor.usualGrace(ttl), Optional.empty(), Optional.empty(), false);
+        }
+    }
+
+    /**
+     * How a run ends that does not start its command.
+     *
+     * @param isQuiet whether it prints nothing
+     */
+    record Refusal(int exitCode, boolean isQuiet) {
+        private int report(Supplier<String> why) {
+            if (!isQuiet) {
+                Printer.note("holdfast: " + why.get());
+            }
+            return exitCode;
+        }
+    }
+
+    LockedRun(LockRequest request, List<String> command, Rules rules) {
         this.request = request;
         this.command = command;
-        this.onLost = onLost;
-        this.grace = grace;
+        this.rules = rules;
     }
 
     /** {@return the request for the lock, after a check of the names in it} */
@@ -68,11 +99,18 @@ final class LockedRun {
     /**
      * Runs the command.
      *
-     * @param conflictExitCode the exit code if the lock is not obtained
-     * @param isQuiet whether to print nothing in that case
+     * @param ifLocked applies if the lock is not obtained
+     * @param ifPeriodTaken applies if another run has this period
      * @return the exit code of this process
      */
-    int run(ClientOptions cluster, int conflictExitCode, boolean isQuiet) throws InterruptedException {
+    int run(ClientOptions cluster, Refusal ifLocked, Refusal ifPeriodTaken) throws InterruptedException {
+        Optional<StandbyRenewal> standby = StandbyRenewal.ofThisProcess();
+        if (standby.isPresent()) {
+            try (HoldfastClient client = cluster.client()) {
+                standby.get().run(client, request.name(), request.ttl());
+                return ExitCode.LOST.code();
+            }
+        }
         Optional<Executables.Problem> problem = Executables.problem(command.get(0));
         if (problem.isPresent()) {
             Printer.note("holdfast: " + problem.get().message());
@@ -82,21 +120,24 @@ final class LockedRun {
                 Supervisor supervisor = Supervisor.prepare(request.name(), this::tell)) {
             CommandSignals signals = new CommandSignals(supervisor);
             WaitingLine waiting = new WaitingLine(request.name());
-            Acquisition acquisition;
+            Optional<Acquisition> acquisition;
             try {
-                acquisition = signals.interrupting(() -> client.acquire(request, waiting::show));
+                acquisition = signals.interrupting(() -> rules.period().isPresent()
+                        ? rules.period().get().acquire(client, request, waiting)
+                        : Optional.of(client.acquire(request, waiting::show)));
             } catch (InterruptedException e) {
                 tell("stopped waiting");
                 return signals.exitCode();
             }
-            return switch (acquisition) {
+            if (acquisition.isEmpty()) {
+                return ifPeriodTaken.report(
+                        () -> InvisibleCharacters.showName(request.name()) + ": another run has this period");
+            }
+            return switch (acquisition.get()) {
                 case Acquisition.Granted it -> run(client, it.grant(), supervisor);
                 case Acquisition.NotGranted no -> {
-                    if (!isQuiet) {
-                        Printer.note("holdfast: not obtained: "
-                                + LockText.whyNotGranted(request.name(), waiting.withHolder(client, no)));
-                    }
-                    yield conflictExitCode;
+                    Acquisition.NotGranted known = ifLocked.isQuiet() ? no : waiting.withHolder(client, no);
+                    yield ifLocked.report(() -> "not obtained: " + LockText.whyNotGranted(request.name(), known));
                 }
             };
         } catch (IOException e) {
@@ -106,24 +147,49 @@ final class LockedRun {
 
     private int run(HoldfastClient client, Grant grant, Supervisor supervisor)
             throws InterruptedException, IOException {
-        Supervisor.Outcome outcome;
+        Optional<String> failure = Optional.empty();
         KeepAlive renewing = client.keepAlive(grant, new Listener(supervisor));
         try {
-            outcome = supervisor.run(
-                    new GrantLease(grant), new Supervisor.Order(command, environment(grant), onLost, grace));
+            Supervisor.Outcome outcome = supervisor.run(
+                    new GrantLease(grant),
+                    new Supervisor.Order(command, environment(grant), rules.onLost(), rules.grace(), rules.maxTime()));
+            int exitCode = exitCode(outcome);
+            if (exitCode != 0) {
+                failure = Optional.of("run failed with exit code " + exitCode);
+            } else if (rules.period().isPresent()) {
+                recordSuccess(client, rules.period().get());
+            }
+            return exitCode;
         } finally {
             renewing.close();
-            release(client, grant);
+            release(client, grant, failure.filter(it -> rules.recordsFailure()));
         }
-        return outcome.lost().isPresent() ? ExitCode.LOST.code() : outcome.exitCode();
+    }
+
+    private static int exitCode(Supervisor.Outcome outcome) {
+        if (outcome.lost().isPresent()) {
+            return ExitCode.LOST.code();
+        }
+        return outcome.isOverTime() ? ExitCode.OVER_TIME.code() : outcome.exitCode();
+    }
+
+    private void recordSuccess(HoldfastClient client, OncePerPeriod period) throws InterruptedException {
+        try {
+            period.succeeded(client, request);
+        } catch (HoldfastException e) {
+            tell("the success of the command was not recorded, so another host may repeat it: " + e.getMessage());
+        }
+    }
+
+    private static String ownerId(Grant grant) {
+        return grant.owner() instanceof Owner.OneShot it ? it.id() : "";
     }
 
     private static Map<String, String> environment(Grant grant) {
-        String owner = grant.owner() instanceof Owner.OneShot it ? it.id() : "";
         Map<String, String> environment = new HashMap<>(Map.of(
                 "HOLDFAST_NAME", grant.name(),
                 "HOLDFAST_TOKEN", Long.toString(grant.token()),
-                "HOLDFAST_OWNER", owner));
+                "HOLDFAST_OWNER", ownerId(grant)));
         // The launcher sets LC_ALL so that this JVM reads UTF-8. The command gets the user's value; an empty one
         // removes LC_ALL.
         Optional.ofNullable(System.getProperty("holdfast.locale"))
@@ -132,13 +198,16 @@ final class LockedRun {
     }
 
     /** Releases the lock, but does not wait long: the lease of a lock that is not released expires. */
-    private void release(HoldfastClient client, Grant grant) throws InterruptedException {
+    private void release(HoldfastClient client, Grant grant, Optional<String> failure) throws InterruptedException {
         if (grant.remaining().isZero()) {
             return;
         }
         Thread releasing = new Thread(
                 () -> {
                     try {
+                        if (failure.isPresent()) {
+                            recordFailure(client, grant, failure.get());
+                        }
                         var unused = client.release(grant);
                     } catch (HoldfastException e) {
                         tell("not released: " + e.getMessage());
@@ -153,6 +222,14 @@ final class LockedRun {
         if (releasing.isAlive()) {
             tell("the release was not confirmed; the lease expires in " + Durations.text(grant.remaining()));
             releasing.interrupt();
+        }
+    }
+
+    private static void recordFailure(HoldfastClient client, Grant grant, String failure) throws InterruptedException {
+        try {
+            var unused = client.holds().proclaim(grant.name(), grant.owner(), OptionalLong.of(grant.token()), failure);
+        } catch (HoldfastException e) {
+            return; // a full store or an old cluster must not prevent the release
         }
     }
 
@@ -175,6 +252,11 @@ final class LockedRun {
         @Override
         public Optional<String> revocation() {
             return grant.notice().map(LockText::revocation);
+        }
+
+        @Override
+        public Optional<String> forStandby() {
+            return StandbyRenewal.describe(grant.token(), ownerId(grant));
         }
     }
 

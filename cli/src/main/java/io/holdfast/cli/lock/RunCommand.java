@@ -7,11 +7,16 @@ import io.holdfast.cli.options.NameConverter;
 import io.holdfast.cli.options.TermsOptions;
 import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.cli.output.Durations;
+import io.holdfast.cli.output.ExitCode;
 import io.holdfast.cli.output.Printer;
 import io.holdfast.cli.process.Supervisor;
 import io.holdfast.client.LockRequest;
+import io.holdfast.client.Mode;
 import java.time.Duration;
+import java.time.ZoneId;
+import java.time.ZonedDateTime;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -25,20 +30,20 @@ import picocli.CommandLine.Parameters;
         description = "Runs a command while it holds a lock.",
         footer = {
             "",
-            "Options of 'run' come before CMD; all later words belong to CMD.",
-            "CMD inherits environment, open files, limits and terminal, and gets the signals of this process. It also"
-                    + " sees $HOLDFAST_NAME, $HOLDFAST_TOKEN and $HOLDFAST_OWNER. Processes that CMD leaves behind are"
-                    + " stopped before the lock is released; setsid prevents that.",
-            "Exit code: that of CMD (128 + n after signal n, 126 or 127 if it cannot be started), -E if the lock was"
-                    + " not obtained, 2 bad input, 3 no leader, 4 the lease was lost and CMD was stopped, 70 internal"
-                    + " error.",
+            "All words from CMD on belong to CMD. It inherits environment, files, terminal and signals, and sees"
+                    + " $HOLDFAST_NAME, $HOLDFAST_TOKEN and $HOLDFAST_OWNER. Processes that it leaves behind are"
+                    + " stopped; setsid prevents that.",
+            "Exit code: that of CMD (128 + n after signal n, 126 or 127 if it cannot start), -E not obtained, 0 another"
+                    + " run has this period, 2 bad input, 3 no leader, 4 lease lost, 70 internal error, 124 --max-time"
+                    + " is over.",
             "",
             "Examples:",
-            "  holdfast run nightly-report ./report.sh",
-            "  holdfast run backup -E 75 pg_dump -h db -f backup.sql shop",
+            "  holdfast run nightly-report --once-per 1d --max-time 2h ./report.sh",
             "  holdfast run backup -E 0 sh -c 'pg_dump db > db-$HOLDFAST_TOKEN.sql'"
         })
 public final class RunCommand implements Callable<Integer> {
+    private static final Duration LONGEST_MAX_TIME = Duration.ofDays(400);
+
     @Mixin
     private ClientOptions cluster = new ClientOptions();
 
@@ -66,10 +71,9 @@ public final class RunCommand implements Callable<Integer> {
     @Option(
             names = "--wait",
             paramLabel = "DURATION",
-            defaultValue = "0",
             converter = Durations.WaitConverter.class,
             description = "Wait in the queue: 0, a time, or forever (default: 0).")
-    private Duration wait = Duration.ZERO;
+    private @Nullable Duration wait;
 
     @Option(
             names = "--owner",
@@ -89,15 +93,31 @@ public final class RunCommand implements Callable<Integer> {
             names = "--grace",
             paramLabel = "DURATION",
             converter = Durations.Converter.class,
-            description = "From SIGTERM to SIGKILL if the lease is lost.")
+            description = "From SIGTERM to SIGKILL when CMD is stopped.")
     private @Nullable Duration grace;
+
+    @Option(
+            names = "--max-time",
+            paramLabel = "DURATION",
+            converter = Durations.Converter.class,
+            description = "Stop CMD after this time (default: no limit).")
+    private @Nullable Duration maxTime;
+
+    @Option(
+            names = "--once-per",
+            paramLabel = "DURATION",
+            converter = Durations.Converter.class,
+            description = "Run on only one host in each period, 1s to 31d.")
+    private @Nullable Duration period;
+
+    @Option(names = "--repeat-failed", description = "With --once-per: wait, and run CMD if that host fails.")
+    private boolean repeatsFailed;
 
     @Option(
             names = {"-E", "--conflict-exit-code"},
             paramLabel = "CODE",
-            defaultValue = "1",
             description = "Exit code if the lock is not obtained (default: 1).")
-    private int conflictExitCode = 1;
+    private @Nullable Integer conflictExitCode;
 
     @Option(
             names = {"-q", "--quiet"},
@@ -106,7 +126,7 @@ public final class RunCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws InterruptedException {
-        if (conflictExitCode < 0 || conflictExitCode > 255) {
+        if (conflictExitCode != null && (conflictExitCode < 0 || conflictExitCode > 255)) {
             throw CommandFailure.usage("-E", "-E is " + conflictExitCode + "; it must be 0 to 255");
         }
         Duration longest = Supervisor.longestGrace(lease.ttl());
@@ -116,12 +136,40 @@ public final class RunCommand implements Callable<Integer> {
                     "--grace is " + Durations.text(grace) + "; it must be 0 to a third of the TTL, "
                             + Durations.text(longest));
         }
-        LockRequest request =
-                LockedRun.request(name, owner, lease).withMaxWait(wait).withTerms(terms.terms());
+        if (maxTime != null && (maxTime.toSeconds() > LONGEST_MAX_TIME.toSeconds() || !maxTime.isPositive())) {
+            throw CommandFailure.usage(
+                    "max-time", "--max-time is " + Durations.text(maxTime) + "; it must be more than 0, up to 400d");
+        }
+        Duration usualWait = repeatsFailed ? LockRequest.FOREVER : Duration.ZERO;
+        LockRequest request = LockedRun.request(name, owner, lease)
+                .withMaxWait(wait == null ? usualWait : wait)
+                .withTerms(terms.terms());
+        LockedRun.Rules rules = new LockedRun.Rules(
+                onLost,
+                grace == null ? Supervisor.usualGrace(lease.ttl()) : grace,
+                Optional.ofNullable(maxTime),
+                oncePerPeriod(request),
+                request.terms().value().isEmpty());
+        return new LockedRun(request, command, rules).run(cluster, refusal(ExitCode.NO), refusal(ExitCode.YES));
+    }
+
+    private Optional<OncePerPeriod> oncePerPeriod(LockRequest request) {
+        if (period == null && repeatsFailed) {
+            throw CommandFailure.usage("repeat-failed", "--repeat-failed needs --once-per");
+        }
+        if (repeatsFailed && !(request.terms().mode() instanceof Mode.Exclusive)) {
+            throw CommandFailure.usage(
+                    "repeat-failed", "--repeat-failed needs an exclusive lock; leave out --shared and --permits");
+        }
+        return Optional.ofNullable(period)
+                .map(length -> new OncePerPeriod(
+                        JobPeriod.at(ZonedDateTime.now(ZoneId.systemDefault()), length), name, repeatsFailed));
+    }
+
+    private LockedRun.Refusal refusal(ExitCode usual) {
+        int code = conflictExitCode == null ? usual.code() : conflictExitCode;
         // With exit code 0, another machine may run the command. Cron sends a mail for any output, so there must be
         // none.
-        boolean isSilent = isQuiet || (conflictExitCode == 0 && !Printer.isWatched());
-        return new LockedRun(request, command, onLost, grace == null ? Supervisor.usualGrace(lease.ttl()) : grace)
-                .run(cluster, conflictExitCode, isSilent);
+        return new LockedRun.Refusal(code, isQuiet || (code == 0 && !Printer.isWatched()));
     }
 }

@@ -15,7 +15,10 @@ public enum ExitCode {
     /** The client is not allowed to do this. */
     DENIED(5),
     /** The software has a bug; the message asks for a report. */
-    INTERNAL(70);
+    INTERNAL(70),
+
+    /** A command was stopped at its time limit. The program {@code timeout} has the same code for that. */
+    OVER_TIME(124);
 
     private final int code;
 

@@ -24,7 +24,10 @@ public final class CommandSignals {
                 interrupt(name);
             }
         });
-        ParentShell.current().ifPresent(shell -> shell.onDeath(this::parentDied));
+        ParentShell.current().ifPresent(shell -> {
+            shell.onDeath(this::parentDied);
+            shell.onSignal(supervisor::signalled);
+        });
     }
 
     /** Does work on this thread, which a signal that stops a process interrupts. */

@@ -9,6 +9,7 @@ import io.holdfast.cli.process.Supervisor.Outcome;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +27,9 @@ final class CommandWatch implements AutoCloseable {
 
     private static final long ORPHAN_GRACE_NANOS = 5_000_000_000L;
 
+    /** Programs that run their command as another user. */
+    private static final Set<String> USER_SWITCHES = Set.of("sudo", "su", "doas", "pkexec");
+
     private final Job job;
     private final Supervisor.Lease lease;
     private final Supervisor.Order order;
@@ -33,6 +37,7 @@ final class CommandWatch implements AutoCloseable {
     private final WardenStart wardens;
     private final Consumer<String> messages;
 
+    private final long overTimeAt;
     private Warden warden;
     private Phase phase = Phase.RUNNING;
     private StopTimes times;
@@ -42,6 +47,8 @@ final class CommandWatch implements AutoCloseable {
     // Whether the command may use the grace period of a revocation to stop. The lease is still renewed meanwhile.
     private boolean isInGracePeriod;
     private boolean hasNotice;
+    private boolean isOverTime;
+    private boolean hasSurvivors;
 
     private enum Phase {
         RUNNING,
@@ -72,29 +79,64 @@ final class CommandWatch implements AutoCloseable {
         this.wardens = wardens;
         this.messages = messages;
         this.times = timesNow();
+        this.overTimeAt = order.maxTime().map(it -> clock.now() + it.toNanos()).orElse(Long.MAX_VALUE);
         instructWarden();
     }
 
+    /** Returns when no process of the command is left. */
     Outcome awaitEnd(BlockingQueue<Event> events) throws InterruptedException, IOException {
-        while (true) {
-            Event event = events.poll(Math.min(CHECK_NANOS, nextAct() - clock.now()), NANOSECONDS);
-            if (event instanceof Event.Ended ended) {
-                return ended(ended.exitCode());
-            }
-            if (event instanceof Event.Signalled signal) {
-                warden.signal(signal.name());
-            }
-            if (event instanceof Event.Orphaned && order.onLost() == OnLost.KILL) {
-                lose("the holdfast process was killed", Math.min(clock.now() + ORPHAN_GRACE_NANOS, times.killAt()));
-            }
-            if (event instanceof Event.Lost gone) {
-                lose(gone.reason(), Math.min(clock.now() + GONE_GRACE_NANOS, times.killAt()));
-            }
-            actOnTime();
-            if (!warden.isAlive()) {
-                replaceWarden();
-            }
+        Event event;
+        do {
+            event = handleNext(events);
+        } while (!(event instanceof Event.Ended));
+        Warden.Swept swept = sweep(
+                lost == null && !isOverTime ? LEFTOVER_GRACE : Duration.ofNanos(Math.max(0, killAt - clock.now())));
+        if (lost != null || isOverTime) {
+            job.killTree();
         }
+        if (swept.survivors() > 0) {
+            awaitSurvivors(events);
+        } else if (lost == null && !isOverTime && swept.found() > 0) {
+            messages.accept("stopped processes that the command had left running: " + swept.found());
+        }
+        warden.dismiss();
+        return new Outcome(((Event.Ended) event).exitCode(), Optional.ofNullable(lost), isOverTime);
+    }
+
+    /** Waits for an event or for the time to act, and handles it. The end of the command is left to the caller. */
+    private @Nullable Event handleNext(BlockingQueue<Event> events) throws InterruptedException, IOException {
+        Event event = events.poll(Math.min(CHECK_NANOS, nextAct() - clock.now()), NANOSECONDS);
+        if (event instanceof Event.Ended) {
+            return event;
+        }
+        if (event instanceof Event.Signalled signal) {
+            warden.signal(signal.name());
+        }
+        if (event instanceof Event.Orphaned && order.onLost() == OnLost.KILL) {
+            lose("the holdfast process was killed", Math.min(clock.now() + ORPHAN_GRACE_NANOS, times.killAt()));
+        }
+        if (event instanceof Event.Lost gone) {
+            lose(gone.reason(), Math.min(clock.now() + GONE_GRACE_NANOS, times.killAt()));
+        }
+        actOnTime();
+        if (!warden.isAlive()) {
+            replaceWarden();
+        }
+        return event;
+    }
+
+    /** Keeps the lock for the processes that cannot be stopped. The warden has named them. */
+    private void awaitSurvivors(BlockingQueue<Event> events) throws InterruptedException, IOException {
+        hasSurvivors = true;
+        boolean hasReportedExpiry = false;
+        do {
+            if (!hasReportedExpiry && clock.now() >= timesNow().deadline()) {
+                hasReportedExpiry = true;
+                messages.accept("processes of the command still run, and another client may get the lock now");
+            }
+            var unused = handleNext(events);
+        } while (sweep(Duration.ZERO).survivors() > 0);
+        messages.accept("the last process of the command has ended");
     }
 
     /**
@@ -106,6 +148,11 @@ final class CommandWatch implements AutoCloseable {
             warden.ignoreLease();
         } else {
             warden.lease(times);
+        }
+        lease.forStandby().ifPresent(warden::allowStandby);
+        String program = order.command().getFirst();
+        if (USER_SWITCHES.contains(program.substring(program.lastIndexOf('/') + 1))) {
+            warden.expectOtherUser();
         }
         if (job.leadsSession()) {
             warden.guard(job.pid());
@@ -123,33 +170,42 @@ final class CommandWatch implements AutoCloseable {
 
     private long nextAct() {
         return switch (phase) {
-            case RUNNING -> times.termAt();
+            case RUNNING -> Math.min(times.termAt(), overTimeAt);
+            case CONTINUING -> overTimeAt;
             case TERMINATING -> killAt;
-            case CONTINUING, KILLED -> Long.MAX_VALUE;
+            case KILLED -> Long.MAX_VALUE;
         };
     }
 
     private void actOnTime() {
-        if (phase == Phase.RUNNING || isInGracePeriod) {
-            StopTimes now = timesNow();
+        StopTimes now = timesNow();
+        if (phase == Phase.RUNNING) {
             // After the times, which a notice changes, and before the warden gets them.
             lease.revocation().ifPresent(this::revoking);
-            if (!now.equals(times)) {
-                times = now;
-                if (order.onLost() == OnLost.KILL) {
-                    warden.lease(times);
-                }
+        }
+        if (!now.equals(times)) {
+            times = now;
+            if (order.onLost() == OnLost.KILL) {
+                warden.lease(times);
             }
-            if (isInGracePeriod) {
-                killAt = times.killAt();
-            } else if (clock.now() >= times.termAt()) {
-                lose(lease.revocation().orElse("its lease could not be renewed in time"), times.killAt());
-            }
+        }
+        if (isInGracePeriod) {
+            killAt = times.killAt();
+        } else if (phase == Phase.RUNNING && clock.now() >= times.termAt()) {
+            lose(lease.revocation().orElse("its lease could not be renewed in time"), times.killAt());
+        }
+        if ((phase == Phase.RUNNING || phase == Phase.CONTINUING) && clock.now() >= overTimeAt) {
+            isOverTime = true;
+            terminate(clock.now() + order.grace().toNanos());
+            messages.accept("--max-time of " + Durations.text(order.maxTime().orElseThrow()) + " is over" + stopping());
         }
         if (phase == Phase.TERMINATING && clock.now() >= killAt) {
             phase = Phase.KILLED;
             warden.kill();
-            job.killTree();
+            // After its end, the pid of the command can belong to another process.
+            if (!hasSurvivors) {
+                job.killTree();
+            }
         }
     }
 
@@ -164,17 +220,23 @@ final class CommandWatch implements AutoCloseable {
             messages.accept(reason + "; the lock ends in " + left + ", and the command continues");
             return;
         }
-        terminate(reason, times.killAt());
+        lost = reason;
+        terminate(times.killAt());
         isInGracePeriod = true;
-        messages.accept(reason + "; the command is stopped, and has at most " + left + " to end");
+        messages.accept(reason + stopping() + ", which has at most " + left + " to end");
     }
 
-    private void terminate(String reason, long deadline) {
+    private void terminate(long deadline) {
         phase = Phase.TERMINATING;
-        lost = reason;
         killAt = deadline;
-        job.findDescendants();
+        if (!hasSurvivors) {
+            job.findDescendants();
+        }
         warden.terminate();
+    }
+
+    private String stopping() {
+        return hasSurvivors ? "; waiting for the command" : "; stopping the command";
     }
 
     private void lose(String reason, long deadline) {
@@ -190,28 +252,22 @@ final class CommandWatch implements AutoCloseable {
             messages.accept("lock lost: " + reason + "; the command continues without it");
             return;
         }
-        terminate(reason, deadline);
-        messages.accept("lock lost: " + reason + "; the command is stopped");
+        lost = reason;
+        terminate(deadline);
+        messages.accept("lock lost: " + reason + stopping());
     }
 
-    private Outcome ended(int exitCode) throws InterruptedException, IOException {
-        Duration grace = lost == null ? LEFTOVER_GRACE : Duration.ofNanos(Math.max(0, killAt - clock.now()));
-        Optional<Integer> swept = warden.sweep(grace);
+    private Warden.Swept sweep(Duration grace) throws InterruptedException, IOException {
+        Optional<Warden.Swept> swept = warden.sweep(grace);
         if (swept.isEmpty()) {
             replaceWarden();
             swept = warden.sweep(grace);
         }
         if (lost == null && warden.hasExpired()) {
             lost = "its lease was not renewed in time, because this process was frozen or very slow";
-            messages.accept("lock lost: " + lost + "; the command was stopped");
+            messages.accept("lock lost: " + lost);
         }
-        if (lost != null) {
-            job.killTree();
-        } else if (swept.orElse(0) > 0) {
-            messages.accept("stopped processes that the command had left running: " + swept.get());
-        }
-        warden.dismiss();
-        return new Outcome(exitCode, Optional.ofNullable(lost));
+        return swept.orElseThrow(() -> new IOException("the warden process does not answer"));
     }
 
     private void replaceWarden() throws IOException, InterruptedException {

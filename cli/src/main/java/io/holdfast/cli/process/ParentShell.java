@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +36,8 @@ public final class ParentShell {
 
     // Read by that thread.
     private volatile Runnable onDeath = () -> System.exit(Signals.exitCode("TERM"));
+
+    private volatile Consumer<String> onSignal = name -> {};
 
     private ParentShell(Path folder) throws IOException {
         orders = Files.newOutputStream(folder.resolve("orders"));
@@ -61,6 +64,11 @@ public final class ParentShell {
         onDeath = action;
     }
 
+    /** Sets who gets the signals that the shell receives while the command runs, such as TERM. */
+    void onSignal(Consumer<String> receiver) {
+        onSignal = receiver;
+    }
+
     /** Sets the exit code that the shell returns to its caller after the end of this JVM. */
     public void exit(int code) {
         try {
@@ -71,12 +79,13 @@ public final class ParentShell {
     }
 
     /** Starts a command, which must be the last words of the command line of this JVM. It waits at the start pipe. */
-    Job start(List<String> command, Map<String, String> environment, Path startPipe)
+    Job start(List<String> command, Map<String, String> environment, Warden warden)
             throws IOException, InterruptedException {
         for (String name : List.of("NAME", "TOKEN", "OWNER")) {
             order(name.toLowerCase(Locale.ROOT) + " " + environment.getOrDefault("HOLDFAST_" + name, ""));
         }
-        order("start " + command.size() + " " + startPipe);
+        order("pids " + ProcessHandle.current().pid() + " " + warden.pid());
+        order("start " + command.size() + " " + warden.startPipe());
         String[] child = answers.take().split(" ", -1);
         if (!child[0].equals("child")) {
             throw new IOException("the parent process was killed");
@@ -106,7 +115,11 @@ public final class ParentShell {
     private void readAnswers(Path pipe) {
         try (BufferedReader reader = Files.newBufferedReader(pipe, UTF_8)) {
             for (String line = reader.readLine(); line != null; line = reader.readLine()) {
-                answers.add(line);
+                if (line.startsWith("signal ")) {
+                    onSignal.accept(line.substring(7));
+                } else {
+                    answers.add(line);
+                }
             }
         } catch (IOException e) {
             answers.add(DIED);

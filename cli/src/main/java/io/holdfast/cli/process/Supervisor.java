@@ -42,6 +42,11 @@ public final class Supervisor implements AutoCloseable {
         default Optional<String> revocation() {
             return Optional.empty();
         }
+
+        /** {@return the {@linkplain StandbyRenewal#describe description} of the hold, if a standby can renew it} */
+        default Optional<String> forStandby() {
+            return Optional.empty();
+        }
     }
 
     /**
@@ -50,13 +55,24 @@ public final class Supervisor implements AutoCloseable {
      * @param command the program and its arguments
      * @param environment variables to add; an empty value removes a variable
      * @param onLost what to do when the lease is lost
-     * @param grace the time between SIGTERM and SIGKILL when the lease is lost
+     * @param grace the time between SIGTERM and SIGKILL
+     * @param maxTime after which the command is stopped
      */
-    public record Order(List<String> command, Map<String, String> environment, OnLost onLost, Duration grace) {
+    public record Order(
+            List<String> command,
+            Map<String, String> environment,
+            OnLost onLost,
+            Duration grace,
+            Optional<Duration> maxTime) {
         /** Copies the collections. */
         public Order {
             command = List.copyOf(command);
             environment = Map.copyOf(environment);
+        }
+
+        /** Creates an order without a time limit. */
+        public Order(List<String> command, Map<String, String> environment, OnLost onLost, Duration grace) {
+            this(command, environment, onLost, grace, Optional.empty());
         }
     }
 
@@ -65,8 +81,14 @@ public final class Supervisor implements AutoCloseable {
      *
      * @param exitCode its exit code; 128 + n if signal n stopped it
      * @param lost why the lease was lost, if the command was stopped for that reason
+     * @param isOverTime whether it was stopped because of its time limit
      */
-    public record Outcome(int exitCode, Optional<String> lost) {}
+    public record Outcome(int exitCode, Optional<String> lost, boolean isOverTime) {
+        /** Creates the outcome of a command that has not reached a time limit. */
+        public Outcome(int exitCode, Optional<String> lost) {
+            this(exitCode, lost, false);
+        }
+    }
 
     /** An event that another thread reports. */
     sealed interface Event {
@@ -116,7 +138,8 @@ public final class Supervisor implements AutoCloseable {
     }
 
     /**
-     * Runs a command until it ends or its lease is lost. Then stops the processes that it has left in its session.
+     * Runs a command until it ends or its lease is lost. Then stops the processes that it has left, and waits for those
+     * that cannot be stopped.
      *
      * @param lease the lease, which is held now
      * @param order what to run
@@ -136,7 +159,7 @@ public final class Supervisor implements AutoCloseable {
         warden.awaitReady();
         Optional<ParentShell> parent = ParentShell.current();
         Job job = parent.isPresent()
-                ? parent.get().start(order.command(), order.environment(), warden.startPipe())
+                ? parent.get().start(order.command(), order.environment(), warden)
                 : Job.start(order.command(), order.environment(), warden.startPipe());
         job.onEnd(code -> events.add(new Event.Ended(code)));
         try (CommandWatch watch =

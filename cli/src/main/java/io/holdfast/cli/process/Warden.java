@@ -18,8 +18,8 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A second process that stops a command and its whole session if this process dies or is frozen. It also sends signals
- * to process groups, which Java cannot do. The head of {@code warden.sh} describes the protocol.
+ * A second process that stops all processes of a command if this process dies or is frozen. It also sends signals to
+ * process groups, which Java cannot do. The head of {@code warden.sh} describes the protocol.
  *
  * <p>Used by one thread. If the warden was killed, orders have no effect; {@link #isAlive} tells.
  */
@@ -34,6 +34,14 @@ final class Warden implements AutoCloseable {
     // Filled by the thread that reads the output of the warden; END is the last.
     private final BlockingQueue<String> answers = new LinkedBlockingQueue<>();
     private boolean expired;
+
+    /**
+     * The result of a sweep.
+     *
+     * @param found the number of processes before it
+     * @param survivors the number of those that could not be stopped
+     */
+    record Swept(int found, int survivors) {}
 
     private Warden(Process process, Path startPipe) {
         this.process = process;
@@ -88,6 +96,10 @@ final class Warden implements AutoCloseable {
         return startPipe;
     }
 
+    long pid() {
+        return process.pid();
+    }
+
     boolean isAlive() {
         return process.isAlive();
     }
@@ -110,6 +122,16 @@ final class Warden implements AutoCloseable {
         order("lease " + BootClock.hundredths(times.wardenTermAt()) + " " + BootClock.hundredths(times.wardenKillAt()));
     }
 
+    /** Lets the warden start a {@link StandbyRenewal} of this hold. */
+    void allowStandby(String hold) {
+        order("standby " + hold);
+    }
+
+    /** Makes the warden warn that it cannot stop the command, unless it runs as root. */
+    void expectOtherUser() {
+        order("other-user");
+    }
+
     void ignoreLease() {
         order("ignore-lease");
     }
@@ -127,14 +149,17 @@ final class Warden implements AutoCloseable {
     }
 
     /**
-     * Stops all processes that are left in the session, and waits for their end.
+     * Stops all processes that are left of the command, and waits for the end of those that it can stop.
      *
      * @param grace the time between SIGTERM and SIGKILL
-     * @return the number of processes; empty if the warden was killed
+     * @return empty if the warden was killed
      */
-    Optional<Integer> sweep(Duration grace) throws InterruptedException {
+    Optional<Swept> sweep(Duration grace) throws InterruptedException {
         order("sweep " + grace.toMillis() / 10);
-        return await("swept", grace.plus(START_TIMEOUT)).map(answer -> Integer.parseInt(answer.substring(6)));
+        return await("swept", grace.plus(START_TIMEOUT)).map(answer -> {
+            String[] words = answer.split(" ", -1);
+            return new Swept(Integer.parseInt(words[1]), Integer.parseInt(words[2]));
+        });
     }
 
     /**

@@ -9,17 +9,19 @@
 #
 # Java writes to the pipe FOLDER/orders, one order a line:
 #   name NAME, token TOKEN, owner OWNER    the values of the HOLDFAST_ variables of the command
+#   pids JAVA WARDEN     the pids of these two processes
 #   start COUNT PIPE     start the last COUNT words; the command begins once it can read a line from PIPE
 #   exit CODE            the exit code of this process
 # and reads from FOLDER/answers:
 #   child PID session    the command leads a session of its own
 #   child PID terminal   it stays in this session, because it may need the terminal
+#   signal NAME          this process has received a signal for the command
 #   ended CODE           the command has ended
 # When `answers` ends, Java knows that this process has died.
 set -u
 
 supervise() {
-  folder=$1 child='' how='' result=''
+  folder=$1 child='' how='' result='' java='' warden='' start_pipe=''
   shift
   mkfifo -m 600 "$folder/orders" "$folder/answers" || exit 70
   find_free_descriptor 20
@@ -48,9 +50,14 @@ supervise() {
       'name '*) lock_name=${order#name } ;;
       'token '*) lock_token=${order#token } ;;
       'owner '*) lock_owner=${order#owner } ;;
+      'pids '*)
+        order=${order#pids }
+        java=${order% *} warden=${order#* }
+        ;;
       'start '*)
         order=${order#start }
-        run_command "${order#* }" "${order%% *}" "$@"
+        start_pipe=${order#* }
+        run_command "${order%% *}" "$@"
         ;;
       'exit '*) result=${order#exit } ;;
       'gone '*) break ;;
@@ -61,7 +68,8 @@ supervise() {
   if [ -n "$result" ]; then
     code=$result
   elif [ -n "$child" ]; then
-    code=4 # Java was killed: the lease is lost, and the command was ended
+    code=4 # Java was killed, so the lease is lost. The warden deletes its pipe when all processes have ended.
+    while [ -p "$start_pipe" ] && kill -0 "$warden"; do sleep 0.1; done
   elif [ "$code" = 1 ]; then
     code=70 # the JVM did not start; 1 would mean that the lock is taken
   fi
@@ -89,7 +97,7 @@ keep_lease() {
   echo "gone $?" >&"$orders"
 }
 
-# run_command PIPE COUNT WORD…: starts the last COUNT words, and waits for their end.
+# run_command COUNT WORD…: starts the last COUNT words, and waits for their end.
 run_command() {
   how=session
   ! { true </dev/tty; } 2>/dev/null || how=terminal
@@ -115,8 +123,7 @@ run_command() {
 }
 
 become_command() {
-  start_pipe=$1
-  shift $(($# - $2))
+  shift $(($# - $1))
   case $1 in *=*) set -- nice -n 0 "$@" ;; esac # else `env` would take it for a variable
   set -- "HOLDFAST_NAME=$lock_name" "HOLDFAST_TOKEN=$lock_token" "HOLDFAST_OWNER=$lock_owner" "$@"
   while IFS= read -r -d '' variable; do set -- "$variable" "$@"; done <&"$environment"
@@ -139,11 +146,23 @@ pass_on() {
   if [ -z "$child" ]; then
     [ "$1" != QUIT ] || set -- INT # Java would only print its threads
     kill -s "$1" -- "-$keeper" 2>/dev/null
+  elif [ "$how" = terminal ] && is_from_terminal "$1"; then
+    return
+  elif is_for_warden "$1"; then
+    echo "signal $1" >&"$answers"
   elif [ "$how" = session ]; then
     kill -s "$1" -- "-$child"
-  elif ! is_from_terminal "$1"; then
+  else
     kill -s "$1" "$child"
   fi
+}
+
+# A signal that ends su goes through Java to the warden, which first looks for the processes that su has started. That
+# needs a Java process that is neither dead nor frozen.
+is_for_warden() {
+  case $1 in TERM | INT | HUP | QUIT) ;; *) return 1 ;; esac
+  IFS= read -r stat <"/proc/$java/stat" || return 1
+  case ${stat##*) } in [RSD]*) ;; *) return 1 ;; esac
 }
 
 # A terminal sends these signals to its whole foreground process group, so the command has received them already.

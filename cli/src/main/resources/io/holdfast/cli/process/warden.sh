@@ -1,27 +1,38 @@
 # shellcheck shell=bash disable=SC2013,SC2086 # lists of pids and orders are split into words
-# The warden of `holdfast run`: stops all processes of the command if the holdfast process dies, or is frozen until the
-# lease has expired. It runs in a session of its own, starts no process while it waits, and ends when its input ends.
+# The warden of `holdfast run`: knows the processes of the command, and stops them if the holdfast process dies, or is
+# frozen until the lease has expired. It runs in a session of its own, and ends when its input ends.
 #
 #   bash warden.sh PIPE LOCK       (started by Warden.java; only bash can watch the clock, any other sh does the rest)
+#
+# The processes of the command are those in its session, and in each session that a launcher such as su starts for one
+# of them. Any other new session is a daemon. Only the living launcher tells the two apart, so the warden searches
+# at intervals, and before each signal.
 #
 # Input, one order a line (times are hundredths of a second since boot, as in /proc/uptime):
 #   child PID          the command's session; the command starts when the warden has read this
 #   child PID MARK     a command that shares a session with others. MARK is a variable, with its value, that only processes
 #                      of the command have in their environment: that and their parents tell which they are
+#   other-user         the command is a program that changes the user
 #   lease TERM KILL    the times at which to send SIGTERM and SIGKILL, unless a later order changes them
+#   standby HOLD       allows a standby (StandbyRenewal.java), which gets HOLD
 #   ignore-lease       ignore the lease: stop nothing because of the clock, or because the input has ended
 #   signal NAME        send it to the process group of the command, or to the command alone if it shares a session
-#   terminate          SIGTERM to all of the session
-#   kill               SIGKILL to all of the session
-#   sweep N            stop what is left of the session: SIGTERM, after N hundredths SIGKILL; answer "swept COUNT"
+#   terminate          SIGTERM to all processes
+#   kill               SIGKILL to all processes
+#   sweep N            stop what is left: SIGTERM, after N hundredths SIGKILL; answer "swept FOUND SURVIVORS"
 #   done               nothing is left to watch: end
-# Output: "ready"; "expired" when it stops the command because of the clock; "swept COUNT".
+# Output: "ready"; "expired" when it stops the command because of the clock; "swept FOUND SURVIVORS".
 
 trap '' HUP INT QUIT TERM TSTP TTIN TTOU USR1 USR2 PIPE
+java_folder=$PWD
 cd /
 exec 4>&2
 start_pipe=$1 lock=$2
-child='' mark='' session='' term_at='' kill_at='' termed='' told='' strays='' obeys_lease=yes partial=''
+child='' mark='' shared_session='' sessions=' ' members='' strays='' foreign='' searched=0
+term_at='' kill_at='' obeys_lease=yes termed='' killed='' partial=''
+told_expiry='' told_risk='' told_survivors=''
+follow_at=0 follow_pause=5 last_pid='' idle_searches=0
+hold='' standby=''
 
 # Sets $now. Empty where there is no boot clock.
 look_at_clock() {
@@ -40,64 +51,85 @@ nap() {
   fi
 }
 
-# Checks one process: sets $kin to member (in the process group of the command), stray (only in its session) or nothing.
-# A zombie counts as ended.
+# Sets $name (in parentheses), $parent, $group and $session of a process. Fails if it has ended or is a zombie.
 look_at() {
-  kin=''
-  { read -r line <"/proc/$1/stat"; } 2>/dev/null || return
-  line=${line##*') '} # state parent group session …
-  case $line in Z* | X*) return ;; esac
-  line=${line#* }
-  line=${line#* }
-  case $line in
-    "$child "*) kin=member ;;
-    *" $child "*)
-      line=${line#* }
-      [ "${line%% *}" != "$child" ] || kin=stray
-      ;;
+  read -r rest name state parent group session rest <"/proc/$1/stat" || return
+  case $state$parent$group$session$rest in *')'*) # the name contains spaces
+    rest="$state $parent $group $session $rest"
+    set -- ${rest##*') '}
+    state=$1 parent=$2 group=$3 session=$4
+    ;;
   esac
+  case $state in Z | X) return 1 ;; esac
 }
 
-# Sets $parent, and $in_session to the session of a live process.
-look_at_parent() {
-  parent='' in_session=''
-  { read -r line <"/proc/$1/stat"; } 2>/dev/null || return
-  line=${line##*') '} # state parent group session …
-  case $line in Z* | X*) return ;; esac
-  line=${line#* }
-  parent=${line%% *}
-  line=${line#* }
-  line=${line#* }
-  in_session=${line%% *}
-}
-
-# Sets $members to all live processes that a command in a shared session has started there: its descendants, and the
-# processes with its mark, whose parents may have ended.
-find_marked_members() {
-  tree=" $child " known='' members=''
-  for pid in $(grep -lszxF -- "$mark" /proc/[0-9]*/environ); do
-    pid=${pid#/proc/}
-    tree="$tree${pid%/environ} "
+# Sets $table to a word PID:PARENT:SESSION for each process, $launchers, and $in_group to the process group of the command.
+read_processes() {
+  table='' launchers=' ' in_group=' ' searched=0
+  for pid in /proc/[0-9]*; do
+    pid=${pid#/proc/} searched=$((searched + 1))
+    look_at "$pid" || continue
+    [ "$session" != 0 ] || [ "$shared_session" = 0 ] || continue # threads of the kernel
+    table="$table $pid:$parent:$session"
+    [ "$group" != "$child" ] || in_group="$in_group$pid "
+    case $name in '(su)' | '(runuser)' | '(sudo)' | '(script)') launchers="$launchers$pid " ;; esac
   done
-  until [ "$known" = "$tree" ]; do
-    known=$tree members=''
-    for pid in /proc/[0-9]*; do
-      pid=${pid#/proc/}
-      look_at_parent "$pid"
-      [ "$in_session" = "$session" ] || continue
-      case $tree in
-        *" $pid "*) members="$members $pid" ;;
-        *" $parent "*) members="$members $pid" tree="$tree$pid " ;;
+}
+
+# Whether $pid, with its $parent and $session, belongs to the command. $found has the members that are known already.
+is_member() {
+  case $sessions in *" $session "*) return ;; esac
+  if [ "$session" = "$shared_session" ]; then
+    case $known in *" $pid "*) return ;; esac
+    case $found in *" $parent "*) return ;; esac
+  elif [ "$session" = "$pid" ]; then
+    case $launchers in *" $parent "*)
+      case $found in *" $parent "*)
+        sessions="$sessions$session "
+        return
+        ;;
       esac
+      ;;
+    esac
+  fi
+  return 1
+}
+
+# find_in_proc [PID…]: the PIDs are further members in a shared session.
+find_in_proc() {
+  known=" $members $* " found=' ' before='' used=' ' strays=''
+  read_processes
+  until [ "$before" = "$found" ]; do
+    before=$found
+    for process in $table; do
+      pid=${process%%:*} session=${process##*:} parent=${process#*:}
+      parent=${parent%:*}
+      is_member || continue
+      case $found in *" $pid "*) continue ;; esac
+      found="$found$pid "
+      case $in_group in *" $pid "*) [ -z "$mark" ] || strays="$strays $pid" ;; *) strays="$strays $pid" ;; esac
+      case $used in *" $session "*) ;; *) [ "$session" = "$shared_session" ] || used="$used$session " ;; esac
     done
   done
-  [ -n "$members" ]
-} 2>/dev/null
+  members=${found% }
+  # An empty session is forgotten, because its id can be used again. That of the command may not have begun yet, and the
+  # search misses the child of a process that has just ended.
+  for session in $sessions; do
+    case $used in *" $session "*) ;; *) ! kill -s 0 -- "-$session" || used="$used$session " ;; esac
+  done
+  ! has_group || [ ! -e "/proc/$child" ] || used="$used$child "
+  sessions=$used
+}
 
-# The same where there is no /proc, as on macOS.
+# Whether the id of the command still names its own process group.
+has_group() {
+  case $sessions in *" $child "*) [ -z "$mark" ] ;; *) return 1 ;; esac
+}
+
+# Finds the members in a shared session where there is no /proc, as on macOS.
 find_descendants() {
   tree=" $child " known='' members=''
-  ! kill -s 0 "$child" || members=$child
+  ! kill -s 0 "$child" || members=" $child"
   until [ "$known" = "$tree" ]; do
     known=$tree
     for pair in $(ps -A -o ppid= -o pid= | while read -r parent pid; do echo "$parent:$pid"; done); do
@@ -108,63 +140,80 @@ find_descendants() {
       esac
     done
   done
-  [ -n "$members" ]
-} 2>/dev/null
+  strays=$members
+}
 
-# Sets $members to all live processes in the session of the command, and $strays to those outside its process group:
-# `timeout` and `set -m` create groups of their own.
+# Prints the processes with the mark of the command, whose parents may have ended.
+print_marked() {
+  for pid in $(grep -lszxF -- "$mark" /proc/[0-9]*/environ); do
+    pid=${pid#/proc/}
+    echo "${pid%/environ}"
+  done
+}
+
+# Sets $members to all live processes of the command, $strays to those outside its process group (`timeout` and `set -m`
+# create groups of their own), and $foreign to those that this user cannot signal. Fails if there are none.
 find_members() {
-  members='' strays=''
-  if [ -n "$mark" ] && [ -r /proc/self/stat ]; then
-    find_marked_members
+  if [ -r /proc/self/stat ]; then
+    marked=''
+    [ -z "$mark" ] || marked=$(print_marked)
+    find_in_proc $marked
   elif [ -n "$mark" ]; then
     find_descendants
-  elif [ -r /proc/self/stat ]; then
-    for pid in /proc/[0-9]*; do
-      pid=${pid#/proc/}
-      look_at "$pid"
-      [ -z "$kin" ] || members="$members $pid"
-      [ "$kin" != stray ] || strays="$strays $pid"
-    done
-  elif kill -s 0 -- "-$child" 2>/dev/null; then
-    members=$child
+  elif kill -s 0 -- "-$child"; then
+    members=" $child"
+  else
+    members=''
   fi
+  foreign=''
+  for pid in $members; do
+    kill -s 0 "$pid" || [ ! -e "/proc/$pid" ] || foreign="$foreign $pid"
+  done
   [ -n "$members" ]
-}
+} 2>/dev/null
 
 # Sends SIGTERM to the group in one call, so that no new child can escape, and then to each stray.
 terminate_all() {
   termed=yes
-  [ -n "$mark" ] || kill -s TERM -- "-$child"
   find_members || return
-  [ -z "$mark" ] || strays=$members
+  ! has_group || kill -s TERM -- "-$child"
   [ -z "$strays" ] || kill -s TERM $strays
   # A stopped process handles the signal only when it continues.
   kill -s CONT $members
+  [ -z "$foreign" ] || report_survivors 'belong to another user' $foreign
 } 2>/dev/null
 
-# Kills the known strays first, because the search for others takes time.
+# Sends SIGKILL. Fails if processes survive it.
 kill_all() {
-  if [ -z "$mark" ]; then
-    kill -s KILL -- "-$child"
-    for pid in $strays; do
-      look_at "$pid"
-      [ "$kin" != stray ] || kill -s KILL "$pid"
-    done
-  fi
-  tries=0
+  # The search takes time, and needs the launchers. So the known processes are first only frozen.
+  ! has_group || kill -s STOP -- "-$child"
+  for pid in $strays; do
+    look_at "$pid" || continue
+    case $sessions in *" $session "*) kill -s STOP "$pid" ;; esac
+  done
+  look_at_clock
+  give_up_at=$((${now:-0} + 300)) tries=300
+  [ -z "$killed" ] || tries=2
+  killed=yes
   while find_members; do
+    if [ "$members" = "$foreign" ]; then
+      report_survivors 'belong to another user' $members
+      return 1
+    fi
+    ! has_group || kill -s KILL -- "-$child"
     kill -s KILL $members
-    tries=$((tries + 1))
-    if [ $tries = 500 ]; then # they belong to another user, as with sudo, or hang in the kernel
-      say "cannot stop the processes$members"
-      return
+    tries=$((tries - 1))
+    look_at_clock
+    if [ $tries = 0 ] || [ "${now:-0}" -ge $give_up_at ]; then
+      report_survivors 'do not end after SIGKILL' $members
+      return 1
     fi
     nap 1
   done
+  return 0
 } 2>/dev/null
 
-# Sends SIGTERM, and SIGKILL at a time of the boot clock.
+# Sends SIGTERM, and SIGKILL at a time of the boot clock. Fails if processes survive that.
 end_all_by() {
   [ -n "$termed" ] || terminate_all
   while find_members; do
@@ -175,58 +224,117 @@ end_all_by() {
     fi
     nap 2
   done
+  return 0
 }
 
 say() {
   echo "holdfast: $lock: $1" >&4
 } 2>/dev/null # stderr may be closed
 
+# report_survivors WHY PID…
+report_survivors() {
+  start_standby
+  [ -z "$told_survivors" ] || return
+  told_survivors=yes why=$1 list=''
+  shift
+  for pid; do
+    ! look_at "$pid" || list="$list, $pid $name"
+  done
+  say "cannot stop processes that $why:${list#,}; keeping the lock for as long as possible while they run"
+} 2>/dev/null
+
+report_risk() {
+  [ -z "$told_risk$told_survivors" ] && [ -n "$obeys_lease" ] || return
+  told_risk=yes
+  say "warning: the command runs processes as another user, which holdfast cannot stop if the lock is lost;\
+ start holdfast as that user or as root"
+}
+
 expired() {
-  [ -z "$told" ] || return
-  told=yes
-  say 'the holdfast process did not renew the lease in time; its command is stopped'
+  [ -z "$told_expiry" ] || return
+  told_expiry=yes
+  say 'the holdfast process did not renew the lease in time; stopping its command'
   echo expired
 }
+
+# Remembers the command line of the holdfast process, with which the standby starts.
+allow_standby() {
+  [ -n "$BASH_VERSION" ] || return
+  count=0
+  while IFS= read -r -d '' word; do
+    case $word in -Dholdfast.parent=*) continue ;; esac
+    java_words[count]=$word
+    count=$((count + 1)) hold=$1
+  done <"/proc/$PPID/cmdline"
+} 2>/dev/null
+
+# Starts a second Java process that renews the lease, because the command may outlive the first one. That must happen
+# early: on a busy machine, the start can take longer than a lease.
+start_standby() {
+  [ -n "$hold" ] && [ -n "$obeys_lease" ] && [ -z "$standby" ] || return
+  (
+    cd "$java_folder" || cd /
+    HOLDFAST_STANDBY=$hold exec "${java_words[@]}"
+  ) </dev/null >/dev/null 2>&1 3>&- 4>&- &
+  standby=$!
+}
+
+stop_standby() {
+  [ -n "$standby" ] || return
+  standby=''
+  kill -s KILL %%
+  wait
+} 2>/dev/null
 
 # The holdfast process has ended, so the lease is no longer renewed: the command must end before the lease.
 orphaned() {
   [ -n "$child" ] && [ -n "$obeys_lease" ] && find_members || return
-  say 'the holdfast process died; its command is stopped'
+  say 'the holdfast process died; stopping its command'
   look_at_clock
   limit=$((${now:-0} + 500))
   [ "${kill_at:-0}" -ge "$limit" ] || limit=${kill_at:-0}
-  end_all_by "$limit"
+  end_all_by "$limit" && return
+  until kill_all; do nap 50; done
 }
 
 sweep() {
-  count=0
+  count=0 survivors=0
   if find_members; then
     for _ in $members; do count=$((count + 1)); done
     look_at_clock
     limit=$((${now:-0} + $1))
     [ -z "$kill_at" ] || [ "$kill_at" -ge "$limit" ] || limit=$kill_at
-    end_all_by "$limit"
+    end_all_by "$limit" || for _ in $members; do survivors=$((survivors + 1)); done
   fi
-  echo "swept $count"
+  echo "swept $count $survivors"
 }
+
+pass_on() {
+  find_members || return
+  has_group && kill -s "$1" -- "-$child" && return
+  case "$members " in *" $child "*) kill -s "$1" "$child" ;; *) ! has_group || kill -s "$1" "$child" ;; esac
+} 2>/dev/null
 
 obey() {
   case $1 in
     child)
       child=$2 mark=${3-}
-      look_at_parent "$child"
-      session=$in_session
+      if [ -z "$mark" ]; then
+        sessions=" $child "
+      elif look_at "$child" 2>/dev/null; then
+        shared_session=$session members=$child
+      fi
       echo go >&3
+      look_at_clock
+      follow_at=$((${now:-0} + follow_pause))
       ;;
+    other-user) [ "${EUID:-0}" = 0 ] || report_risk ;;
     lease) term_at=$2 kill_at=$3 obeys_lease=yes ;;
+    standby) allow_standby "$2" ;;
     ignore-lease) term_at='' kill_at='' obeys_lease='' ;;
-    signal)
-      target=-$child
-      [ -z "$mark" ] || target=$child
-      kill -s "$2" -- "$target" 2>/dev/null
-      ;;
+    signal) pass_on "$2" ;;
     terminate)
-      told=yes
+      told_expiry=yes
       terminate_all
       ;;
     kill) kill_all ;;
@@ -236,32 +344,66 @@ obey() {
 }
 
 leave() {
+  stop_standby
   rm -rf "${start_pipe%/*}" # first: a command that has not opened the start pipe yet must not wait at it
   exec 3>&-
   exit
 }
 
-# Stops the command if it is time, and sets $pause to the hundredths until the next check: half a second at most, in case
-# the machine was suspended.
-watch_clock() {
-  look_at_clock
-  pause=50
-  if [ -z "$child" ] || [ -z "$kill_at" ] || [ -z "$now" ]; then
+# Searches for new sessions: often after the start, later with about 1 % of a processor, and not at all while the machine
+# starts no processes.
+follow() {
+  follow_pause=$((follow_pause * 2)) longest=$((searched / 2))
+  [ "$longest" -ge 20 ] || longest=20
+  [ "$longest" -le 500 ] || longest=500
+  [ "$follow_pause" -le "$longest" ] || follow_pause=$longest
+  follow_at=$((now + follow_pause))
+  if [ -n "$killed" ]; then
+    kill_all && stop_standby
     return
   fi
+  read -r rest rest rest rest newest </proc/loadavg
+  [ "$newest" = "$last_pid" ] && [ "${newest:-0}" != 0 ] || idle_searches=0
+  [ "$idle_searches" -lt 2 ] || return
+  last_pid=$newest idle_searches=$((idle_searches + 1)) were_foreign="$foreign "
+  find_members || stop_standby
+  for pid in $foreign; do # a short use of sudo has no effect
+    case $were_foreign in *" $pid "*)
+      report_risk
+      start_standby
+      ;;
+    esac
+  done
+} 2>/dev/null
+
+# Stops the command if it is time.
+watch_lease() {
+  [ -n "$kill_at" ] || return
   if [ "$now" -ge "$kill_at" ]; then
     expired
     kill_all
     kill_at='' term_at=''
-    return
-  fi
-  if [ -z "$termed" ] && [ "$now" -ge "$term_at" ]; then
+  elif [ -z "$termed" ] && [ "$now" -ge "$term_at" ]; then
     expired
     terminate_all
   fi
+}
+
+# Does what is due, and sets $pause to the hundredths until the next check: half a second at most, in case the machine
+# was suspended.
+watch_clock() {
+  look_at_clock
+  pause=50
+  [ -n "$child" ] && [ -n "$now" ] || return
+  watch_lease
+  [ "$now" -lt "$follow_at" ] || follow
+  look_at_clock
   next=$term_at
   [ -z "$termed" ] || next=$kill_at
-  [ $((next - now)) -ge "$pause" ] || pause=$((next - now))
+  for next in $next $follow_at; do
+    [ $((next - now)) -ge "$pause" ] || pause=$((next - now))
+  done
+  [ "$pause" -ge 1 ] || pause=1
 }
 
 (umask 077 && mkfifo "$start_pipe") && exec 3<>"$start_pipe" || exit

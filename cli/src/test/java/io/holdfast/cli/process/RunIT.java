@@ -125,7 +125,7 @@ final class RunIT {
 
         assertThat(said).contains("the holder may continue until its next renewal: usually within 1.3s");
         assertThat(run.inputReader().lines().toList())
-                .anyMatch(it -> it.contains("revoked by ops: repair; the command is stopped"))
+                .anyMatch(it -> it.contains("revoked by ops: repair; stopping the command"))
                 .contains("cleaned");
         assertThat(run.waitFor()).isEqualTo(4);
     }

@@ -1,0 +1,278 @@
+package io.holdfast.cli.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.holdfast.cli.output.ExitCode;
+import io.holdfast.client.HeldLock;
+import io.holdfast.client.Holder;
+import io.holdfast.client.HoldfastClient;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Whether a job writes after the next grant, for each way to start it and each way to end its run. */
+@Isolated("measures when a command ends")
+@Tag("faults")
+@Timeout(600)
+final class JobStartsIT {
+    private static final Duration TTL = Duration.ofSeconds(10);
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
+
+    /** The work is done by a child of the script, which ignores the signals that it can ignore. */
+    private static final String JOB = """
+            #!/bin/sh
+            cd "${0%/*}"
+            sh -c 'trap "" TERM HUP; echo $$ >step.pid; while [ -e go ]; do echo >>writes; sleep 0.2; done'
+            echo finished
+            """;
+
+    @TempDir
+    private static Path folder;
+
+    private static Path launcher;
+    private static TestNodes nodes;
+
+    private final List<Run> runs = new ArrayList<>();
+    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+
+    enum Fault {
+        SIGTERM,
+        REVOCATION,
+        LOST_MAJORITY,
+        KILLED_JVM,
+        FROZEN_JVM
+    }
+
+    /** Installs the program where another user can read it. */
+    @BeforeAll
+    static void install() throws Exception {
+        assumeTrue(new ProcessBuilder("unshare", "--mount", "true").start().waitFor() == 0, "needs root");
+        Files.createDirectories(folder.resolve("bin"));
+        String copy = "cp ../holdfast $0/bin && cp -rL target/holdfast/lib $0 && chmod -R a+rX $0";
+        assertThat(new ProcessBuilder("sh", "-c", copy, folder.toString())
+                        .start()
+                        .waitFor())
+                .isZero();
+        launcher = folder.resolve("bin/holdfast");
+        nodes = new TestNodes(folder.resolve("nodes"), 3);
+    }
+
+    @AfterAll
+    static void stopNodes() {
+        if (nodes != null) {
+            nodes.close();
+        }
+    }
+
+    @AfterEach
+    void endAll() throws IOException {
+        threads.shutdownNow();
+        for (Run run : runs) {
+            run.endJob();
+            run.process.descendants().forEach(ProcessHandle::destroyForcibly);
+            run.process.destroyForcibly();
+        }
+    }
+
+    @Test
+    void after_sigterm_no_job_under_su_or_sudo_runs_beside_the_next_holder() throws Exception {
+        check(Fault.SIGTERM, EnumSet.of(JobStart.ROOT_SU, JobStart.PLAIN_SUDO));
+    }
+
+    @Test
+    void after_a_kill_of_the_jvm_no_job_under_su_or_sudo_runs_beside_the_next_holder() throws Exception {
+        check(Fault.KILLED_JVM, EnumSet.of(JobStart.ROOT_SU_LOGIN, JobStart.PLAIN_SUDO_IN_SCRIPT));
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    @Tag("extended") // CI runs the two tests above
+    void only_a_revoked_job_of_another_user_writes_after_the_next_grant(Fault fault) throws Exception {
+        check(fault, EnumSet.allOf(JobStart.class));
+    }
+
+    private void check(Fault fault, Set<JobStart> starts) throws Exception {
+        for (JobStart start : starts) {
+            runs.add(new Run(start));
+        }
+        for (Run run : runs) {
+            if (!run.start.canBeStopped()) {
+                run.awaitLog("warning: the command runs processes as another user");
+                run.awaitStandby();
+            }
+        }
+        if (fault == Fault.LOST_MAJORITY) {
+            loseMajority();
+        }
+        List<Future<Boolean>> results = new ArrayList<>();
+        for (Run run : runs) {
+            results.add(threads.submit(() -> run.writesAfterNextGrant(fault)));
+        }
+        for (int i = 0; i < runs.size(); i++) {
+            Run run = runs.get(i);
+            boolean wrote = results.get(i).get();
+            System.out.println(fault + " " + run.start + " wrote after the next grant: " + (wrote ? "yes" : "no"));
+            assertThat(wrote).as(run.log()).isEqualTo(fault == Fault.REVOCATION && !run.start.canBeStopped());
+            assertThat(run.log().contains("cannot stop processes"))
+                    .as(run.log())
+                    .isEqualTo(!run.start.canBeStopped());
+            assertThat(run.log().contains("warning: the command")).as(run.log()).isEqualTo(!run.start.canBeStopped());
+            assertThat(run.process.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS))
+                    .as(run.log())
+                    .isTrue();
+            if (fault != Fault.SIGTERM) {
+                assertThat(run.process.exitValue()).as(run.log()).isEqualTo(ExitCode.LOST.code());
+            }
+        }
+    }
+
+    /** Stops two nodes until each run has given up its lease. */
+    private void loseMajority() throws Exception {
+        nodes.stop("n1");
+        nodes.stop("n2");
+        try {
+            for (Run run : runs) {
+                run.awaitLog("lock lost");
+            }
+        } finally {
+            nodes.start("n1");
+            nodes.start("n2");
+        }
+        await().atMost(PATIENCE)
+                .ignoreExceptions()
+                .until(() -> nodes.client().get("any", false).isEmpty());
+    }
+
+    /** One {@code holdfast run}, whose job has begun to write. */
+    private final class Run {
+        private final JobStart start;
+        private final Path files;
+        private final Process process;
+        private final long token;
+        private final ProcessHandle jvm;
+
+        Run(JobStart start) throws IOException, InterruptedException {
+            this.start = start;
+            files = Files.createTempDirectory(folder, start.name());
+            Files.createFile(files.resolve("go"));
+            Path job = Files.writeString(files.resolve("job"), JOB);
+            Files.setPosixFilePermissions(files, PosixFilePermissions.fromString("rwxrwxrwx"));
+            Files.setPosixFilePermissions(job, PosixFilePermissions.fromString("rwxr-xr-x"));
+            process = start.start(launcher, nodes.endpoints(), files, TTL);
+            await().atMost(PATIENCE).until(() -> Files.exists(files.resolve("writes")) || !process.isAlive());
+            assertThat(process.isAlive()).as(log()).isTrue();
+            token = holder().orElseThrow().token();
+            jvm = jvmBelow(ProcessHandle.of(pid("run.pid")).orElseThrow(), "-Dholdfast.parent=")
+                    .orElseThrow();
+        }
+
+        private static Optional<ProcessHandle> jvmBelow(ProcessHandle ancestor, String argument) {
+            return ancestor.descendants()
+                    .filter(it -> it.info().command().orElse("").endsWith("/java"))
+                    .filter(it -> it.info().commandLine().orElse("").contains(argument))
+                    .findFirst();
+        }
+
+        /** Waits until the second JVM has a socket. On a busy machine, its start can take longer than a lease. */
+        void awaitStandby() {
+            await().atMost(PATIENCE).ignoreExceptions().until(() -> {
+                long standby = jvmBelow(jvm, "").orElseThrow().pid();
+                return new ProcessBuilder("sh", "-c", "ls -l /proc/" + standby + "/fd | grep -q socket")
+                                .start()
+                                .waitFor()
+                        == 0;
+            });
+        }
+
+        boolean writesAfterNextGrant(Fault fault) throws Exception {
+            HoldfastClient client = nodes.client();
+            Duration held = holder().map(Holder::held).orElse(Duration.ZERO);
+            switch (fault) {
+                case SIGTERM -> Proc.signal("TERM", pid("run.pid"));
+                case REVOCATION -> client.holds().revoke(lock(), token, TTL, "test", "");
+                case KILLED_JVM -> Proc.signal("KILL", jvm.pid());
+                case FROZEN_JVM -> Proc.signal("STOP", jvm.pid());
+                case LOST_MAJORITY -> {}
+            }
+            Future<Boolean> wrote = threads.submit(this::acquireAndLook);
+            // A job that cannot be stopped must keep its lock for longer than one lease. Then it ends by itself.
+            Duration kept = held.plus(TTL).plusSeconds(2);
+            await().atMost(PATIENCE)
+                    .pollInterval(Duration.ofMillis(300))
+                    .until(() -> wrote.isDone()
+                            || holder().filter(it ->
+                                            it.token() == token && it.held().compareTo(kept) > 0)
+                                    .isPresent());
+            if (!start.canBeStopped()) {
+                assertThat(process.isAlive())
+                        .as("run waits for its job; %s", log())
+                        .isTrue();
+                endJob();
+            }
+            boolean result = wrote.get();
+            if (fault == Fault.FROZEN_JVM) {
+                Proc.signal("CONT", jvm.pid());
+            }
+            return result;
+        }
+
+        private boolean acquireAndLook() throws Exception {
+            try (HeldLock next = nodes.client().tryLock(lock(), PATIENCE)) {
+                assertThat(next).as(log()).isNotNull();
+                long written = Files.size(files.resolve("writes"));
+                await().atMost(PATIENCE)
+                        .until(() -> !Proc.isAlive(pid("step.pid")) || Files.size(files.resolve("writes")) > written);
+                return Files.size(files.resolve("writes")) > written;
+            }
+        }
+
+        private Optional<Holder> holder() throws InterruptedException {
+            return nodes.client()
+                    .get(lock(), false)
+                    .flatMap(lock -> lock.holders().stream().findFirst());
+        }
+
+        private String lock() {
+            return files.getFileName().toString();
+        }
+
+        private long pid(String file) throws IOException {
+            return Long.parseLong(Files.readString(files.resolve(file)).strip());
+        }
+
+        void endJob() throws IOException {
+            Files.deleteIfExists(files.resolve("go"));
+        }
+
+        void awaitLog(String text) {
+            await().atMost(PATIENCE).untilAsserted(() -> assertThat(log()).contains(text));
+        }
+
+        String log() throws IOException {
+            return start + ": " + Files.readString(files.resolve("log"));
+        }
+    }
+}
