@@ -65,7 +65,8 @@ function summary(now, holders, past, isStale) {
     const end = hold.notice
       ? ` It is being revoked and ends in ${duration(hold.notice.remainingMs)}: ${hold.notice.reason}`
       : Number(hold.remainingMs) < 9e12 && ` The lease ends at ${time(Date.now() + Number(hold.remainingMs))} unless the holder renews it.`
-    return ['Held by ', h('b', null, h('bdi', null, ownerText(hold.owner, hold.ownerLabel, hold.origin))), ` ${since(hold)}.`, end]
+    return ['Held by ', h('b', null, h('bdi', null, ownerText(hold.owner, hold.ownerLabel, hold.origin))), ` ${since(hold)}.`, end,
+      hold.fromBackup && ' The hold is from a backup: it blocks other clients, but its token is not current.']
   }
   if (holders.length > 1) {
     const share = now.capacity ? `${number(now.permitsOut)} of ${number(now.capacity)} permits are taken by` : 'Shared by'
@@ -96,16 +97,40 @@ function holderTable(name, holders, past) {
       canRevoke && h('td', { class: 'action' }, h('button', { onclick: () => revoke(name, hold) }, 'Revoke…')))))
 }
 
+const USUAL_GRACE_SECONDS = 30
+const LONGEST_GRACE_SECONDS = 86_400
+
+/**
+ * The preset grace period, and what the operator must know to change it. A holder can renew just before the revocation, so
+ * only its whole TTL is certain to reach its deadline.
+ */
+function graceOf(hold) {
+  const ttl = Math.ceil(hold.ttlMs / 1000)
+  const protocol = hold.origin?.protocol
+  if (['etcd', 'zookeeper'].includes(protocol) || (protocol === 'redis' && ttl > LONGEST_GRACE_SECONDS)) {
+    return { seconds: USUAL_GRACE_SECONDS, hint: 'Time until the lock is taken away.' }
+  }
+  if (ttl > LONGEST_GRACE_SECONDS) {
+    return { seconds: '', hint: `The TTL is ${duration(hold.ttlMs)}, so the holder may not learn of the revocation within any grace period.` }
+  }
+  return {
+    seconds: Math.max(ttl, USUAL_GRACE_SECONDS),
+    hint: `Time for the holder to stop and release the lock itself. With less than its TTL of ${duration(hold.ttlMs)}, it may not learn of the revocation in time.`,
+  }
+}
+
 function revoke(name, hold) {
   const who = ownerText(hold.owner, hold.ownerLabel, hold.origin)
+  const { seconds, hint } = graceOf(hold)
   confirm({
     title: `Revoke the lock from ${who}?`,
     risk: `Another client can get ${visible(name)} after the grace period, while ${who} may still be working. Only a storage that checks fencing tokens refuses its late writes.`
-      + (['etcd', 'zookeeper'].includes(hold.origin?.protocol) ? ' This client may not notice the revocation. To end its session or lease too, use the command holdfast revoke --end-session.' : ''),
+      + (['etcd', 'zookeeper'].includes(hold.origin?.protocol) ? ' This client may not notice the revocation. To end its session or lease too, use the command holdfast revoke --end-session.' : '')
+      + (hold.origin?.protocol === 'redis' ? ' This client is not told before its key is gone.' : ''),
     fields: [
       field('Reason', { name: 'reason', required: true, maxlength: 512, autocomplete: 'off' }, 'The holder and the history show it.'),
       field('Your name', { name: 'by', maxlength: 256, autocomplete: 'username' }),
-      field('Grace period in seconds', { name: 'grace', type: 'number', min: 0, max: 86_400, value: 30, required: true }, 'Time for the holder to stop and release the lock itself.'),
+      field('Grace period in seconds', { name: 'grace', type: 'number', min: 0, max: LONGEST_GRACE_SECONDS, value: seconds, required: true }, hint),
     ],
     button: 'Revoke the lock',
     run: async ({ reason, by, grace }) => {

@@ -590,6 +590,9 @@ final class ConsoleIT {
         tabTo("Revoke…");
         type(Keys.ENTER);
         awaitFocus("INPUT");
+        assertThat(browser.findElement(By.name("grace")).getDomProperty("value"))
+                .as("the TTL")
+                .isEqualTo("3600");
         type("it blocks the night run", Keys.TAB, "op", Keys.TAB, Keys.chord(Keys.CONTROL, "a"), "0");
         screenshot("revoke");
         assertThat(violations()).isEmpty();

@@ -52,6 +52,9 @@ import picocli.CommandLine.Spec;
         })
 public final class RevokeCommand extends ClientCommand {
     private static final Duration LONGEST_LEASE = Duration.ofNanos(Bounds.MAX_TTL_NANOS);
+    private static final Duration USUAL_GRACE = Duration.ofSeconds(30);
+    private static final Duration LONGEST_GRACE = Duration.ofNanos(Bounds.MAX_GRACE_NANOS);
+    private static final String REDIS_LABEL = "Redis client";
     private static final String ETCD_LABEL = "etcd client";
     private static final String ZOOKEEPER_LABEL = "ZooKeeper client";
 
@@ -71,10 +74,9 @@ public final class RevokeCommand extends ClientCommand {
     @Option(
             names = "--grace",
             paramLabel = "DURATION",
-            defaultValue = "30s",
             converter = Durations.Converter.class,
-            description = "How long the holder has to stop, up to 24h (default: 30s).")
-    private Duration grace = Duration.ofSeconds(30);
+            description = "How long the holder has to stop, up to 24h (default: its TTL, at least 30s).")
+    private @Nullable Duration chosenGrace;
 
     @Option(names = "--reason", paramLabel = "TEXT", description = "Why: shown to the holder and in the history.")
     private @Nullable String reason;
@@ -103,14 +105,16 @@ public final class RevokeCommand extends ClientCommand {
             requireFeatureLevel(client);
             sessionKeys = Optional.of(client.inspect().sessionKeys(name, token));
         }
+        Optional<Holder> holder = holderOf(client, token);
         if (!isConfirmed) {
-            return show(token, client.get(name, false));
+            return show(token, holder, client);
         }
+        Duration grace = chosenGrace != null
+                ? chosenGrace
+                : holder.map(it -> defaultGrace(it).orElseThrow(() -> needsGrace(it)))
+                        .orElse(USUAL_GRACE);
+        holder.ifPresent(it -> noteNextRenewal(it, grace));
         String revoker = by == null ? LeaseOptions.userAtHost() : by;
-        // Without a grace period, the response no longer describes the holder.
-        Optional<Holder> before = grace.isZero() && client.check(name, token) instanceof TokenCheck.Current current
-                ? Optional.of(current.holder())
-                : Optional.empty();
         Revocation result = endsSession
                 ? client.holds().revokeWithSession(name, token, grace, reason, revoker)
                 : client.holds().revoke(name, token, grace, reason, revoker);
@@ -120,22 +124,56 @@ public final class RevokeCommand extends ClientCommand {
                 if (endsSession && it.holder().ownerLabel().equals(ZOOKEEPER_LABEL)) {
                     left = it.holder().remaining(); // the session ends with the grace period or its TTL
                 }
-                ExitCode shown = print(
+                yield print(
                         json(token, "REVOKING").put("holder", LockJson.holder(it.holder())),
                         InvisibleCharacters.showName(name) + " is revoked; " + LockText.name(it.holder()) + " has "
                                 + Durations.text(left) + " to stop" + sessionText());
-                noteNextRenewal(it.holder(), left);
-                yield shown;
             }
-            case Revocation.Revoked it -> {
-                ExitCode shown = print(
-                        json(token, "REVOKED"), InvisibleCharacters.showName(name) + " is revoked" + sessionText());
-                before.ifPresent(holder -> noteNextRenewal(holder, Duration.ZERO));
-                yield shown;
-            }
+            case Revocation.Revoked it ->
+                print(json(token, "REVOKED"), InvisibleCharacters.showName(name) + " is revoked" + sessionText());
 
             case Revocation.NotHeld no -> throw notHeld(token, no.holder());
         };
+    }
+
+    /** A lock lists only its first holders; a check of the token finds the others. */
+    private Optional<Holder> holderOf(HoldfastClient client, long ifToken) throws InterruptedException {
+        Optional<Holder> listed =
+                holders(client).stream().filter(it -> it.token() == ifToken).findFirst();
+        return listed.isEmpty() && client.check(name, ifToken) instanceof TokenCheck.Current current
+                ? Optional.of(current.holder())
+                : listed;
+    }
+
+    private List<Holder> holders(HoldfastClient client) throws InterruptedException {
+        return client.get(name, false).map(LockInfo::holders).orElse(List.of());
+    }
+
+    /**
+     * Returns a grace period that does not end before the deadline of the holder. That needs the whole TTL, because the
+     * holder can renew just before the revocation.
+     *
+     * @return empty if the TTL is longer than any grace period
+     */
+    static Optional<Duration> defaultGrace(Holder holder) {
+        boolean isTooLong = holder.ttl().compareTo(LONGEST_GRACE) > 0 || !holder.canExpire();
+        boolean isNeverTold = holder.ownerLabel().equals(ETCD_LABEL)
+                || holder.ownerLabel().equals(ZOOKEEPER_LABEL)
+                || (holder.ownerLabel().equals(REDIS_LABEL) && isTooLong);
+        if (isNeverTold || holder.ttl().compareTo(USUAL_GRACE) < 0) {
+            return Optional.of(USUAL_GRACE);
+        }
+        return isTooLong ? Optional.empty() : Optional.of(holder.ttl());
+    }
+
+    private static CommandFailure needsGrace(Holder holder) {
+        return CommandFailure.usage("grace", "nothing was changed; " + whyGraceIsNeeded(holder));
+    }
+
+    private static String whyGraceIsNeeded(Holder holder) {
+        return "the holder has a TTL of " + Durations.text(holder.ttl())
+                + ", and may not learn of the revocation within"
+                + " the longest grace period, 24h. Stop its process, or accept that by adding --grace";
     }
 
     /** An older leader would only answer that it does not know the method. */
@@ -167,7 +205,7 @@ public final class RevokeCommand extends ClientCommand {
     }
 
     private void noteNextRenewal(Holder holder, Duration left) {
-        boolean hasChosenGrace = spec.commandLine().getParseResult().hasMatchedOption("--grace");
+        boolean hasChosenGrace = chosenGrace != null;
         Optional<String> text =
                 endsSession ? sessionWarning(holder, left, hasChosenGrace) : warning(holder, left, hasChosenGrace);
         text.ifPresent(Printer::note);
@@ -185,6 +223,9 @@ public final class RevokeCommand extends ClientCommand {
             return Optional.of(
                     "a ZooKeeper client loses its node and keeps its session, so only a revocable Curator lock"
                             + " notices this; the fencing token stops all others. To end the session too, use --end-session");
+        }
+        if (holder.ownerLabel().equals(REDIS_LABEL) && holder.canExpire()) {
+            return Optional.of("a Redis client is not told before its key is gone; only the fencing token stops it");
         }
         return renewalWarning(holder, left, hasChosenGrace);
     }
@@ -231,17 +272,19 @@ public final class RevokeCommand extends ClientCommand {
         return arguments;
     }
 
-    private ExitCode show(long ifToken, Optional<LockInfo> lock) {
-        List<Holder> holders = lock.map(LockInfo::holders).orElse(List.of());
-        Holder holder = holders.stream()
-                .filter(it -> it.token() == ifToken)
-                .findFirst()
-                .orElseThrow(() -> notHeld(ifToken, holders.stream().findFirst()));
+    private ExitCode show(long ifToken, Optional<Holder> found, HoldfastClient client) throws InterruptedException {
+        if (found.isEmpty()) {
+            throw notHeld(ifToken, holders(client).stream().findFirst());
+        }
+        Holder holder = found.get();
         ExitCode shown = print(
                 json(ifToken, "DRY_RUN").put("holder", LockJson.holder(holder)),
                 InvisibleCharacters.showName(name) + " is locked by " + LockText.holding(holder) + sessionText());
-        Printer.note("nothing was changed; add --yes to revoke it, with a grace of " + Durations.text(grace));
-        noteNextRenewal(holder, grace);
+        Optional<Duration> grace = Optional.ofNullable(chosenGrace).or(() -> defaultGrace(holder));
+        Printer.note("nothing was changed; "
+                + grace.map(it -> "add --yes to revoke it, with a grace of " + Durations.text(it))
+                        .orElseGet(() -> whyGraceIsNeeded(holder)));
+        grace.ifPresent(it -> noteNextRenewal(holder, it));
         return shown;
     }
 
