@@ -267,6 +267,20 @@ tests:
       - <<: *firing
         exp_samples:
           - { labels: '{alertname="HoldfastLongWait", cluster="a", severity="warning"}', value: 1 }
+  - name: a job of a hangs; b has only short jobs, an old leader, a long TTL and an old etcd key
+    interval: 1m
+    input_series:
+      - { series: 'up{job="holdfast", cluster="a", instance="a1"}', values: 1x30 }
+      - { series: 'up{job="holdfast", cluster="b", instance="b1"}', values: 1x30 }
+      - { series: 'holdfast_oldest_hold_seconds{job="holdfast", cluster="a", instance="a1", protocol="holdfast", kind="renewed"}', values: 21600+60x30 }
+      - { series: 'holdfast_oldest_hold_seconds{job="holdfast", cluster="b", instance="b1", protocol="holdfast", kind="renewed"}', values: 3600+60x30 }
+      - { series: 'holdfast_oldest_hold_seconds{job="holdfast", cluster="b", instance="b1", protocol="holdfast", kind="election"}', values: 90000+60x30 }
+      - { series: 'holdfast_oldest_hold_seconds{job="holdfast", cluster="b", instance="b1", protocol="holdfast", kind="within_ttl"}', values: 90000+60x30 }
+      - { series: 'holdfast_oldest_hold_seconds{job="holdfast", cluster="b", instance="b1", protocol="etcd", kind="renewed"}', values: 90000+60x30 }
+    promql_expr_test:
+      - <<: *firing
+        exp_samples:
+          - { labels: '{alertname="HoldfastLongHold", cluster="a", severity="warning"}', value: 1 }
   - name: the last backup of a is 30 hours old; the node of b has restarted since its backup of 10 hours ago
     interval: 4m
     input_series:

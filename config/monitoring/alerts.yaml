@@ -97,6 +97,12 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations: { summary: "A client has waited 10 minutes for a lock: holdfast doctor shows a stuck holder or a deadlock" }
+      # Leaders, holds within their TTL, and the keys of other protocols are often meant to last long.
+      - alert: HoldfastLongHold
+        expr: max by (cluster) (holdfast_oldest_hold_seconds{job="holdfast", protocol="holdfast", kind="renewed"}) > 6 * 3600
+        for: 1m
+        labels: { severity: warning }
+        annotations: { summary: "A client has renewed a lock for 6 hours, and may hang: holdfast doctor shows it" }
       # A node forgets its last backup when it restarts, so Prometheus remembers it. A new cluster gets two hours.
       - alert: HoldfastBackupOld
         expr: >-

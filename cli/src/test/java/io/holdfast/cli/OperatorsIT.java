@@ -44,6 +44,49 @@ final class OperatorsIT {
     }
 
     @Test
+    void a_revocation_lasts_for_the_ttl_and_needs_a_chosen_grace_period_if_that_is_impossible() throws Exception {
+        String hour = Long.toString(token(holdfast("acquire", "grace/hour", "--ttl", "1h")));
+        String week = Long.toString(token(holdfast("acquire", "grace/week", "--ttl", "7d")));
+
+        assertThat(holdfast("revoke", "grace/hour", "--if-token", hour, "--reason", "r", "--yes")
+                        .out())
+                .containsPattern("has (1h 0m|59m \\d+s) to stop");
+        CommandLineRun refused = holdfast("revoke", "grace/week", "--if-token", week, "--reason", "r", "--yes");
+        assertThat(refused.code()).isEqualTo(2);
+        assertThat(refused.err()).contains("nothing was changed; the holder has a TTL of 7d 0h");
+        assertThat(holdfast("get", "grace/week").out()).doesNotContain("revoked");
+        for (List<String> hold : List.of(List.of("grace/hour", hour), List.of("grace/week", week))) {
+            assertThat(holdfast(
+                                    "revoke",
+                                    hold.get(0),
+                                    "--if-token",
+                                    hold.get(1),
+                                    "--reason",
+                                    "r",
+                                    "--grace",
+                                    "0",
+                                    "--yes")
+                            .code())
+                    .isZero();
+        }
+    }
+
+    @Test
+    void a_value_reaches_a_terminal_only_as_text() throws Exception {
+        long token =
+                token(holdfast("acquire", "text", "--ttl", "10m", "--value", "a\n\u001b[2Jb", "--label", "x\u202ey"));
+
+        for (List<String> command : List.of(
+                List.of("get", "text"),
+                List.of("history", "text"),
+                List.of("watch", "text", "--from", Long.toString(token / 65_536), "--count", "1"),
+                List.of("observe", "text", "--count", "1"))) {
+            assertThat(holdfast(command.toArray(String[]::new)).out())
+                    .contains("\"a\\u000a\\u001b[2Jb\"", "[x\\u202ey]");
+        }
+    }
+
+    @Test
     void members_are_listed_with_their_leader() throws Exception {
         CommandLineRun text = holdfast("cluster", "members");
         CommandLineRun json = holdfast("cluster", "members", "-o", "json");
@@ -243,7 +286,8 @@ final class OperatorsIT {
         assertThat(CommandLineRun.of(confirmed).out())
                 .startsWith("restored   n1 of cluster next, in " + folder.resolve("new") + "\nfrom       " + backup)
                 .contains("principals and access tokens that were removed after the backup work again")
-                .contains("\nholds      1 with more than an hour left")
+                .contains("from the backup, 1 with more than an hour left")
+                .containsPattern("\n +restored/1 +" + token(held) + " ")
                 .containsPattern("\n +long/month +" + monthLong + " +(29|30)d")
                 .endsWith("\nnext       start the node\n");
         assertThat(CommandLineRun.of(confirmed)).satisfies(it -> {
@@ -259,7 +303,14 @@ final class OperatorsIT {
             assertThat(CommandLineRun.of("get", "restored/1", "--endpoints", at, "--timeout", "60s")
                             .out())
                     .contains("locked by A")
-                    .contains(", token " + token(held) + ")");
+                    .contains(", token " + token(held) + ", from a backup)");
+            CommandLineRun check =
+                    CommandLineRun.of("check", "restored/1", Long.toString(token(held)), "--endpoints", at);
+            assertThat(check.code()).isEqualTo(1);
+            assertThat(check.out()).startsWith("STALE  the hold is from a backup");
+            assertThat(CommandLineRun.of("why", "restored/1", "-o", "json", "--endpoints", at)
+                            .out())
+                    .contains("\"fromBackup\":true");
             last = token(CommandLineRun.of("acquire", "restored/2", "--endpoints", at, "--timeout", "60s"));
             assertThat(last).isGreaterThan(lost + (1L << 49));
             clusterId = clusterId(at);

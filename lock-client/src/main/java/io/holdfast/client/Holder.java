@@ -21,6 +21,8 @@ import java.util.Optional;
  * @param ownerDescription describes the holder for people: the label; or, if a Java program has set none, its user,
  *     host, process id and name
  * @param origin the connection that requested the lock; only in a {@link LockInfo}
+ * @param isFromBackup whether the lock was granted before the cluster was restored from a backup. Such a hold keeps
+ *     others out, but its token is not current
  */
 public record Holder(
         String name,
@@ -35,7 +37,56 @@ public record Holder(
         Terms terms,
         Optional<Notice> notice,
         String ownerDescription,
-        Optional<Origin> origin) {
+        Optional<Origin> origin,
+        boolean isFromBackup) {
+
+    /**
+     * Creates a value for a hold that is not from a backup.
+     *
+     * @param name see the record
+     * @param owner see the record
+     * @param isSession see the record
+     * @param ownerLabel see the record
+     * @param token see the record
+     * @param logIndex see the record
+     * @param ttl see the record
+     * @param held see the record
+     * @param remaining see the record
+     * @param terms see the record
+     * @param notice see the record
+     * @param ownerDescription see the record
+     * @param origin see the record
+     */
+    public Holder(
+            String name,
+            String owner,
+            boolean isSession,
+            String ownerLabel,
+            long token,
+            long logIndex,
+            Duration ttl,
+            Duration held,
+            Duration remaining,
+            Terms terms,
+            Optional<Notice> notice,
+            String ownerDescription,
+            Optional<Origin> origin) {
+        this(
+                name,
+                owner,
+                isSession,
+                ownerLabel,
+                token,
+                logIndex,
+                ttl,
+                held,
+                remaining,
+                terms,
+                notice,
+                ownerDescription,
+                origin,
+                false);
+    }
     /**
      * Creates a value without an origin.
      *

@@ -10,7 +10,7 @@ public sealed interface TokenCheck {
     record Current(Holder holder) implements TokenCheck {}
 
     /**
-     * Other clients hold the lock.
+     * Other clients hold the lock, or the hold with this token is {@linkplain Holder#isFromBackup from a backup}.
      *
      * @param newestToken the greatest token of the present holders
      */

@@ -42,6 +42,12 @@ final class Hold implements SnapshotRecord, Holders {
     @Nullable
     HoldSet set;
 
+    /**
+     * Whether the lock was granted before the last restore from a backup. It may have had other holders since, so the
+     * hold only keeps others out.
+     */
+    boolean isFromBackup;
+
     private int countedBytes;
 
     Hold(
@@ -194,6 +200,7 @@ final class Hold implements SnapshotRecord, Holders {
                 Math.max(0, clockNanos - grantedAtNanos),
                 lease.remainingNanos(clockNanos),
                 terms,
-                Optional.ofNullable(notice).map(it -> it.view(clockNanos)));
+                Optional.ofNullable(notice).map(it -> it.view(clockNanos)),
+                isFromBackup);
     }
 }

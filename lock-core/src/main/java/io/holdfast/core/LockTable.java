@@ -23,6 +23,7 @@ import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.Position;
 import io.holdfast.core.model.SessionId;
+import io.holdfast.core.view.HoldAge;
 import io.holdfast.core.view.HoldOrigin;
 import io.holdfast.core.view.LimitView;
 import io.holdfast.core.view.LockView;
@@ -42,6 +43,7 @@ import java.util.OptionalLong;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -434,7 +436,8 @@ public final class LockTable {
     }
 
     /**
-     * Checks whether a fencing token is still valid. The token of an expired hold is not.
+     * Checks whether a fencing token is still valid. The token of an expired hold is not, nor that of a hold from a
+     * backup.
      *
      * @param name the lock
      * @param token the token
@@ -447,7 +450,7 @@ public final class LockTable {
             return new TokenStatus.Free();
         }
         Hold hold = lock.holders.of(token);
-        return hold != null && !hold.isExpired(viewNanos())
+        return hold != null && !hold.isExpired(viewNanos()) && !hold.isFromBackup
                 ? new TokenStatus.Current(hold.view(viewNanos()))
                 : new TokenStatus.Stale(newest.token());
     }
@@ -511,16 +514,42 @@ public final class LockTable {
      * @return the last name; empty if there are no more locks
      */
     public Optional<LockName> visitLocks(Optional<LockName> after, int maxLocks, LockVisitor visitor) {
+        return visit(after, maxLocks, lock -> {
+            Hold oldest = lock.holders.first();
+            visitor.visit(lock.name, lock.queue.size(), oldest == null ? -1 : heldNanos(oldest));
+        });
+    }
+
+    /**
+     * Visits the oldest hold of each lock, in the order of the names.
+     *
+     * @param after as in {@link #visitLocks}
+     * @param maxLocks as in {@link #visitLocks}
+     * @param visitor receives the ages
+     * @return the last name; empty if there are no more locks
+     */
+    public Optional<LockName> visitHoldAges(Optional<LockName> after, int maxLocks, Consumer<HoldAge> visitor) {
+        return visit(after, maxLocks, lock -> {
+            Hold oldest = lock.holders.first();
+            if (oldest != null) {
+                long held = heldNanos(oldest);
+                HoldAge.Kind kind = HoldAge.Kind.of(oldest.terms, held, oldest.lease.shownTtlNanos());
+                visitor.accept(new HoldAge(oldest.lease.keyspace(), kind, held));
+            }
+        });
+    }
+
+    private long heldNanos(Hold hold) {
+        return Math.max(0, viewNanos() - hold.grantedAtNanos);
+    }
+
+    private Optional<LockName> visit(Optional<LockName> after, int maxLocks, Consumer<Lock> visitor) {
         Collection<Lock> remaining = after.map(name -> state.locks.sorted().tailMap(name, false))
                 .orElse(state.locks.sorted())
                 .values();
         int visited = 0;
         for (Lock lock : remaining) {
-            Hold oldest = lock.holders.first();
-            visitor.visit(
-                    lock.name,
-                    lock.queue.size(),
-                    oldest == null ? -1 : Math.max(0, viewNanos() - oldest.grantedAtNanos));
+            visitor.accept(lock);
             if (++visited == maxLocks) {
                 return Optional.of(lock.name);
             }

@@ -113,6 +113,7 @@ final class StateRestorer {
         Hold sibling = it.setRequests().isEmpty() ? null : sets.get(it.token());
         LeaseState lease = sibling == null ? lease(it.owner()) : sibling.lease;
         Hold hold = new Hold(lock, lease, it.token(), it.logIndex(), it.grantedAtNanos(), it.requests(), it.terms());
+        hold.isFromBackup = it.token().value() <= store.restores().lastToken();
         if (sibling != null) {
             addToSet(hold, it, sibling);
         } else if (it.owner() instanceof OwnerImage.OfKey key) {

@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.view.HoldView;
+import io.holdfast.core.view.TokenStatus;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -40,6 +43,20 @@ class BackupHoldsTest {
 
         store.pass(TTL);
         assertThat(fresh.tries("job").holds()).isTrue();
+    }
+
+    @Test
+    void the_token_of_a_hold_from_a_backup_is_not_current_but_a_later_one_is() {
+        long old = store.tries("job", "A", TTL).token();
+        store = store.fromBackup();
+        long fresh = store.tries("other", "A", TTL).token();
+        store = store.restored();
+
+        assertThat(store.check("job", old)).isEqualTo(new TokenStatus.Stale(new FencingToken(old)));
+        assertThat(store.table.lock(new LockName("job"), 0).orElseThrow().holders())
+                .singleElement()
+                .matches(HoldView::isFromBackup);
+        assertThat(store.check("other", fresh)).isInstanceOf(TokenStatus.Current.class);
     }
 
     @Test

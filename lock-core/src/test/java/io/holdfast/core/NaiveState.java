@@ -529,7 +529,8 @@ abstract class NaiveState {
                 Math.max(0, it.lease.deadline - clock),
                 it.terms,
                 Optional.ofNullable(it.revocation)
-                        .map(one -> new RevocationNoticeView(Math.max(0, one.until - clock), one.reason, one.by)));
+                        .map(one -> new RevocationNoticeView(Math.max(0, one.until - clock), one.reason, one.by)),
+                false);
     }
 
     WaiterView waiterView(NaiveClaim it) {

@@ -9,6 +9,7 @@ import io.holdfast.cli.output.JsonObject;
 import io.holdfast.cli.output.Printer;
 import io.holdfast.cli.output.TextTable;
 import io.holdfast.client.BackupInfo;
+import io.holdfast.protocol.InvisibleCharacters;
 import io.holdfast.server.backup.BackupHolds;
 import io.holdfast.server.backup.BackupManifest;
 import io.holdfast.server.backup.BackupReader;
@@ -208,7 +209,7 @@ final class BackupFiles {
                 + "\ncluster id " + restored.clusterId()
                 + warning(restored).map(it -> "\nwarning    " + it).orElse("")
                 + "\naccess     " + ACCESS_WARNING
-                + text(restored.longHolds())
+                + text(restored.holds())
                 + "\nnext       "
                 + (others.isEmpty()
                         ? "start the node"
@@ -217,17 +218,23 @@ final class BackupFiles {
     }
 
     private static String text(BackupHolds holds) {
-        if (holds.count() == 0) {
+        if (holds.total() == 0) {
             return "";
         }
-        List<List<String>> rows = holds.first().stream()
-                .map(it -> List.of(it.name(), Long.toString(it.token()), Durations.text(it.remaining()), it.label()))
+        List<List<String>> rows = holds.longest().stream()
+                .map(it -> List.of(
+                        InvisibleCharacters.showName(it.name()),
+                        Long.toString(it.token()),
+                        Durations.text(it.remaining()),
+                        InvisibleCharacters.escape(it.label())))
                 .toList();
-        int more = holds.count() - rows.size();
+        int more = holds.total() - rows.size();
         String table = TextTable.of(List.of("LOCK", "TOKEN", "REMAINING", "HOLDER"), rows)
                 + (more == 0 ? "" : "\nand " + more + " more, which 'holdfast list' shows");
-        return "\nholds      " + holds.count() + " with more than an hour left; after the start, revoke those that"
-                + " their clients no longer use\n" + table.indent(11).stripTrailing();
+        return "\nholds      " + holds.total() + " from the backup, " + holds.count()
+                + " with more than an hour left. They block other"
+                + " clients, but their tokens are not current; after the start, revoke those that must not block\n"
+                + table.indent(11).stripTrailing();
     }
 
     private static JsonObject json(BackupHolds.Listed hold) {
@@ -262,12 +269,16 @@ final class BackupFiles {
                 .put("epoch", restored.epoch())
                 .put("warning", warning(restored).orElse(""))
                 .put("accessWarning", ACCESS_WARNING)
-                .put("longHoldCount", restored.longHolds().count())
+                .put("holdCount", restored.holds().total())
                 .put(
-                        "longHolds",
-                        restored.longHolds().first().stream()
+                        "holds",
+                        restored.holds().longest().stream()
                                 .map(BackupFiles::json)
                                 .toList())
+                .put("longHoldCount", restored.holds().count())
+                .put(
+                        "longHolds",
+                        restored.holds().first().stream().map(BackupFiles::json).toList())
                 .put("digest", facts.digest());
     }
 }

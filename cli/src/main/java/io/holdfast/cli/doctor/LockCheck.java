@@ -17,13 +17,17 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
-/** Finds a deadlock, or else the locks that are held longest while others wait for them. */
+/** Finds a deadlock, or else the locks that others wait for, that may hang, or that are from a backup. */
 final class LockCheck {
     private static final int SHOWN = 3;
 
     /** Each lock that is checked costs a request. */
     private static final int MAX_CHECKED = 100;
+
+    private static final Duration LONG_HOLD = Duration.ofHours(1);
+    private static final Set<String> OTHER_PROTOCOLS = Set.of("Redis client", "etcd client", "ZooKeeper client");
 
     private final HoldfastClient client;
     private final String options;
@@ -50,7 +54,10 @@ final class LockCheck {
             }
             blocked.sort(
                     Comparator.comparing((LockInfo lock) -> oldest(lock).held()).reversed());
-            return finding(blocked, names.size(), graph.isCut() || names.size() > MAX_CHECKED);
+            return withOldHolds(
+                    finding(blocked, names.size(), graph.isCut() || names.size() > MAX_CHECKED),
+                    longestHeld(),
+                    options);
         } catch (HoldfastException e) {
             return Finding.unknown("locks", "they could not be read: " + e.getMessage());
         }
@@ -64,7 +71,7 @@ final class LockCheck {
         List<String> next = new ArrayList<>();
         for (LockInfo lock : blocked.subList(0, Math.min(SHOWN, blocked.size()))) {
             messages.add(describe(lock));
-            next.add(get(lock.name()));
+            next.add(get(lock.name(), options));
         }
         if (locks > messages.size() || isCut) {
             messages.add("clients wait for " + locks + (isCut ? " or more" : "") + (locks == 1 ? " lock" : " locks")
@@ -72,6 +79,42 @@ final class LockCheck {
             next.add(ShellWords.program() + " waits" + options);
         }
         return new Finding("locks", Finding.State.NOTE, messages, next);
+    }
+
+    private List<LockInfo> longestHeld() throws InterruptedException {
+        try {
+            return client.inspect().longestHeld(MAX_CHECKED);
+        } catch (HoldfastException e) {
+            return List.of(); // the node has just listed the waits, so it has an older version
+        }
+    }
+
+    /** Adds the oldest holds that are suspect even if no client waits, as behind a hung cron job. */
+    static Finding withOldHolds(Finding waits, List<LockInfo> oldestFirst, String options) {
+        List<Holder> suspects = oldestFirst.stream()
+                .filter(lock -> !lock.holders().isEmpty() && !waits.next().contains(get(lock.name(), options)))
+                .map(LockCheck::oldest)
+                .filter(holder -> holder.isFromBackup() || mayHang(holder))
+                .limit(SHOWN)
+                .toList();
+        if (suspects.isEmpty()) {
+            return waits;
+        }
+        List<String> messages = new ArrayList<>(waits.state() == Finding.State.OK ? List.of() : waits.messages());
+        List<String> next = new ArrayList<>(waits.next());
+        for (Holder holder : suspects) {
+            messages.add(InvisibleCharacters.showName(holder.name()) + " is locked by " + LockText.holding(holder));
+            next.add(get(holder.name(), options));
+        }
+        return new Finding("locks", Finding.State.NOTE, messages, next);
+    }
+
+    /** Leaders, holds within their TTL, and the keys of other protocols are often meant to last long. */
+    private static boolean mayHang(Holder holder) {
+        return holder.held().compareTo(LONG_HOLD) > 0
+                && holder.held().compareTo(holder.ttl()) > 0
+                && holder.terms().value().isEmpty()
+                && !OTHER_PROTOCOLS.contains(holder.ownerLabel());
     }
 
     private static Holder oldest(LockInfo lock) {
@@ -98,11 +141,14 @@ final class LockCheck {
                 "locks",
                 cycle.isProbable() ? Finding.State.NOTE : Finding.State.PROBLEM,
                 cycle.lines(),
-                cycle.edges().stream().map(edge -> get(edge.name())).distinct().toList());
+                cycle.edges().stream()
+                        .map(edge -> get(edge.name(), options))
+                        .distinct()
+                        .toList());
     }
 
     /** {@return a command that changes nothing: only a person can tell whether a holder is stuck or at work} */
-    private String get(String name) {
+    private static String get(String name, String options) {
         return ShellWords.program() + " get " + ShellWords.quoted(name) + options;
     }
 }

@@ -182,9 +182,8 @@ public final class HistoryCommand extends ClientCommand {
             text.append("\n  ambiguous: the nodes' clocks showed this time more than once, with different holders");
         }
         for (PastHold hold : known.holds()) {
-            text.append(hold.isSession() ? "\n  held by session " : "\n  held by owner ")
-                    .append(hold.owner());
-            text.append(hold.ownerDescription().isEmpty() ? "" : " [" + hold.ownerDescription() + "]");
+            text.append("\n  held by ")
+                    .append(LockText.namedParty(hold.owner(), hold.ownerDescription(), hold.isSession()));
             text.append(", token ").append(hold.token());
             text.append(LockText.from(hold.origin(), hold.ownerDescription()));
             text.append("\n    acquired ").append(EventText.time(hold.acquiredAt()));

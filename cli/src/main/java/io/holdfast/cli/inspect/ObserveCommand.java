@@ -5,6 +5,7 @@ import io.holdfast.cli.options.NameConverter;
 import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.cli.output.ExitCode;
 import io.holdfast.cli.output.JsonObject;
+import io.holdfast.cli.output.LockText;
 import io.holdfast.cli.output.Printer;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.Leader;
@@ -63,9 +64,8 @@ public final class ObserveCommand extends ClientCommand {
 
     private String text(Optional<Leader> leader) {
         return InvisibleCharacters.showName(name) + ": "
-                + leader.map(it -> (it.value().isEmpty() ? "(no value)" : it.value())
-                                + (it.isSession() ? "  session " : "  owner ") + it.owner()
-                                + (it.ownerDescription().isEmpty() ? "" : " [" + it.ownerDescription() + "]")
+                + leader.map(it -> (it.value().isEmpty() ? "(no value)" : LockText.quoted(it.value())) + "  "
+                                + LockText.namedParty(it.owner(), it.ownerDescription(), it.isSession())
                                 + ", token " + it.token())
                         .orElse("nobody leads");
     }

@@ -19,6 +19,7 @@ import io.holdfast.client.Wait;
 import io.holdfast.protocol.InvisibleCharacters;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -125,7 +126,10 @@ public final class WhyCommand extends ClientCommand {
         text.append(" (this owner)");
         text.append(LockText.from(wait.waiter().origin(), wait.waiter().ownerDescription()));
         if (!wait.others().isEmpty()) {
-            text.append("\n  together with ").append(String.join(", ", wait.others()));
+            text.append("\n  together with ")
+                    .append(wait.others().stream()
+                            .map(InvisibleCharacters::showName)
+                            .collect(Collectors.joining(", ")));
             text.append(", one of which may be held by another client");
         }
         return text.toString();

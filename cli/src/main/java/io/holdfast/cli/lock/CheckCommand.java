@@ -18,7 +18,7 @@ import picocli.CommandLine.Parameters;
         description = "Tells whether a fencing token is still valid.",
         footer = {
             "",
-            "CURRENT: the lock is held with this token. STALE: another client holds it, with a greater token. FREE: nobody holds it. The answer can be out of date when it arrives: a resource that can compare tokens should do so itself.",
+            "CURRENT: the lock is held with this token. STALE: it is held with another token, or the hold is from a backup. FREE: nobody holds it. The answer can be out of date when it arrives: a resource that can compare tokens should do so itself.",
             "Exit code: 0 current, 1 stale or free.",
             "",
             "Examples:",
@@ -41,9 +41,16 @@ public final class CheckCommand extends ClientCommand {
                         json.put("result", "CURRENT").put("holder", LockJson.holder(it.holder())),
                         "CURRENT  " + LockText.holding(it.holder()));
             case TokenCheck.Stale it -> {
-                print(
-                        json.put("result", "STALE").put("newestToken", it.newestToken()),
-                        "STALE  the newest token is " + it.newestToken());
+                json.put("result", "STALE").put("newestToken", it.newestToken());
+                // The token of a present hold is stale only if that hold is from a backup.
+                if (token == it.newestToken()) {
+                    print(
+                            json.put("fromBackup", true),
+                            "STALE  the hold is from a backup, and the lock may have had other holders since;"
+                                    + " release it, and acquire it again");
+                } else {
+                    print(json, "STALE  the newest token is " + it.newestToken());
+                }
                 yield ExitCode.NO;
             }
             case TokenCheck.Free it -> {

@@ -45,9 +45,8 @@ public final class EventText {
                 new StringBuilder(event.time().map(LocalTimes::text).orElse(UNKNOWN_TIME)).append("  ");
         line.append(event.logIndex()).append("  ").append(words(event.kind().name()));
         add(line, " ", InvisibleCharacters.showName(event.name()));
-        line.append(event.isSession() ? "  session " : "  owner ").append(event.owner());
-        line.append(event.ownerDescription().isEmpty() ? "" : " [" + event.ownerDescription() + "]");
-        add(line, ", from owner ", event.ownerBefore());
+        line.append("  ").append(LockText.namedParty(event.owner(), event.ownerDescription(), event.isSession()));
+        add(line, ", from owner ", InvisibleCharacters.showName(event.ownerBefore()));
         add(line, ", token ", event.token());
         add(line, ", token before ", event.tokenBefore());
         add(line, ", ", event.mode().equals("EXCLUSIVE") ? "" : words(event.mode()));
@@ -56,9 +55,9 @@ public final class EventText {
             line.append(", permits left ").append(event.permitsLeft());
         }
         add(line, ", ", words(event.left()));
-        add(line, ", value ", event.value());
-        add(line, ", by ", event.by());
-        add(line, ": ", event.reason());
+        add(line, ", value ", event.value().isEmpty() ? "" : LockText.quoted(event.value()));
+        add(line, ", by ", InvisibleCharacters.escape(event.by()));
+        add(line, ": ", InvisibleCharacters.escape(event.reason()));
         if (event.kind() == LockEvent.Kind.ACQUIRED || event.kind() == LockEvent.Kind.QUEUED) {
             event.origin()
                     .ifPresent(it -> line.append(", from ").append(LockText.origin(it, event.ownerDescription())));

@@ -45,7 +45,7 @@ public final class LockJson {
 
     /** A holder, without the name of the lock. */
     public static JsonObject holder(Holder holder) {
-        return new JsonObject()
+        JsonObject json = new JsonObject()
                 .put("token", holder.token())
                 .put("logIndex", holder.logIndex())
                 .put(holder.isSession() ? "session" : "owner", holder.owner())
@@ -62,6 +62,7 @@ public final class LockJson {
                                         .put("remainingMs", notice.remaining())
                                         .put("reason", notice.reason())
                                         .put("by", notice.by())));
+        return holder.isFromBackup() ? json.put("fromBackup", true) : json;
     }
 
     /** A waiting client. */

@@ -25,6 +25,9 @@ public final class LockText {
     private static final List<String> HEADS =
             List.of("NAME", "MODE", "TOKEN", "LOG INDEX", "HELD", "REMAINING", "WAITING", "HOLDER");
 
+    private static final String FROM_BACKUP =
+            "a hold from a backup blocks other clients until it ends, but its token is not current";
+
     private LockText() {}
 
     /** Describes a lock that this command has acquired or renewed. */
@@ -93,7 +96,7 @@ public final class LockText {
                         Durations.text(holder.held()),
                         holder.canExpire() ? Durations.text(holder.remaining()) : "no expiry",
                         waiting,
-                        name(holder)));
+                        name(holder) + (holder.isFromBackup() ? " (from a backup)" : "")));
     }
 
     /** Describes a lock with its holders and its queue. */
@@ -110,15 +113,16 @@ public final class LockText {
             text.append(", log index ").append(holder.logIndex());
             text.append(holder.terms().mode() instanceof Mode.Permits some ? ", " + mode(some) : "");
             text.append(from(holder.origin(), holder.ownerDescription()));
+            text.append(holder.isFromBackup() ? "\n    " + FROM_BACKUP : "");
             String value = holder.terms().value();
             text.append(value.isEmpty() ? "" : "\n    value " + quoted(value));
             holder.notice()
                     .ifPresent(notice -> text.append("\n  revoked")
-                            .append(notice.by().isEmpty() ? "" : " by " + notice.by())
+                            .append(notice.by().isEmpty() ? "" : " by " + InvisibleCharacters.escape(notice.by()))
                             .append(", ends in ")
                             .append(Durations.text(notice.remaining()))
                             .append(": ")
-                            .append(notice.reason()));
+                            .append(InvisibleCharacters.escape(notice.reason())));
         }
         if (lock.holderCount() > lock.holders().size()) {
             text.append("\n  … ").append(lock.holderCount()).append(" holders in all");
@@ -170,7 +174,7 @@ public final class LockText {
     public static String holding(Holder holder) {
         return name(holder) + " (held for " + Durations.text(holder.held())
                 + (holder.canExpire() ? ", expires in " + Durations.text(holder.remaining()) : ", does not expire")
-                + ", token " + holder.token() + ")";
+                + ", token " + holder.token() + (holder.isFromBackup() ? ", from a backup)" : ")");
     }
 
     /** The id and the label of a holder. */
@@ -178,10 +182,16 @@ public final class LockText {
         return party(holder.owner(), holder.ownerDescription(), holder.isSession());
     }
 
-    private static String party(String owner, String label, boolean isSession) {
+    /** The id of an owner or session, and its label. */
+    public static String party(String owner, String label, boolean isSession) {
         return (isSession ? "session " : "")
                 + InvisibleCharacters.showName(owner)
-                + (label.isEmpty() ? "" : " [" + label + "]");
+                + (label.isEmpty() ? "" : " [" + InvisibleCharacters.escape(label) + "]");
+    }
+
+    /** The same, with the word "owner" before the id of an owner. */
+    public static String namedParty(String owner, String label, boolean isSession) {
+        return (isSession ? "" : "owner ") + party(owner, label, isSession);
     }
 
     /** Which client waits for which other one. */
@@ -209,7 +219,7 @@ public final class LockText {
     }
 
     /** Text of another user in quotes, with an escape for each character that could disturb a terminal. */
-    private static String quoted(String text) {
+    public static String quoted(String text) {
         StringBuilder shown = new StringBuilder("\"");
         text.codePoints().forEach(c -> {
             boolean isPlain = Character.isLetterOrDigit(c) || (c >= ' ' && c < 0x7f);

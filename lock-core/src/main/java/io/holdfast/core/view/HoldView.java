@@ -19,6 +19,7 @@ import java.util.Optional;
  * @param remainingNanos the remaining time of the lease, in ns of lease time, ≥ 0
  * @param terms the mode, value and lock-delay of the hold
  * @param notice the revocation notice. If present, the holder should release the lock before the grace period ends
+ * @param isFromBackup whether it was granted before the last restore from a backup; then its token is not current
  */
 public record HoldView(
         LockName name,
@@ -30,4 +31,5 @@ public record HoldView(
         long heldNanos,
         long remainingNanos,
         HoldTerms terms,
-        Optional<RevocationNoticeView> notice) {}
+        Optional<RevocationNoticeView> notice,
+        boolean isFromBackup) {}

@@ -12,7 +12,7 @@ public sealed interface TokenStatus {
     record Current(HoldView hold) implements TokenStatus {}
 
     /**
-     * The lock has other holders.
+     * The lock has other holders, or the hold with this token is from a backup.
      *
      * @param newest their greatest token
      */

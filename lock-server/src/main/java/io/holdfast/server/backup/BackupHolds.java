@@ -6,18 +6,23 @@ import io.holdfast.core.view.HoldView;
 import io.holdfast.core.view.LockView;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.PriorityQueue;
+import java.util.Queue;
 
 /**
- * The holds in a backup that have more than an hour left. Their clients may have released them after the backup, so an
- * operator may have to revoke them after a restore.
+ * The holds in a backup. Their clients may have released them after the backup, so an operator may have to revoke them
+ * after a restore.
  *
- * @param count the number of these holds
- * @param first the first {@value #MAX_LISTED} of them, in the order of their names
+ * @param total the number of all holds
+ * @param longest the {@value #MAX_LISTED} holds with the most time left, in that order
+ * @param count the number of the holds with more than an hour left
+ * @param first the first {@value #MAX_LISTED} of those, in the order of their names
  */
-public record BackupHolds(int count, List<Listed> first) {
+public record BackupHolds(int total, List<Listed> longest, int count, List<Listed> first) {
     /** No holds. */
-    public static final BackupHolds NONE = new BackupHolds(0, List.of());
+    public static final BackupHolds NONE = new BackupHolds(0, List.of(), 0, List.of());
 
     private static final int MAX_LISTED = 100;
     private static final Duration LONG = Duration.ofHours(1);
@@ -33,13 +38,16 @@ public record BackupHolds(int count, List<Listed> first) {
      */
     public record Listed(String name, long token, String label, Duration remaining) {}
 
-    /** Copies the list. */
+    /** Copies the lists. */
     public BackupHolds {
+        longest = List.copyOf(longest);
         first = List.copyOf(first);
     }
 
-    /** {@return the long holds in a lock table} */
+    /** {@return the holds in a lock table} */
     public static BackupHolds of(LockTable table) {
+        int total = 0;
+        Queue<Listed> shortestFirst = new PriorityQueue<>(Comparator.comparing(Listed::remaining));
         int count = 0;
         List<Listed> first = new ArrayList<>();
         for (List<LockView> page = table.locks("", "", PAGE, 0);
@@ -48,12 +56,20 @@ public record BackupHolds(int count, List<Listed> first) {
             for (HoldView hold :
                     page.stream().flatMap(lock -> lock.holders().stream()).toList()) {
                 Duration remaining = Duration.ofNanos(hold.remainingNanos());
+                Listed listed = new Listed(hold.name().value(), hold.token().value(), holder(hold), remaining);
+                shortestFirst.add(listed);
+                if (++total > MAX_LISTED) {
+                    shortestFirst.remove();
+                }
                 if (remaining.compareTo(LONG) > 0 && ++count <= MAX_LISTED) {
-                    first.add(new Listed(hold.name().value(), hold.token().value(), holder(hold), remaining));
+                    first.add(listed);
                 }
             }
         }
-        return new BackupHolds(count, first);
+        List<Listed> longest = shortestFirst.stream()
+                .sorted(Comparator.comparing(Listed::remaining).reversed().thenComparing(Listed::name))
+                .toList();
+        return new BackupHolds(total, longest, count, first);
     }
 
     private static String holder(HoldView hold) {

@@ -1,5 +1,6 @@
 package io.holdfast.server.metrics;
 
+import io.holdfast.core.view.HoldAge;
 import io.holdfast.server.health.Health;
 import io.holdfast.server.net.ClientRegistry;
 import io.holdfast.server.routing.Cluster;
@@ -17,6 +18,7 @@ import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -128,6 +130,23 @@ public final class NodeMetrics implements AutoCloseable {
                 .description("How long the oldest waiter has waited for its lock, without candidates of elections")
                 .tag("protocol", protocol)
                 .register(registry);
+    }
+
+    /**
+     * Adds the metrics of the oldest holds of a protocol.
+     *
+     * @param protocol its name
+     * @param keyspace the id of its keyspace; empty for gRPC and HTTP
+     * @param holds finds the ages
+     */
+    public void watchHolds(String protocol, String keyspace, OldestHolds holds) {
+        for (HoldAge.Kind kind : HoldAge.Kind.values()) {
+            Gauge.builder("holdfast.oldest.hold.seconds", () -> holds.nanos(keyspace, kind) / 1e9)
+                    .description("How long the oldest hold has lasted")
+                    .tag("protocol", protocol)
+                    .tag("kind", kind.name().toLowerCase(Locale.ROOT))
+                    .register(registry);
+        }
     }
 
     /**

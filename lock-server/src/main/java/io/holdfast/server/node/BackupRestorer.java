@@ -42,7 +42,7 @@ public final class BackupRestorer {
     private final ServerConfig config;
 
     private final OptionalLong givenEpoch;
-    private BackupHolds longHolds = BackupHolds.NONE;
+    private BackupHolds holds = BackupHolds.NONE;
 
     private BackupRestorer(Path backup, ServerConfig config, OptionalLong givenEpoch) {
         this.givenEpoch = givenEpoch;
@@ -57,9 +57,9 @@ public final class BackupRestorer {
      * @param index the log index after which the new cluster continues
      * @param epoch the epoch, as a Unix time
      * @param clusterId the id of the new cluster, which must be the same on all members
-     * @param longHolds the holds that the operator may have to revoke
+     * @param holds the holds that the operator may have to revoke
      */
-    public record Restored(BackupManifest backup, long index, long epoch, String clusterId, BackupHolds longHolds) {}
+    public record Restored(BackupManifest backup, long index, long epoch, String clusterId, BackupHolds holds) {}
 
     /**
      * Restores a backup in place of the data of a stopped node, which is renamed. If this fails, the node has its old
@@ -184,7 +184,7 @@ public final class BackupRestorer {
             // Last, because a node can start from the folder after this.
             DataFolder.claim(config);
             isDone = true;
-            return new Restored(manifest, id.index(), epoch.seconds(), id.value(), longHolds);
+            return new Restored(manifest, id.index(), epoch.seconds(), id.value(), holds);
         } finally {
             if (!isDone) {
                 DataFolder.clear(config.data());
@@ -209,7 +209,7 @@ public final class BackupRestorer {
                     unpacked,
                     indexesAhead,
                     seed(manifest),
-                    table -> longHolds = BackupHolds.of(table));
+                    table -> holds = BackupHolds.of(table));
         } catch (DamagedDataException e) {
             throw noSnapshot(backup, e);
         }

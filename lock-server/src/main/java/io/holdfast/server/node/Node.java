@@ -19,6 +19,7 @@ import io.holdfast.server.health.Health;
 import io.holdfast.server.http.HttpDoor;
 import io.holdfast.server.metrics.MetricsPort;
 import io.holdfast.server.metrics.NodeMetrics;
+import io.holdfast.server.metrics.OldestHolds;
 import io.holdfast.server.metrics.StatusPages;
 import io.holdfast.server.net.ClientLimits;
 import io.holdfast.server.proposer.Proposer;
@@ -258,8 +259,13 @@ public final class Node implements AutoCloseable {
         metrics.watchWaits(
                 "holdfast",
                 () -> proposer.readStale(table -> table.longestWaitNanos("")).value());
+        OldestHolds holds = new OldestHolds(
+                (after, most, visitor) -> proposer.readStale(table -> table.visitHoldAges(after, most, visitor))
+                        .value());
+        metrics.watchHolds("holdfast", "", holds);
         for (FrontDoor protocol : config.doors()) {
             String keyspace = protocol.keyspace().id();
+            metrics.watchHolds(protocol.name(), keyspace, holds);
             metrics.watchWaits(
                     protocol.name(),
                     () -> proposer.readStale(table -> table.longestWaitNanos(keyspace))

@@ -95,6 +95,24 @@ class NodeHealthIT {
         }
     }
 
+    @Test
+    void the_metrics_tell_a_renewed_hold_from_a_leader_and_from_a_long_ttl() throws Exception {
+        String age = "holdfast_oldest_hold_seconds{kind=\"%s\",protocol=\"holdfast\"}";
+        try (Started started = start("")) {
+            started.post("/v1/lock/acquire", "{'name': 'job', 'owner': 'A', 'ttl': '1h'}");
+            await().atMost(PATIENCE).until(() -> started.metric(age.formatted("within_ttl")) > 2);
+            assertThat(started.metric(age.formatted("renewed"))).isZero();
+            assertThat(started.metric(age.formatted("election"))).isZero();
+
+            await().atMost(PATIENCE).until(() -> {
+                started.post("/v1/lock/renew", "{'name': 'job', 'ownerId': 'A', 'ttl': '3s'}");
+                return started.metric(age.formatted("renewed")) > 3;
+            });
+            started.post("/v1/lock/acquire", "{'name': 'lead', 'owner': 'A', 'ttl': '1h', 'terms': {'value': 'a'}}");
+            await().atMost(PATIENCE).until(() -> started.metric(age.formatted("election")) > 0);
+        }
+    }
+
     /** A node that is ready, with an HTTP port. */
     private record Started(Node node, HttpClient http, String site) implements AutoCloseable {
         String get(String path) throws IOException, InterruptedException {

@@ -50,7 +50,8 @@ public final class ResponseReader {
                 terms(hold.getTerms()),
                 hold.hasNotice() ? Optional.of(notice(hold.getNotice())) : Optional.empty(),
                 hold.getOwnerLabel(),
-                origin(hold.getOrigin()));
+                origin(hold.getOrigin()),
+                hold.getFromBackup());
     }
 
     private static Optional<Origin> origin(io.holdfast.v1.Origin origin) {

@@ -52,7 +52,8 @@ public final class ViewMapper {
                 .setTtlMs(millis(hold.ttlNanos()))
                 .setHeldMs(millis(hold.heldNanos()))
                 .setRemainingMs(millis(hold.remainingNanos()))
-                .setTerms(terms(hold.terms()));
+                .setTerms(terms(hold.terms()))
+                .setFromBackup(hold.isFromBackup());
         hold.notice().ifPresent(notice -> shown.setNotice(notice(notice)));
         return shown.build();
     }

@@ -52,7 +52,8 @@ class ResponseMapperTest {
             1_999_999L,
             9_998_000_001L,
             HoldTerms.PLAIN,
-            Optional.empty());
+            Optional.empty(),
+            false);
     private static final Hold SHOWN = Hold.newBuilder()
             .setName("orders/42")
             .setOwner(Requests.owner("A"))
