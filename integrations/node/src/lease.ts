@@ -10,7 +10,7 @@ import type { Caller } from "./tasks.js";
 import * as timing from "./timing.js";
 
 const CLOCK_SLACK_MS = 1000; // some systems count their uptime in seconds
-const MAX_KEPT_MS = 30_000;
+const MAX_KEPT_MS = 10_000;
 const EXPLICIT_CALL =
   "To hold a lock until a transaction ends, write `locks.withLock(name, { until: transaction }, work)`";
 
@@ -235,7 +235,7 @@ export class Lease {
     if (this.#freed || (this.#uses.size === 0 && !this.#writes?.size) || !this.isLive()) return this.#free();
     keep(this);
     if (this.isUntil) this.#limits = this.#lastingLimits;
-    else this.#keptTimer ??= setTimeout(() => this.releaseEarly("its block ended 30 s ago"), MAX_KEPT_MS).unref();
+    else this.#keptTimer ??= setTimeout(() => this.releaseEarly("its block ended 10 s ago"), MAX_KEPT_MS).unref();
     return true;
   }
 

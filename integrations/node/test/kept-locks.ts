@@ -72,20 +72,20 @@ test("a task that cannot use its kept lock releases it at once, with a warning",
   }
 });
 
-test("a kept lock is released 30 s after its last block, although nobody waits", async (context) => {
+test("a kept lock is released 10 s after its last block, although nobody waits", async (context) => {
   const id = await newCounter();
   const warnings = await warningsOf(() =>
     inTransaction(async (client) => {
       context.mock.timers.enable({ apis: ["setTimeout"] });
       await locks.withLock(id, { ttlMs }, (held) => add(client, held, id));
-      context.mock.timers.tick(20_000);
+      context.mock.timers.tick(9_000);
       await locks.withLock(id, () => context.mock.timers.tick(40_000));
-      context.mock.timers.tick(29_999);
+      context.mock.timers.tick(9_999);
       assert.ok(await other.get(id));
       context.mock.timers.tick(1);
       context.mock.timers.reset();
       assert.equal(await other.get(id), null);
     }),
   );
-  assert.match(String(warnings), /its block ended 30 s ago.*until: transaction/);
+  assert.match(String(warnings), /its block ended 10 s ago.*until: transaction/);
 });

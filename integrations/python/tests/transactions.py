@@ -370,6 +370,11 @@ class SqlAlchemy(Until, Commits):
                 second.commit()
         self.assertEqual(stored(), 2)
 
+    def test_a_call_that_names_a_second_transaction_does_not_get_the_kept_lock(self):
+        first = self.block()
+        with contextlib.closing(self.connect()) as second, mock.patch("holdfast._kept._MAX_KEPT_SECONDS", 0.5):
+            self.assertGreater(self.locks.lock("a", until=second).token, first.token)
+
     def test_another_thread_with_the_same_handle_gets_a_kept_lock_back(self):
         self.assertEqual(self.block().token, in_thread(self.block).result(20).token)
 

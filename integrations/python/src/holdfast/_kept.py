@@ -13,7 +13,7 @@ from ._timing import now
 from ._transactions import Transaction
 from ._workers import Caller, current_caller, log
 
-_MAX_KEPT_SECONDS = 30  # after the end of the block
+_MAX_KEPT_SECONDS = 10  # after the end of the block
 _FIRST_POLL, _MAX_POLL = 0.002, 0.05
 _EXPLICIT_FORM = "write `locks.lock(name, until=session)`, or commit inside the block of the lock"
 

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 
 /**
  * A lock that is held, or several locks as one. The client renews it until it is closed. Any thread may use and close
@@ -28,6 +29,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 public final class HeldLock implements AutoCloseable, FencingHold {
     final RenewedLock lock;
     private final List<Grant> grants;
+    // That of the lock, unless this is a further user, which has its own terms and listener.
+    private final KeepAlive keepAlive;
     private final TransactionLocks transactions;
     private final Closing closing;
     private final AtomicBoolean isClosed = new AtomicBoolean();
@@ -50,26 +53,28 @@ public final class HeldLock implements AutoCloseable, FencingHold {
      * @param throwsIfLost whether {@link #close} reports a loss as an exception
      */
     HeldLock(RenewedLock lock, TransactionLocks transactions, boolean throwsIfLost) {
-        this(lock, lock.grants, transactions, Closing.leaving(throwsIfLost));
+        this(lock, lock.grants, lock.keepAlive, transactions, Closing.leaving(throwsIfLost));
     }
 
-    private HeldLock(RenewedLock lock, List<Grant> grants, TransactionLocks transactions, Closing closing) {
+    private HeldLock(
+            RenewedLock lock, List<Grant> grants, KeepAlive keepAlive, TransactionLocks transactions, Closing closing) {
         this.lock = lock;
         this.grants = grants;
+        this.keepAlive = keepAlive;
         this.transactions = transactions;
         this.closing = closing;
     }
 
     /** {@return a further user of the same lock, which must be closed too} */
-    HeldLock share(boolean throwsIfLost) {
+    HeldLock share(Function<Grant, KeepAlive> renew, boolean throwsIfLost) {
+        List<Grant> own = Grant.forNextBlock(grants, grants.get(0).writes());
         lock.join();
-        return new HeldLock(
-                lock, Grant.forNextBlock(grants, grants.get(0).writes()), transactions, Closing.leaving(throwsIfLost));
+        return new HeldLock(lock, own, renew.apply(own.get(0)), transactions, Closing.leaving(throwsIfLost));
     }
 
     /** {@return an object in the place of this one, whose use of the lock has passed to a transaction} */
     HeldLock forTransaction() {
-        return new HeldLock(lock, grants, transactions, Closing.ONLY_THROWS_LOSS);
+        return new HeldLock(lock, grants, keepAlive, transactions, Closing.ONLY_THROWS_LOSS);
     }
 
     /** {@return the grant of each lock, at least one; all have the same lease and token} */
@@ -132,17 +137,18 @@ public final class HeldLock implements AutoCloseable, FencingHold {
      */
     public void progress() {
         check();
+        keepAlive.progress();
         lock.keepAlive.progress();
     }
 
     /** {@return a new future that completes when the lock is lost; see {@link KeepAlive#lostFuture}} */
     public CompletableFuture<HoldfastException.LeaseLost> lostFuture() {
-        return lock.keepAlive.lostFuture();
+        return keepAlive.lostFuture();
     }
 
     /** {@return a new future that completes when the lock is being revoked; see {@link KeepAlive#noticeFuture}} */
     public CompletableFuture<Notice> noticeFuture() {
-        return lock.keepAlive.noticeFuture();
+        return keepAlive.noticeFuture();
     }
 
     @Override
@@ -155,7 +161,7 @@ public final class HeldLock implements AutoCloseable, FencingHold {
      *
      * <p>A lock from {@link Locks#holdForTransaction} is not released here, but when its transaction ends. If a guard
      * was given another lock, and has written in a transaction of Spring that is still open, the lock ends for the
-     * application now, but the client renews it until that transaction ends, for 30 s at most. If it is a transaction
+     * application now, but the client renews it until that transaction ends, for 10 s at most. If it is a transaction
      * of plain JDBC or JPA, the client releases the lock and logs a warning.
      *
      * <p>If no node answers, the client logs a warning, and the lock becomes free when its lease expires. That is not
@@ -182,6 +188,9 @@ public final class HeldLock implements AutoCloseable, FencingHold {
     void leave(boolean throwsLoss) {
         boolean mayKeep = isHeld() && lock.users() == 1;
         grants.forEach(Grant::close);
+        if (keepAlive != lock.keepAlive) {
+            keepAlive.close();
+        }
         if (!mayKeep || !transactions.keep(lock, grants.get(0).writes())) {
             lock.leave(throwsLoss);
         }

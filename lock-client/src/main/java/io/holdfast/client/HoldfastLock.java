@@ -146,7 +146,9 @@ public final class HoldfastLock implements Lock, FencingHold {
      * @return 0 if the thread does not hold the lock
      */
     public int holdCount() {
-        return found().map(it -> it.count(isShared)).orElse(0);
+        return found().filter(it -> !it.isReplaced())
+                .map(it -> it.count(isShared))
+                .orElse(0);
     }
 
     /**

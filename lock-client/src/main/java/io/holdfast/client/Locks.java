@@ -209,7 +209,7 @@ public final class Locks {
     private HeldLock hold(LockRequest request, RenewalTerms terms, LeaseListener listener, Duration search)
             throws InterruptedException {
         requireOneShot(request.owner());
-        Optional<HeldLock> own = ownLock(wantsOf(request), request.requestId(), terms, listener, true);
+        Optional<HeldLock> own = ownLock(wantsOf(request), request.ttl(), request.requestId(), terms, listener, true);
         if (own.isPresent()) {
             return own.get();
         }
@@ -231,7 +231,8 @@ public final class Locks {
     HeldLock tryHold(LockRequest request, RenewalTerms terms, LeaseListener listener, boolean throwsIfLost)
             throws InterruptedException {
         requireOneShot(request.owner());
-        Optional<HeldLock> own = ownLock(wantsOf(request), request.requestId(), terms, listener, throwsIfLost);
+        Optional<HeldLock> own =
+                ownLock(wantsOf(request), request.ttl(), request.requestId(), terms, listener, throwsIfLost);
         if (own.isPresent()) {
             return own.get();
         }
@@ -277,7 +278,7 @@ public final class Locks {
     private HeldLock holdAll(LockSetRequest request, RenewalTerms terms, LeaseListener listener, Duration search)
             throws InterruptedException {
         requireOneShot(request.owner());
-        Optional<HeldLock> own = ownLock(request.wants(), request.requestId(), terms, listener, true);
+        Optional<HeldLock> own = ownLock(request.wants(), request.ttl(), request.requestId(), terms, listener, true);
         if (own.isPresent()) {
             return own.get();
         }
@@ -320,11 +321,11 @@ public final class Locks {
      * As {@link #holdForTransaction(LockRequest)}, but renews the lock only as long as the terms permit.
      *
      * @param request as in {@link #hold(LockRequest)}
-     * @param terms for example a longest hold time. If the thread already holds the lock, its terms do not change
+     * @param terms for example a longest hold time. If the transaction already has the lock, its terms do not change
      * @return the lock
      */
     public HeldLock holdForTransaction(LockRequest request, RenewalTerms terms) {
-        return holdForTransaction(wantsOf(request), () -> hold(request, terms));
+        return holdForTransaction(wantsOf(request), terms, () -> hold(request, terms));
     }
 
     /**
@@ -335,14 +336,15 @@ public final class Locks {
      * @return the locks
      */
     public HeldLock holdForTransaction(LockSetRequest request, RenewalTerms terms) {
-        return holdForTransaction(request.wants(), () -> holdAll(request, terms, KeepAlive.NO_LISTENER));
+        return holdForTransaction(request.wants(), terms, () -> holdAll(request, terms, KeepAlive.NO_LISTENER));
     }
 
-    private HeldLock holdForTransaction(List<LockSetRequest.Want> wants, TransactionLocks.Taking taking) {
+    private HeldLock holdForTransaction(
+            List<LockSetRequest.Want> wants, RenewalTerms terms, TransactionLocks.Taking taking) {
         try {
             return transactions.holdForTransaction(wants, () -> {
-                Optional<HeldLock> entered = holds.share(wants);
-                return entered.isPresent() ? entered.get() : taking.take();
+                Optional<HeldLock> entered = holds.covering(wants);
+                return entered.isPresent() ? shared(entered.get(), terms, KeepAlive.NO_LISTENER, true) : taking.take();
             });
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -378,16 +380,22 @@ public final class Locks {
     /** {@return the lock that a transaction of the caller's thread has, so that a request would wait for itself} */
     private Optional<HeldLock> ownLock(
             List<LockSetRequest.Want> wants,
+            Duration ttl,
             Optional<String> requestId,
             RenewalTerms terms,
             LeaseListener listener,
             boolean throwsIfLost) {
         // The cluster must see an id of the application, with which another process may repeat the request.
         return transactions
-                .share(wants, throwsIfLost)
+                .covering(wants)
+                .map(it -> shared(it, terms, listener, throwsIfLost))
                 .or(() -> requestId.isPresent()
                         ? Optional.empty()
-                        : transactions.takeBack(wants, grants -> renewed(grants, terms, listener, throwsIfLost)));
+                        : transactions.takeBack(wants, ttl, grants -> renewed(grants, terms, listener, throwsIfLost)));
+    }
+
+    private HeldLock shared(HeldLock lock, RenewalTerms terms, LeaseListener listener, boolean throwsIfLost) {
+        return lock.share(grant -> KeepAlive.startAsOne(watchdog, grant, terms, listener), throwsIfLost);
     }
 
     private HeldLock renewed(List<Grant> grants, RenewalTerms terms, LeaseListener listener, boolean throwsIfLost) {

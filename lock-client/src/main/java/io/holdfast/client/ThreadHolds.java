@@ -34,6 +34,11 @@ final class ThreadHolds {
             this.isShared = isShared;
         }
 
+        /** {@return whether the thread has locked again after the loss, so that it need not leave this hold} */
+        boolean isReplaced() {
+            return isReleased;
+        }
+
         int count(boolean ofShared) {
             return ofShared ? shared : exclusive;
         }
@@ -122,11 +127,11 @@ final class ThreadHolds {
     }
 
     /**
-     * {@return a further user of the lock that the current thread has entered; empty if it has none of these}
+     * {@return the lock that the current thread has entered; empty if it has none of these}
      *
      * @throws HoldfastException.NotAcquired if that lock does not cover the request
      */
-    Optional<HeldLock> share(List<LockSetRequest.Want> wants) {
+    Optional<HeldLock> covering(List<LockSetRequest.Want> wants) {
         return inTheWay(wants.stream().map(LockSetRequest.Want::name).toList()).stream()
                 .findFirst()
                 .map(hold -> {
@@ -134,7 +139,7 @@ final class ThreadHolds {
                     if (!TransactionLocks.covers(hold.lock.lock, wants)) {
                         throw TransactionLocks.waitsForItself(wants);
                     }
-                    return hold.lock.share(true);
+                    return hold.lock;
                 });
     }
 }

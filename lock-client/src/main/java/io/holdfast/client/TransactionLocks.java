@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  */
 final class TransactionLocks {
     /** How long a lock is kept after the application has closed it. The other clients have the same limit. */
-    static final Duration KEEP_LIMIT = Duration.ofSeconds(30);
+    static final Duration KEEP_LIMIT = Duration.ofSeconds(10);
 
     private static final Logger LOG = LoggerFactory.getLogger(TransactionLocks.class);
 
@@ -48,7 +48,17 @@ final class TransactionLocks {
 
     private record Key(String name, Thread thread) {}
 
-    private record Explicit(ReportingTransaction transaction, HeldLock handle) {}
+    private record Explicit(ReportingTransaction transaction, HeldLock handle) {
+        /** {@return the lock, if it is held and covers a further request of the current transaction} */
+        HeldLock requireFor(List<Want> wants) {
+            // An inner transaction would not see what the outer one has written under the lock.
+            if (!SpringTransactions.current().equals(Optional.of(transaction)) || !covers(handle.lock, wants)) {
+                throw waitsForItself(wants);
+            }
+            handle.check();
+            return handle;
+        }
+    }
 
     TransactionLocks(Watchdog watchdog) {
         this.watchdog = watchdog;
@@ -108,13 +118,7 @@ final class TransactionLocks {
                                 + " not report the end of theirs. Use Locks.hold, and commit inside the lock"));
         Optional<Explicit> present = explicitOf(wants);
         if (present.isPresent()) {
-            HeldLock handle = present.get().handle;
-            // An inner transaction would not see what the outer one has written under the lock.
-            if (present.get().transaction != transaction || !covers(handle.lock, wants)) {
-                throw waitsForItself(wants);
-            }
-            handle.check();
-            return handle;
+            return present.get().requireFor(wants);
         }
         HeldLock handle = taking.take().forTransaction();
         Explicit entry = new Explicit(transaction, handle);
@@ -143,18 +147,12 @@ final class TransactionLocks {
      *
      * @throws HoldfastException.NotAcquired if that lock is in the way, and does not cover the request
      */
-    Optional<HeldLock> share(List<Want> wants, boolean throwsIfLost) {
+    Optional<HeldLock> covering(List<Want> wants) {
         // A further request for permits needs further permits.
         if (wants.stream().allMatch(it -> it.terms().mode() instanceof Mode.Permits)) {
             return Optional.empty();
         }
-        return explicitOf(wants).map(Explicit::handle).map(handle -> {
-            if (!covers(handle.lock, wants)) {
-                throw waitsForItself(wants);
-            }
-            handle.check();
-            return handle.share(throwsIfLost);
-        });
+        return explicitOf(wants).map(it -> it.requireFor(wants));
     }
 
     // ---- kept locks
@@ -187,11 +185,12 @@ final class TransactionLocks {
             });
         }
 
-        boolean isFor(List<Want> wants) {
+        boolean isFor(List<Want> wants, Duration ttl) {
             Set<Want> held = lock.grants.stream()
                     .map(it -> new Want(it.name(), it.terms()))
                     .collect(Collectors.toSet());
             return held.equals(Set.copyOf(wants))
+                    && lock.first().ttl().compareTo(ttl) >= 0
                     && lock.isValid()
                     && lock.grants.stream().allMatch(it -> it.notice().isEmpty());
         }
@@ -248,9 +247,9 @@ final class TransactionLocks {
      *
      * @param renew renews the grants under the terms of the new request
      */
-    Optional<HeldLock> takeBack(List<Want> wants, Function<List<Grant>, HeldLock> renew) {
+    Optional<HeldLock> takeBack(List<Want> wants, Duration ttl, Function<List<Grant>, HeldLock> renew) {
         for (Kept it : keptOf(wants, Thread.currentThread())) {
-            if (it.isFor(wants) && it.end()) {
+            if (it.isFor(wants, ttl) && it.end()) {
                 HeldLock next = renew.apply(Grant.forNextBlock(it.lock.grants, it.writes));
                 it.lock.keepAlive.close();
                 return Optional.of(next);

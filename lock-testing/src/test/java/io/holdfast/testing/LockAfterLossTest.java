@@ -61,6 +61,7 @@ class LockAfterLossTest {
             assertThat(lock.isHeldByCurrentThread()).isTrue();
             lock.unlock();
             assertThat(lock.isHeldByCurrentThread()).isFalse();
+            assertThat(lock.holdCount()).isZero();
             assertThat(client.get("a", false)).isEmpty();
         }
     }

@@ -303,7 +303,7 @@ class JavaGuardsIT {
         TransactionStatus transaction = begin();
         HeldLock lock = writeAndClose();
 
-        holdfast.clock().advance(ofSeconds(29));
+        holdfast.clock().advance(ofSeconds(9));
 
         assertThat(isLocked(NAME)).isTrue();
         assertThat(List.of(lock.isHeld(), lock.grants().getFirst().isHeld())).containsOnly(false);
@@ -339,7 +339,8 @@ class JavaGuardsIT {
     @Test
     void the_loss_of_a_kept_lock_does_not_interrupt_the_commit() throws Exception {
         TransactionStatus transaction = begin();
-        HeldLock lock = client.locks().hold(LockRequest.of(NAME), RenewalTerms.PLAIN.interruptingHolder());
+        HeldLock lock = client.locks()
+                .hold(LockRequest.of(NAME).withTtl(ofSeconds(5)), RenewalTerms.PLAIN.interruptingHolder());
         add(Server.POSTGRESQL, lock).orElseThrow();
         lock.close();
 
@@ -371,20 +372,20 @@ class JavaGuardsIT {
     void the_limit_of_a_kept_lock_counts_from_the_end_of_its_last_block() throws Exception {
         var unusedTransaction = begin();
         long token = writeAndClose().token();
-        holdfast.clock().advance(ofSeconds(29));
+        holdfast.clock().advance(ofSeconds(9));
         HoldfastLock again = client.lock(NAME);
         assertThat(again.tryLock()).isTrue();
         holdfast.clock().advance(ofSeconds(60));
         assertThat(again.token()).isEqualTo(token);
         again.unlock();
 
-        holdfast.clock().advance(ofSeconds(29));
+        holdfast.clock().advance(ofSeconds(9));
         assertThat(isLocked(NAME)).isTrue();
         assertThat(warnings()).isEmpty();
         holdfast.clock().advance(ofSeconds(2));
 
         assertThat(isLocked(NAME)).isFalse();
-        assertThat(warnings()).singleElement().asString().contains("30 s", "holdForTransaction");
+        assertThat(warnings()).singleElement().asString().contains("10 s", "holdForTransaction");
     }
 
     @Test
@@ -451,6 +452,7 @@ class JavaGuardsIT {
         client.locks().holdForTransaction(request);
         var unusedInner = begin();
 
+        assertThatExceptionOfType(HoldfastException.NotAcquired.class).isThrownBy(() -> hold(NAME));
         assertThatExceptionOfType(HoldfastException.NotAcquired.class)
                 .isThrownBy(() -> client.locks().holdForTransaction(request))
                 .matches(it -> it.why().reason() == Acquisition.Reason.DEADLOCK);
@@ -468,6 +470,33 @@ class JavaGuardsIT {
         spring.commit(outer);
 
         assertThat(isLocked(NAME)).isFalse();
+    }
+
+    @Test
+    void a_block_inside_the_lock_of_its_transaction_has_its_own_terms_and_listener() throws Exception {
+        var unusedTransaction = begin();
+        client.locks().holdForTransaction(LockRequest.of(NAME));
+        List<String> losses = new ArrayList<>();
+        HeldLock block = client.locks()
+                .hold(
+                        LockRequest.of(NAME),
+                        RenewalTerms.PLAIN.withMaxHold(ofSeconds(1)),
+                        (grant, why) -> losses.add(why));
+
+        holdfast.clock().advance(ofSeconds(2));
+
+        assertThat(losses).singleElement().asString().contains("longer than its terms");
+        assertThatThrownBy(block::close).isInstanceOf(HoldfastException.LeaseLost.class);
+    }
+
+    @Test
+    void a_request_for_a_longer_ttl_does_not_get_the_kept_lock() throws Exception {
+        var unusedTransaction = begin();
+        var unused = writeAndClose();
+
+        HeldLock longer = client.locks().hold(LockRequest.of(NAME).withTtl(ofSeconds(60)));
+
+        assertThat(longer.remaining()).isGreaterThan(ofSeconds(50));
     }
 
     @Test

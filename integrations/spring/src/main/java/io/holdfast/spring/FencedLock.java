@@ -122,14 +122,13 @@ public class FencedLock implements Lock, FencingHold {
      */
     @Override
     public void unlock() {
-        boolean isEntered = lock.holdCount() > 0;
         try {
             lock.unlock();
-        } finally {
-            if (isEntered) {
-                entered.decrementAndGet();
-            }
+        } catch (HoldfastException.LeaseLost e) {
+            entered.decrementAndGet();
+            throw e;
         }
+        entered.decrementAndGet();
     }
 
     /**
