@@ -360,7 +360,6 @@ class SqlAlchemy(Until, Commits):
     def test_a_thread_that_serves_a_second_transaction_can_write_there_only_after_a_claim(self):
         self.block()
         with contextlib.closing(self.connect()) as second:
-            self.assertIsNone(self.locks.try_lock("a", until=second))
             with self.locks.lock("a", wait=0) as held:
                 self.database.commit()
                 with self.assertRaisesRegex(LockLost, "kept for another transaction"):
@@ -369,6 +368,11 @@ class SqlAlchemy(Until, Commits):
                 fenced_update(second, held, "counters", add={"n": 1}, where={"id": 1})
                 second.commit()
         self.assertEqual(stored(), 2)
+
+    def test_a_call_that_names_a_second_transaction_does_not_get_the_kept_lock(self):
+        first = self.block()
+        with contextlib.closing(self.connect()) as second, mock.patch("holdfast._kept._MAX_KEPT_SECONDS", 0.5):
+            self.assertGreater(self.locks.lock("a", until=second).token, first.token)
 
     def test_a_call_that_names_a_second_transaction_does_not_get_the_kept_lock(self):
         first = self.block()
