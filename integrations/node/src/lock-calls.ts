@@ -4,9 +4,14 @@ import { keptLeases } from "./kept.js";
 import { LeaseUse } from "./lease-use.js";
 import { Lease } from "./lease.js";
 import type { Leases } from "./leases.js";
+import { warnOnce } from "./request.js";
 import type { Caller } from "./tasks.js";
 import { TransactionLocks, needsUntil, waitsForItself } from "./transaction-locks.js";
 import { admission, inTurn } from "./turns.js";
+
+const TAKEN_BACK =
+  "A task has got back a lock that was kept for an open transaction. If the task now works for another transaction," +
+  " it can read old values. Name the transaction with `until`";
 
 /** @internal The calls of one client that take locks. */
 export class LockCalls {
@@ -94,6 +99,7 @@ export class LockCalls {
       // One task can serve several transactions, as the worker of a queue does. So the call must name its own.
       if (lease.isUntil) throw acquire.options.until ? waitsForItself(acquire, lease) : needsUntil(acquire);
       if (lease.request.equals(request) && !lease.notice) {
+        if (!acquire.options.until) warnOnce(TAKEN_BACK);
         return Object.assign(use(lease), { written: new Set<string>(), keptFor: lease.writers() });
       }
       lease.releaseEarly(lease.notice ? "it is being revoked" : `the program asks for ${request.title} in another way`);

@@ -16,7 +16,7 @@ test("a task gets its kept lock back with a new handle, and keeps it again witho
       assert.ok(await other.check(id, first.token));
     }),
   );
-  assert.deepEqual([warnings, await other.get(id)], [[], null]);
+  assert.deepEqual([warnings.filter((it) => !/has got back/.test(it)), await other.get(id)], [[], null]);
 });
 
 test("a lock that was taken back lasts until the end of its block, after the commit", async () => {

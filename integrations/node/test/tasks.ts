@@ -8,7 +8,7 @@ import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import { setImmediate, setTimeout as sleep } from "node:timers/promises";
 import { fencedUpdate, InMemoryCluster, type Held, type Transaction } from "holdfast";
-import { ttlMs, until } from "./support.js";
+import { ttlMs, until, warningsOf } from "./support.js";
 
 /** One lock, and a transaction that stays open until `commit` is called. */
 function setUp() {
@@ -86,6 +86,16 @@ const SAME_TASK: Record<string, Form> = {
   "a context of the application": ({ keep }) =>
     new AsyncLocalStorage().run(1, async () => void [await keep(), await sleep(1), await keep()]),
 };
+
+test("the first lock that a task gets back causes a warning", async () => {
+  const { keep, commit } = setUp();
+  const warnings = await warningsOf(async () => {
+    for (let i = 0; i < 3; i++) await keep();
+  });
+  commit();
+  assert.equal(warnings.length, 1);
+  assert.match(String(warnings), /has got back a lock.*`until`/);
+});
 
 for (const [name, form] of Object.entries(SAME_TASK)) {
   test(`a task gets its kept lock back: ${name}`, async () => {

@@ -5,7 +5,6 @@ GuardScenariosIT runs this with the PostgreSQL of DATABASE_URL. TransactionScena
 
 import asyncio
 import contextlib
-import contextvars
 import gc
 import importlib.util
 import os
@@ -359,20 +358,14 @@ class SqlAlchemy(Until, Commits):
 
     def test_a_thread_that_serves_a_second_transaction_can_write_there_only_after_a_claim(self):
         self.block()
-        with contextlib.closing(self.connect()) as second:
-            with self.locks.lock("a", wait=0) as held:
-                self.database.commit()
-                with self.assertRaisesRegex(LockLost, "kept for another transaction"):
-                    fenced_update(second, held, "counters", {"n": 1}, where={"id": 1})
-                fenced_update(second, held, "counters", where={"id": 1})
-                fenced_update(second, held, "counters", add={"n": 1}, where={"id": 1})
-                second.commit()
+        with contextlib.closing(self.connect()) as second, self.locks.lock("a", wait=0) as held:
+            self.database.commit()
+            with self.assertRaisesRegex(LockLost, "kept for another transaction"):
+                fenced_update(second, held, "counters", {"n": 1}, where={"id": 1})
+            fenced_update(second, held, "counters", where={"id": 1})
+            fenced_update(second, held, "counters", add={"n": 1}, where={"id": 1})
+            second.commit()
         self.assertEqual(stored(), 2)
-
-    def test_a_call_that_names_a_second_transaction_does_not_get_the_kept_lock(self):
-        first = self.block()
-        with contextlib.closing(self.connect()) as second, mock.patch("holdfast._kept._MAX_KEPT_SECONDS", 0.5):
-            self.assertGreater(self.locks.lock("a", until=second).token, first.token)
 
     def test_a_call_that_names_a_second_transaction_does_not_get_the_kept_lock(self):
         first = self.block()
@@ -443,8 +436,8 @@ class SqlAlchemySession(SqlAlchemy, unittest.TestCase):
 
         locks, thread = self.locks, ThreadPoolExecutor(1)
         with self.connect() as second:
-            token = thread.submit(contextvars.copy_context().run, request, self.database).result()
-            later = thread.submit(contextvars.copy_context().run, request, second)
+            token = thread.submit(request, self.database).result()
+            later = thread.submit(request, second)
             until(lambda: self.locks._process().queues)
             self.assertTrue(self.other.check("a", token))
             self.database.commit()

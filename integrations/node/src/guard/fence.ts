@@ -82,8 +82,8 @@ export class Fence {
    * One task can serve several transactions. If it has got back the lock of another one, it may have read the row
    * before that one's commit. Only a claim waits for the commit, so a write without one is refused.
    */
-  requireKeptFor(link: Link, table: string): void {
-    if (this.#use?.keptFor?.includes(link.connection) ?? true) return;
+  requireKeptFor(connection: object, table: string): void {
+    if (this.#use?.keptFor?.includes(connection) ?? true) return;
     const cause = "its lock was kept for another transaction, so this one may have read old values";
     const remedy = "Take the lock with `until`, or claim the row before you read it";
     throw new HoldEnded(`the write to ${table} was refused: ${cause}. ${remedy}`, this.token);

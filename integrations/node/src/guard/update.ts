@@ -49,7 +49,9 @@ export async function fencedUpdate(
   fence.check(table);
   await fence.withOnce(once, () => rowKey(table, column, where), (once, isFirst) =>
     adapter.borrow((link) => {
-      if (isFirst && Object.keys({ ...set, ...add }).length > 0) fence.requireKeptFor(link, table);
+      // A pool can hand out the connection of the earlier transaction again.
+      const connection = adapter.kind === "pool" ? adapter : link.connection;
+      if (isFirst && Object.keys(set).length > 0) fence.requireKeptFor(connection, table);
       return new RowUpdate(link, fence, table, { set, add, where, once, column }).run();
     }),
   );

@@ -27,6 +27,8 @@ class FencedWrite(NamedTuple):
     """Whether the calling code works in this transaction, although it is another thread or task."""
     connection: int | None = None
     """Identifies the connection of the transaction."""
+    can_change_worker: bool = False
+    """Whether the program can continue the transaction elsewhere, while the worker that wrote serves another one."""
 
 
 class Hold(Use):

@@ -75,7 +75,8 @@ class _Kept(Use):
         """Tells whether a call would wait for itself."""
         if ask.transaction:
             return any(it.is_open() and _is_same(it.transaction, ask.transaction) for it in self.writes)
-        return self._caller is ask.caller or any(it.is_open() and it.is_callers() for it in self.writes)
+        is_keeper = self._caller is ask.caller
+        return any(it.is_open() and ((is_keeper and not it.can_change_worker) or it.is_callers()) for it in self.writes)
 
     def settle(self) -> None:
         if not self.is_needed():

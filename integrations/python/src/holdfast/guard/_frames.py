@@ -3,7 +3,7 @@
 A call with `until` or `commit` needs no search. Without them, it recognizes two forms:
 
 - `fenced_transaction` does not commit after `transaction = connection.begin()`, which SQLAlchemy does not show.
-- A session that has kept a lock gets it back in another thread or task, as under `wait_for` or `to_thread`.
+- A session gets back the lock that it has kept, in any thread or task. The next request of the same worker does not.
 """
 
 from __future__ import annotations

@@ -322,7 +322,10 @@ class _SqlAlchemyConnection(Handle):
             return
         transaction = connection_transaction(connection)
         is_callers = partial(is_used_by_caller, weakref.ref(self.given), weakref.ref(self.database))
-        add_write(fence, FencedWrite(resource, transaction.is_open, transaction, is_callers, self.connection_id()))
+        write = FencedWrite(resource, transaction.is_open, transaction, is_callers, self.connection_id())
+        # A session that has joined the transaction of a connection, as in a test, ends before that transaction.
+        has_joined = getattr(self.database, "bind", None) is connection
+        add_write(fence, write._replace(can_change_worker=not has_joined))
 
     def connection_id(self) -> int:
         return id(self._connection().connection.driver_connection)

@@ -178,9 +178,9 @@ class Update:
         return self.table, self.column, frozenset((name, str(it)) for name, it in self.where.items())
 
     def needs_keeper(self) -> bool:
-        """Tells whether this writes without a claim, under a lock that was kept for an uncommitted write."""
+        """Tells whether this sets values without a claim, under a lock that was kept for an uncommitted write."""
         hold = self.fence.hold
-        return bool(hold and hold.kept_for and (self.values or self.add)) and self.fence.is_first_write(self._row())
+        return bool(hold and hold.kept_for and self.values) and self.fence.is_first_write(self._row())
 
     def require_keeper(self, connection: int) -> None:
         """One thread or task can serve several transactions, and may have read the row before the other one's commit."""

@@ -162,6 +162,8 @@ final class TransactionLocks {
         final RenewedLock lock;
         final UncommittedWrites writes;
         private final List<Key> keys;
+        // An inner transaction would not see what this one has written under the lock.
+        private final Optional<ReportingTransaction> transaction = SpringTransactions.current();
         private final AtomicBoolean isOver = new AtomicBoolean();
         private volatile Runnable cancelLimit = () -> {};
 
@@ -191,6 +193,7 @@ final class TransactionLocks {
                     .collect(Collectors.toSet());
             return held.equals(Set.copyOf(wants))
                     && lock.first().ttl().compareTo(ttl) >= 0
+                    && transaction.equals(SpringTransactions.current())
                     && lock.isValid()
                     && lock.grants.stream().allMatch(it -> it.notice().isEmpty());
         }
@@ -261,8 +264,9 @@ final class TransactionLocks {
     /** Releases the kept locks of the caller's thread for which its request to the cluster would wait. */
     void releaseBefore(List<Want> wants) {
         keptOf(wants, Objects.requireNonNullElse(CALLER.get(), Thread.currentThread()))
-                .forEach(it -> it.releaseEarly("the thread of that transaction asks for it in another form, or the"
-                        + " lock is lost or being revoked"));
+                .forEach(it -> it.releaseEarly(
+                        "the thread of that transaction asks for it in another form or transaction, or the"
+                                + " lock is lost or being revoked"));
     }
 
     // ---- warnings

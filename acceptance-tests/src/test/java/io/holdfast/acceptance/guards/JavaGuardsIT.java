@@ -459,17 +459,14 @@ class JavaGuardsIT {
     }
 
     @Test
-    void a_lock_that_an_inner_transaction_has_taken_back_is_kept_again_for_the_outer_one() throws Exception {
-        TransactionStatus outer = begin();
-        var unused = writeAndClose();
-        TransactionStatus inner = begin();
-        client.locks().holdForTransaction(LockRequest.of(NAME));
+    void an_inner_transaction_gets_a_kept_lock_only_with_a_new_token_and_a_warning() throws Exception {
+        var unusedOuter = begin();
+        long token = writeAndClose().token();
+        var unusedInner = begin();
 
-        spring.commit(inner);
-        assertThat(isLocked(NAME)).isTrue();
-        spring.commit(outer);
+        assertThat(hold(NAME).token()).isGreaterThan(token);
 
-        assertThat(isLocked(NAME)).isFalse();
+        assertThat(warnings()).singleElement().asString().contains("another form or transaction");
     }
 
     @Test
