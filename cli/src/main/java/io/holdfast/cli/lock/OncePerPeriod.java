@@ -76,12 +76,9 @@ final class OncePerPeriod {
         // After the period, the marker can have expired.
         Duration wait = job.maxWait().compareTo(period.remaining()) < 0 ? job.maxWait() : period.remaining();
         Acquisition acquisition = client.acquire(job.withMaxWait(wait), waiting::show);
-        if (acquisition instanceof Acquisition.NotGranted no) {
-            boolean isOfThisPeriod = waiting.withHolder(client, no)
-                    .holder()
-                    .map(holder -> holder.held().compareTo(period.length()) <= 0)
-                    .orElse(true);
-            return isOfThisPeriod ? Optional.empty() : Optional.of(no);
+        if (acquisition instanceof Acquisition.NotGranted) {
+            // The holder can be a run of another period, so only the marker shows that this one is done.
+            return client.get(marker, false).isPresent() ? Optional.empty() : Optional.of(acquisition);
         }
         boolean isDone = true;
         try {

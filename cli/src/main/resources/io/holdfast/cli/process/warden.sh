@@ -6,7 +6,7 @@
 #
 # The processes of the command are those in its session, and in each session that a launcher such as su starts for one
 # of them. Any other new session is a daemon. Only the living launcher tells the two apart, so the warden searches
-# at intervals, and before each signal.
+# at intervals, and before each signal. When the lock is lost, each living descendant belongs to the command.
 #
 # Input, one order a line (times are hundredths of a second since boot, as in /proc/uptime):
 #   child PID          the command's session; the command starts when the warden has read this
@@ -29,7 +29,7 @@ cd /
 exec 4>&2
 start_pipe=$1 lock=$2
 child='' mark='' shared_session='' sessions=' ' members='' strays='' foreign='' searched=0
-term_at='' kill_at='' obeys_lease=yes termed='' killed='' partial=''
+term_at='' kill_at='' obeys_lease=yes termed='' killed='' is_lost='' partial=''
 told_expiry='' told_risk='' told_survivors=''
 follow_at=0 follow_pause=5 last_pid='' idle_searches=0
 hold='' standby=''
@@ -83,7 +83,7 @@ is_member() {
     case $known in *" $pid "*) return ;; esac
     case $found in *" $parent "*) return ;; esac
   elif [ "$session" = "$pid" ]; then
-    case $launchers in *" $parent "*)
+    case "$launchers${is_lost:+$parent }" in *" $parent "*)
       case $found in *" $parent "*)
         sessions="$sessions$session "
         return
@@ -251,6 +251,7 @@ report_risk() {
 }
 
 expired() {
+  is_lost=yes
   [ -z "$told_expiry" ] || return
   told_expiry=yes
   say 'the holdfast process did not renew the lease in time; stopping its command'
@@ -288,6 +289,7 @@ stop_standby() {
 
 # The holdfast process has ended, so the lease is no longer renewed: the command must end before the lease.
 orphaned() {
+  is_lost=yes
   [ -n "$child" ] && [ -n "$obeys_lease" ] && find_members || return
   say 'the holdfast process died; stopping its command'
   look_at_clock

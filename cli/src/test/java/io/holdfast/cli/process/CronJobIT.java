@@ -85,6 +85,9 @@ final class CronJobIT {
             CommandLineRun refused = end(holdfast(line));
             assertThat(refused.code()).isEqualTo(1);
             assertThat(refused.err()).contains("not obtained: blocked is locked by");
+            assertThat(end(holdfast("run blocked --once-per 1d --repeat-failed --wait 100ms echo ran"))
+                            .code())
+                    .isEqualTo(1);
         }
 
         assertThat(end(holdfast(line)).out()).isEqualTo("ran\n");

@@ -23,6 +23,7 @@ enum JobStart {
     ROOT_LOGIN_SHELL("bash -l -c \"$job; true\""),
     ROOT_TIMEOUT("sh -c \"timeout 1h $job; true\""),
     ROOT_PIPELINE("sh -c \"$job | cat\""),
+    ROOT_OWN_SESSION("sh -c \"setsid -w $job; true\""),
     PLAIN_SCRIPT("$job"),
     PLAIN_LOGIN_SHELL("bash -l -c \"$job; true\""),
     PLAIN_TIMEOUT("sh -c \"timeout 1h $job; true\""),

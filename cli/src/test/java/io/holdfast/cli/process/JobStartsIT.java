@@ -104,14 +104,21 @@ final class JobStartsIT {
 
     @Test
     void after_a_kill_of_the_jvm_no_job_under_su_or_sudo_runs_beside_the_next_holder() throws Exception {
-        check(Fault.KILLED_JVM, EnumSet.of(JobStart.ROOT_SU_LOGIN, JobStart.PLAIN_SUDO_IN_SCRIPT));
+        check(
+                Fault.KILLED_JVM,
+                EnumSet.of(JobStart.ROOT_SU_LOGIN, JobStart.PLAIN_SUDO_IN_SCRIPT, JobStart.ROOT_OWN_SESSION));
     }
 
     @ParameterizedTest
     @EnumSource
     @Tag("extended") // CI runs the two tests above
     void only_a_revoked_job_of_another_user_writes_after_the_next_grant(Fault fault) throws Exception {
-        check(fault, EnumSet.allOf(JobStart.class));
+        // After SIGTERM, the lock is not lost, so a child in its own session counts as a daemon.
+        check(
+                fault,
+                fault == Fault.SIGTERM
+                        ? EnumSet.complementOf(EnumSet.of(JobStart.ROOT_OWN_SESSION))
+                        : EnumSet.allOf(JobStart.class));
     }
 
     private void check(Fault fault, Set<JobStart> starts) throws Exception {
