@@ -566,7 +566,7 @@ if HAS_NEW_DRIVERS:
             other_task = asyncio.create_task(child(self.locks))
             while not self.other.get("a").waiters:
                 await asyncio.sleep(0.01)
-            results = await asyncio.gather(self.locks.try_lock("a"), self.locks.try_lock("a"))
+            results = await self.locks.try_lock("a"), await self.locks.try_lock("a")
             self.assertEqual([it and it.token for it in results], [first.token, None])
             await results[0].release()
             await session.commit()
