@@ -59,6 +59,11 @@ public final class DoorSecurity {
         return access;
     }
 
+    /** {@return the limits for each client, and the memory that all ports share} */
+    public ClientLimits limits() {
+        return access.limits();
+    }
+
     /** Secures a connection to another node. */
     public void secure(NettyChannelBuilder channel) {
         certificates.ifPresentOrElse(it -> channel.sslContext(it.grpcClientContext()), channel::usePlaintext);

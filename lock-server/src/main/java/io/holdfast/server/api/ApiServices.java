@@ -1,4 +1,5 @@
 package io.holdfast.server.api;
+import io.holdfast.server.net.ClientLimits;
 
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
@@ -34,8 +35,8 @@ public final class ApiServices {
             PeerForwarder peers,
             Operations operations,
             WatchHub watchers,
-            ClientRegistry clients,
-            Runnable onTooLarge) {
+            ClientLimits limits) {
+        Runnable onTooLarge = limits.counts(ClientLimits.Port.CLIENT).tooLarge()::increment;
         CommandMapper commands = new CommandMapper(
                 () -> store.featureLevel().leaseTimeNanos(),
                 () -> store.featureLevel().value());
@@ -50,7 +51,7 @@ public final class ApiServices {
                                 router,
                                 responses,
                                 config,
-                                new ClientList(identity.nodeId(), cluster, store, router, clients)),
+                                new ClientList(identity.nodeId(), cluster, store, router, limits.registry())),
                         new ClusterEndpoint(
                                 identity, cluster, store, router, peers, operations, backups, commands, responses),
                         new WatchEndpoint(watchers, cluster::restoredIndex),

@@ -1,4 +1,5 @@
 package io.holdfast.server.api;
+import io.holdfast.server.routing.LeaderPath;
 
 import java.time.Duration;
 
@@ -20,4 +21,9 @@ public record GrpcConfig(
         Duration leaderWait,
         Duration forwardTimeout,
         int maxPageSize,
-        int maxWaiters) {}
+        int maxWaiters) {
+    /** {@return the limits that concern the way to the leader} */
+    public LeaderPath.Settings toLeader() {
+        return new LeaderPath.Settings(leaderWait, forwardTimeout, maxCallsPerConnection);
+    }
+}

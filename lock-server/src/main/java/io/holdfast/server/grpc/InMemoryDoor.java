@@ -1,4 +1,5 @@
 package io.holdfast.server.grpc;
+import io.holdfast.server.net.ClientLimits;
 
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
@@ -79,8 +80,7 @@ public final class InMemoryDoor {
                         peers,
                         new NoOperations(),
                         watchers,
-                        new ClientRegistry(),
-                        () -> {})
+                        ClientLimits.NONE)
                 .definitions().stream()
                         .map(service ->
                                 ServerInterceptors.intercept(StrictRequests.forServer(service), new StrictRequests()))

@@ -9,7 +9,7 @@ import io.holdfast.server.health.RequestProbe;
 import io.holdfast.server.health.StalledPorts;
 import io.holdfast.server.health.Trouble;
 import io.holdfast.server.routing.Cluster;
-import io.holdfast.server.routing.LeaderPath;
+import io.holdfast.server.routing.NodeRequests;
 import io.holdfast.server.tls.NodeCertificates;
 import io.holdfast.server.tls.TlsProblems;
 import io.holdfast.statemachine.ratis.RaftNode;
@@ -65,7 +65,7 @@ final class HealthMonitor {
             RaftConnector cluster,
             DoorSecurity security,
             List<DoorPort> doorPorts,
-            LeaderPath path,
+            NodeRequests path,
             BooleanSupplier isStopping) {
         this.config = config;
         this.raft = raft;

@@ -1,4 +1,12 @@
 package io.holdfast.server.node;
+import java.util.stream.StreamSupport;
+import io.holdfast.server.overload.RequestMemory;
+import io.holdfast.server.routing.NodeRequests;
+import io.holdfast.server.routing.LeaderPath;
+import io.holdfast.server.grpc.GuardedServices;
+import io.holdfast.server.doors.DoorMembers;
+import io.holdfast.server.api.ApiServices;
+import io.grpc.BindableService;
 
 import io.holdfast.core.LockTable;
 import io.holdfast.core.model.Limit;
@@ -56,8 +64,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One node of a cluster. Starts data folder, Raft, proposer and gRPC server in this order, and stops them in the
- * reverse order.
+ * One node of a cluster. Starts data folder, Raft, proposer and ports in this order, and stops them in the
+ * reverse order. All ports share one {@link LeaderPath}.
  */
 public final class Node implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Node.class);
@@ -93,7 +101,13 @@ public final class Node implements AutoCloseable {
     private final RaftConnector cluster;
     private final Proposer proposer;
     private final NodeOperations operations;
-    private final GrpcDoor door;
+    private final ClientLimits limits;
+    private final LeaderPath path;
+    private final ApiServices api;
+    private final List<DoorEndpoint> doorEndpoints;
+    private final DoorMembers doorMembers;
+    private final GuardedServices services;
+    private final GrpcDoor grpc;
     private final FeatureLevelRaiser levels;
     private @Nullable RaftNode raft;
     private volatile @Nullable LeaderReturn leaderReturn;
@@ -137,32 +151,50 @@ public final class Node implements AutoCloseable {
                 this::runLater);
         cluster.connect(proposer);
         operations = new NodeOperations(config.node(), version(), cluster, metrics.commits());
-        door = new GrpcDoor(
-                config.get(ConfigKeys.BIND_CLIENT),
-                new GrpcConfig(
-                        config.get(ConfigKeys.MAX_REQUEST_BYTES).intValue(),
-                        config.get(ConfigKeys.MAX_CONNECTIONS),
-                        config.get(ConfigKeys.MAX_CALLS_PER_CONNECTION),
-                        config.get(ConfigKeys.LEADER_WAIT),
-                        config.get(ConfigKeys.FORWARD_TIMEOUT),
-                        config.get(ConfigKeys.MAX_PAGE_SIZE),
-                        config.get(ConfigKeys.MAX_WAITERS)),
+        limits = security.limits();
+        GrpcConfig grpcConfig = new GrpcConfig(
+                config.get(ConfigKeys.MAX_REQUEST_BYTES).intValue(),
+                config.get(ConfigKeys.MAX_CONNECTIONS),
+                config.get(ConfigKeys.MAX_CALLS_PER_CONNECTION),
+                config.get(ConfigKeys.LEADER_WAIT),
+                config.get(ConfigKeys.FORWARD_TIMEOUT),
+                config.get(ConfigKeys.MAX_PAGE_SIZE),
+                config.get(ConfigKeys.MAX_WAITERS));
+        path = new LeaderPath(config.node(), grpcConfig.toLeader(), cluster, proposer, timer, security);
+        api = new ApiServices(
+                grpcConfig,
                 new Identity(config.cluster(), config.node(), version(), config.get(ConfigKeys.MAX_FEATURE_LEVEL)),
                 proposer,
                 cluster,
+                path.router(),
+                path.peers(),
                 operations,
                 watchers,
-                timer,
+                limits);
+        doorEndpoints = config.doors().stream()
+                .map(door -> new DoorEndpoint(door, proposer, path.router(), timer, limits.memory()))
+                .toList();
+        doorMembers = new DoorMembers(config.node(), cluster, proposer, path.router());
+        services = new GuardedServices(
+                api.definitions(),
+                Stream.<BindableService>concat(doorEndpoints.stream(), Stream.of(doorMembers)).toList(),
+                security.access(),
+                limits,
+                new MetricCollectingServerInterceptor(metrics.registry()));
+        grpc = new GrpcDoor(
+                config.get(ConfigKeys.BIND_CLIENT),
+                grpcConfig,
+                services,
+                path.peers().recognizer(),
                 answerThread,
-                new MetricCollectingServerInterceptor(metrics.registry()),
-                security,
-                config.doors());
+                limits,
+                security.certificates().map(NodeCertificates::grpcServerContext));
         levels = new FeatureLevelRaiser(
                 config.node(),
                 new NodeSupport(config.get(ConfigKeys.MAX_FEATURE_LEVEL), StoreMemory.heapMib()),
                 cluster,
                 proposer,
-                door::supportOf,
+                path::supportOf,
                 System::nanoTime);
     }
 
@@ -203,8 +235,9 @@ public final class Node implements AutoCloseable {
         raft = started;
         PermissionKnowledge permissions = new PermissionKnowledge(started, cluster, security.access());
         security.access().closeUntil(permissions, config.get(ConfigKeys.LEADER_WAIT));
+        NodeRequests requests = new NodeRequests(path.router(), cluster, () -> operations.commits().count());
         HealthMonitor health =
-                new HealthMonitor(config, started, cluster, security, doorPorts, door.leaderPath(), isStopping::get);
+                new HealthMonitor(config, started, cluster, security, doorPorts, requests, isStopping::get);
         security.certificates().ifPresent(it -> it.acceptMembers(this::memberAddresses));
         operations.start(started, health::health);
         started.usePriorities(health::priorityOf);
@@ -212,21 +245,21 @@ public final class Node implements AutoCloseable {
                 config.data(),
                 config.get(ConfigKeys.PRIORITY_DELAY),
                 health::priorityOf,
-                () -> door.leaderPath().askForLeadership(config.node()),
+                () -> requests.askForLeadership(config.node()),
                 task -> Thread.ofVirtual().name("holdfast-leader-return").start(task),
                 System::nanoTime);
         proposer.start();
         watchers.start();
         try {
-            door.open();
+            grpc.open();
         } catch (IOException e) {
             close();
             throw new StartException(config.file() + ": cannot listen for clients on "
                     + config.get(ConfigKeys.BIND_CLIENT) + ": " + root(e));
         }
-        health.watch("client", door.threads());
-        door.doorMembers().start(config, health::canServeDoors);
-        for (DoorEndpoint endpoint : door.doorEndpoints()) {
+        health.watch("client", Stream.of(grpc.threads(), path.threads()).flatMap(it -> StreamSupport.stream(it.spliterator(), false)).toList());
+        doorMembers.start(config, health::canServeDoors);
+        for (DoorEndpoint endpoint : doorEndpoints) {
             openDoor(endpoint, health);
         }
         addMetrics(started, health);
@@ -319,7 +352,7 @@ public final class Node implements AutoCloseable {
                 cluster,
                 it -> it.memory().usedPartOf(Limit.STORE_PERCENT_PER_PRINCIPAL));
         metrics.gauge(
-                "holdfast.calls.bytes", "Memory of the requests and responses under way", door, GrpcDoor::callBytes);
+                "holdfast.calls.bytes", "Memory of the requests and responses under way", limits.requestMemory(), RequestMemory::usedBytes);
         metrics.counter(
                 "holdfast.renewals",
                 "Renewals that this node has executed as the leader",
@@ -346,7 +379,6 @@ public final class Node implements AutoCloseable {
     }
 
     private void watchLimits(RaftPortCounts raftPort) {
-        ClientLimits limits = security.access().limits();
         metrics.counter(
                 "holdfast.connections.refused",
                 "Connections that were closed because of clients.max-connections-per-address",
@@ -395,7 +427,7 @@ public final class Node implements AutoCloseable {
             return;
         }
         try {
-            DoorPort port = new DoorPort(endpoint, config, door.doorMembers(), security);
+            DoorPort port = new DoorPort(endpoint, config, doorMembers, security);
             doorPorts.add(port);
             port.listen(listen.get());
             health.watch(endpoint.door().name(), port.threads());
@@ -432,7 +464,7 @@ public final class Node implements AutoCloseable {
                             config.get(ConfigKeys.HTTP_MAX_CONNECTIONS),
                             config.get(ConfigKeys.MAX_REQUEST_BYTES).intValue(),
                             HTTP_REQUEST_TIMEOUT),
-                    door.localServices(),
+                    services.local(),
                     pages,
                     security);
             health.watch("HTTP", http.threads());
@@ -459,21 +491,21 @@ public final class Node implements AutoCloseable {
         security.certificates().ifPresent(NodeCertificates::reloadIfChanged);
         levels.poll();
         Health present = health.poll();
-        door.setServing(present.isServing());
+        grpc.setServing(present.isServing());
         Objects.requireNonNull(leaderReturn).poll(present);
         security.access().recheckStreams();
-        security.access().limits().registry().poll();
-        security.access().limits().deadPeers().poll();
+        limits.registry().poll();
+        limits.deadPeers().poll();
         watchers.outOfTouch(
                 health.isUpToDate() ? Optional.empty() : Optional.of("this node has lost contact with the cluster"));
         if (!doorPorts.isEmpty()) {
-            door.doorMembers().poll();
+            doorMembers.poll();
         }
         Cluster.View view = cluster.view();
-        door.keepConnections(view.members());
+        path.peers().keepConnections(view.members());
         if (view.leaderId().isPresent() && !view.leaderId().equals(lastLeader)) {
             lastLeader = view.leaderId();
-            view.leader().ifPresent(door::followLeader);
+            view.leader().ifPresent(path.peers()::followLeader);
         }
     }
 
@@ -506,7 +538,7 @@ public final class Node implements AutoCloseable {
     private void stop() {
         LOG.info("Node {} is stopping", config.node());
         cluster.expectStop();
-        door.setServing(false);
+        grpc.setServing(false);
         doorPorts.forEach(port -> port.drain(DOOR_TIMEOUT));
         try {
             transferLeadership();
@@ -514,13 +546,15 @@ public final class Node implements AutoCloseable {
             proposer.close();
             watchers.close();
             doorPorts.forEach(DoorPort::close);
-            door.close(DOOR_TIMEOUT);
+            api.close();
+            grpc.close(DOOR_TIMEOUT);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             proposer.close();
         }
+        path.close();
         if (http != null) {
-            http.close(); // after the server that forwards its requests, so that their clients get an answer
+            http.close(); // after the path that forwards its requests, so that their clients get an answer
         }
         operations.close();
         if (raft != null) {

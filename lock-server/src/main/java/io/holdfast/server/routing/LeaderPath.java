@@ -1,148 +1,114 @@
 package io.holdfast.server.routing;
 
-import io.grpc.Status;
-import io.grpc.health.v1.HealthCheckRequest;
-import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
-import io.grpc.health.v1.HealthGrpc;
-import io.grpc.stub.StreamObserver;
-import io.holdfast.core.LockTable;
-import io.holdfast.server.error.ApiException;
-import io.holdfast.server.error.StatusMapper;
-import io.holdfast.server.health.RequestProbe;
-import io.holdfast.v1.ClusterServiceGrpc;
-import io.holdfast.v1.ErrorReason;
-import io.holdfast.v1.GetNodeStatusRequest;
-import io.holdfast.v1.ListMembersRequest;
-import io.holdfast.v1.ListMembersResponse;
-import io.holdfast.v1.TransferLeadershipRequest;
+import io.holdfast.server.access.DoorSecurity;
+import io.holdfast.server.proposer.ReplicatedStore;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.nio.NioEventLoopGroup;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.util.concurrent.EventExecutor;
 import java.time.Duration;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletionStage;
-import java.util.function.LongSupplier;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 
 /**
- * Sends the requests of a {@link RequestProbe} through the router, like those of a client. Each is a linearizable read,
- * which passes the proposer of the leader and writes nothing to the log. Nodes of all versions know its method.
+ * Owns the way from this node to the leader: the router, the connections to the other nodes, and their threads. A node
+ * has one, which all its ports share. Thread safe.
  */
-public final class LeaderPath implements RequestProbe.Path {
+public final class LeaderPath implements AutoCloseable {
+    /** The number of threads that read the state of this node. */
+    public static final int READ_THREADS = 2;
 
-    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
+    private static final int MAX_WAITING_READS = 1_024;
 
-    private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(10);
+    /** One log entry can answer thousands of renewals at once. */
+    private static final int MAX_WAITING_READS_AFTER_WRITES = 16_384;
 
+    /** Logs each attempt to resolve the name of a member that is down. The health of the node reports that once. */
+    private static final Logger CHANNEL_LOG = Logger.getLogger("io.grpc.internal.ManagedChannelImpl");
+
+    /** No port shares these threads, so that its busy clients cannot delay the requests of other ports. */
+    private final EventLoopGroup forwardThreads =
+            new NioEventLoopGroup(ForwardRoute.values().length, new DefaultThreadFactory("holdfast-forward"));
+
+    private final ThreadPoolExecutor readThreads = threads("holdfast-read", READ_THREADS, MAX_WAITING_READS);
+    private final ThreadPoolExecutor afterWriteThread =
+            threads("holdfast-after-write", 1, MAX_WAITING_READS_AFTER_WRITES);
+    private final PeerForwarder peers;
     private final LeaderRouter router;
-    private final Cluster cluster;
-    private final LongSupplier commits;
-
-    // Only for the thread that polls the probe.
-    private long lastCommits;
 
     /**
-     * Creates the path of one node.
+     * The limits of the way to the leader.
      *
-     * @param commits counts the log entries that this node has committed as the leader
+     * @param leaderWait how long a request waits for the election of a leader
+     * @param forwardTimeout how long a forwarded request can take, in addition to its wait time
+     * @param maxCallsPerConnection how many calls a node accepts on one connection
      */
-    public LeaderPath(LeaderRouter router, Cluster cluster, LongSupplier commits) {
-        this.router = router;
-        this.cluster = cluster;
-        this.commits = commits;
+    public record Settings(Duration leaderWait, Duration forwardTimeout, int maxCallsPerConnection) {}
+
+    /**
+     * Creates it without connections.
+     *
+     * @param store executes the requests while this node leads
+     * @param timer repeats requests during an election; not closed by this object
+     */
+    public LeaderPath(
+            String nodeId,
+            Settings settings,
+            Cluster cluster,
+            ReplicatedStore store,
+            ScheduledExecutorService timer,
+            DoorSecurity security) {
+        CHANNEL_LOG.setLevel(Level.SEVERE);
+        peers = new PeerForwarder(
+                nodeId, cluster, settings.forwardTimeout, settings.maxCallsPerConnection, forwardThreads, security);
+        router = new LeaderRouter(
+                nodeId, cluster, store, peers, settings.leaderWait, timer, readThreads, afterWriteThread);
     }
 
-    /** At the leader, the commands of doors do not pass the router. */
-    @Override
-    public boolean takeSuccess() {
-        long before = lastCommits;
-        lastCommits = commits.getAsLong();
-        return router.takeSuccess() || lastCommits != before;
+    /** {@return what brings requests to the leader} */
+    public LeaderRouter router() {
+        return router;
     }
 
-    @Override
-    public CompletionStage<Optional<RequestProbe.Failure>> send(Duration timeout) {
-        Result result = new Result();
-        LeaderRouter.withTimeout(LeaderRouter.OWN_REQUEST, timeout.toMillis())
-                .run(() -> router.read(
-                        ClusterServiceGrpc.getListMembersMethod(),
-                        ListMembersRequest.getDefaultInstance(),
-                        result,
-                        request -> LockTable::appliedIndex,
-                        answer -> ListMembersResponse.getDefaultInstance()));
-        return result.failure;
+    /** {@return the connections to the other nodes} */
+    public PeerForwarder peers() {
+        return peers;
     }
 
-    @Override
-    public CompletionStage<Boolean> isLeaderServing(Duration timeout) {
-        Cluster.View view = cluster.view();
-        Optional<Cluster.Member> leader = view.leader().filter(it -> view.role() != Cluster.Role.LEADER);
-        return leader.isEmpty()
-                ? CompletableFuture.completedFuture(false)
-                : router.ask(
-                                leader.get(),
-                                HealthGrpc.getCheckMethod(),
-                                HealthCheckRequest.getDefaultInstance(),
-                                timeout)
-                        .handle((answer, failure) -> failure == null && answer.getStatus() == ServingStatus.SERVING);
-    }
-
-    /** Asks the leader to transfer its leadership to this node. The result fails if it does not. */
-    public CompletionStage<?> askForLeadership(String ownId) {
-        Optional<Cluster.Member> leader = cluster.view().leader();
-        if (leader.isEmpty()) {
-            return CompletableFuture.failedFuture(ApiException.because(ErrorReason.NO_LEADER, "no leader is known"));
-        }
-        return router.ask(
-                leader.get(),
-                ClusterServiceGrpc.getTransferLeadershipMethod(),
-                TransferLeadershipRequest.newBuilder()
-                        .setNodeId(ownId)
-                        .setIfLeaderId(leader.get().id())
-                        .build(),
-                TRANSFER_TIMEOUT);
+    /** {@return the threads that serve the connections to the other nodes} */
+    public Iterable<EventExecutor> threads() {
+        return forwardThreads;
     }
 
     /**
-     * Connects to the client port of a member, as this node will if that member becomes the leader.
+     * Asks another node what it can do.
      *
-     * @return why that has failed; empty if a request was sent, however late its answer is
+     * @return the answer; fails if the node does not answer within a second
      */
-    public CompletionStage<Optional<String>> connectTo(String memberId) {
-        Optional<Cluster.Member> member = cluster.view().members().stream()
-                .filter(it -> it.id().equals(memberId))
-                .findFirst();
-        if (member.isEmpty()) {
-            return CompletableFuture.completedFuture(Optional.empty()); // it is being added
-        }
-        return router.ask(
-                        member.get(),
-                        ClusterServiceGrpc.getGetNodeStatusMethod(),
-                        GetNodeStatusRequest.getDefaultInstance(),
-                        CONNECT_TIMEOUT)
-                .handle((status, failure) -> failure instanceof ApiException refusal
-                                && StatusMapper.reason(refusal).equals(Optional.of(ErrorReason.NO_LEADER))
-                        ? Optional.of(String.valueOf(refusal.getMessage()))
-                        : Optional.empty());
+    public CompletionStage<NodeSupport> supportOf(Cluster.Member member) {
+        // Versions without the field know only the first level.
+        return peers.status(member)
+                .thenApply(it -> new NodeSupport(Math.max(1, it.getFeatureLevelKnown()), it.getHeapMib()));
     }
 
-    private static final class Result implements StreamObserver<ListMembersResponse> {
-        final CompletableFuture<Optional<RequestProbe.Failure>> failure = new CompletableFuture<>();
+    /** Closes the connections to the other nodes. The ports must be closed before. */
+    @Override
+    public void close() {
+        peers.close();
+        readThreads.shutdownNow();
+        afterWriteThread.shutdownNow();
+        var unused = forwardThreads.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+    }
 
-        @Override
-        public void onNext(ListMembersResponse response) {}
-
-        @Override
-        public void onCompleted() {
-            failure.complete(Optional.empty());
-        }
-
-        /** A refusal because of load shows that the path works. */
-        @Override
-        public void onError(Throwable error) {
-            ErrorReason reason = StatusMapper.reason(error).orElse(ErrorReason.OUTCOME_UNKNOWN);
-            String cause = String.valueOf(Status.fromThrowable(error).getDescription());
-            failure.complete(
-                    reason == ErrorReason.OVERLOADED
-                            ? Optional.empty()
-                            : Optional.of(new RequestProbe.Failure(cause, reason != ErrorReason.OUTCOME_UNKNOWN)));
-        }
+    private static ThreadPoolExecutor threads(String name, int count, int maxWaiting) {
+        ThreadPoolExecutor threads = new ThreadPoolExecutor(
+                count, count, 10, TimeUnit.SECONDS, new ArrayBlockingQueue<>(maxWaiting), new DefaultThreadFactory(name));
+        threads.allowCoreThreadTimeOut(true);
+        return threads;
     }
 }

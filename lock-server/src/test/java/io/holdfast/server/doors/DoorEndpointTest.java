@@ -56,9 +56,7 @@ class DoorEndpointTest {
     }
 
     private static List<RedisReply> execute(TestDoor node, List<List<String>> commands) {
-        return node
-                .door
-                .doorEndpoints()
+        return node.doorEndpoints
                 .getFirst()
                 .execute(
                         commands.stream()
@@ -86,8 +84,7 @@ class DoorEndpointTest {
     /** {@return the outcome of a command that the follower sends in the form of the newest feature level} */
     private CompletableFuture<List<Outcome>> sendTyped(String... command) {
         RequestIdentity.Identified id = new RequestIdentity.Identified(new RequestId(1, ++lastId), 0);
-        return follower.door
-                .doorEndpoints()
+        return follower.doorEndpoints
                 .getFirst()
                 .execute(
                         List.of(new Command.OnKeyspace(
@@ -120,7 +117,7 @@ class DoorEndpointTest {
 
     @Test
     void a_distant_follower_overlaps_its_calls_only_if_no_leader_can_have_version_0_4() {
-        DoorEndpoint endpoint = follower.door.doorEndpoints().getFirst();
+        DoorEndpoint endpoint = follower.doorEndpoints.getFirst();
         follower.cluster.forwardTrip = Duration.ofMillis(80);
         follower.store
                 .submit(new Command.RaiseFeatureLevel(FeatureLevel.FORWARDED_CLIENTS - 1))
@@ -139,8 +136,7 @@ class DoorEndpointTest {
         sendTyped("SET", "a", "1").join();
         int commands = leader.store.commandCount();
 
-        assertThat(follower.door
-                        .doorEndpoints()
+        assertThat(follower.doorEndpoints
                         .getFirst()
                         .readIndex()
                         .toCompletableFuture()
@@ -156,7 +152,7 @@ class DoorEndpointTest {
         leader.store.beforeFailure = leader.cluster::hasNoLeader;
 
         CompletableFuture<Long> index =
-                follower.door.doorEndpoints().getFirst().readIndex().toCompletableFuture();
+                follower.doorEndpoints.getFirst().readIndex().toCompletableFuture();
         // A request that arrives during the election gives up meanwhile.
         await().until(() -> !leader.cluster.isLeading());
         assertThatThrownBy(() -> sendTyped("GET", "a").join()).hasMessageContaining("not the leader");

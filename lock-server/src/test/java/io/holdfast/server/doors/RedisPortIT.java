@@ -169,7 +169,7 @@ class RedisPortIT {
         HostPort address = HostPort.parse(TestNode.freeAddress()).orElseThrow();
         ServerConfig config = TestNode.config(folder, "n1", folder.resolve("data"));
         DoorPort door = new DoorPort(
-                node.door.doorEndpoints().getFirst(), config, node.door.doorMembers(), DoorSecurity.plain(access));
+                node.doorEndpoints.getFirst(), config, node.doorMembers, DoorSecurity.plain(access));
         opened.add(door);
         door.listen(address);
         port = address.port();

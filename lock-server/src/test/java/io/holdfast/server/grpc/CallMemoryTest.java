@@ -146,7 +146,7 @@ class CallMemoryTest {
                     return listOrError().equals("OUTCOME_UNKNOWN");
                 });
 
-        assertThat(door.door.callBytes()).isLessThan(12L << 20);
+        assertThat(door.callBytes()).isLessThan(12L << 20);
         RenewRequest renew =
                 RenewRequest.newBuilder().setName("lock-0").setOwnerId("A").build();
         assertThat(quiet.renew(renew).hasRenewed()).isTrue();
@@ -155,7 +155,7 @@ class CallMemoryTest {
                 .isEqualTo(100);
 
         unread.forEach(call -> call.cancel("the client leaves", null));
-        await().atMost(Duration.ofSeconds(60)).until(() -> door.door.callBytes() == 0);
+        await().atMost(Duration.ofSeconds(60)).until(() -> door.callBytes() == 0);
         assertThat(listOrError()).isEqualTo("locks: 100");
     }
 
@@ -199,13 +199,13 @@ class CallMemoryTest {
                 .filteredOn(it -> it.getError().isEmpty())
                 .hasSizeBetween(1, 100);
         stream.cancel("the client leaves", null);
-        await().until(() -> door.door.callBytes() == 0);
+        await().until(() -> door.callBytes() == 0);
     }
 
     @Test
     void waiting_acquires_stop_new_calls_of_their_connection_but_no_renewal_and_no_other_client() {
         var unused = door.locks().acquire(large("job"));
-        await().until(() -> door.door.callBytes() == 0);
+        await().until(() -> door.callBytes() == 0);
         nearlyFill();
 
         assertThat(acquireUntilRefused(door.channel)).hasMessageContaining("fill the memory");
@@ -240,7 +240,7 @@ class CallMemoryTest {
     void a_request_reserves_the_size_of_the_last_answer_to_its_method() {
         var unused = door.locks().acquire(large("job"));
         var never = door.store.answerNextLater();
-        await().until(() -> door.door.callBytes() == 0);
+        await().until(() -> door.callBytes() == 0);
         int before = door.store.commandCount();
 
         var waiting = LockServiceGrpc.newFutureStub(door.channel)
@@ -266,12 +266,12 @@ class CallMemoryTest {
             open.add(call);
         }
         assertThat(listOrError()).as("a later call sends the earlier ones").isEqualTo("locks: 1");
-        assertThat(door.door.callBytes()).isGreaterThanOrEqualTo(ROOM);
+        assertThat(door.callBytes()).isGreaterThanOrEqualTo(ROOM);
 
         assertThat(quiet.renew(renewal("job")).hasRenewed()).isTrue();
 
         open.forEach(call -> call.cancel("the client leaves", null));
-        await().atMost(Duration.ofSeconds(60)).until(() -> door.door.callBytes() == 0);
+        await().atMost(Duration.ofSeconds(60)).until(() -> door.callBytes() == 0);
     }
 
     @Test
@@ -298,10 +298,10 @@ class CallMemoryTest {
         watch.halfClose();
         await().atMost(Duration.ofSeconds(60)).until(() -> !responses.isEmpty());
 
-        assertThat(door.door.callBytes()).isGreaterThan(100_000);
+        assertThat(door.callBytes()).isGreaterThan(100_000);
 
         watch.cancel("the client leaves", null);
-        await().atMost(Duration.ofSeconds(60)).until(() -> door.door.callBytes() == 0);
+        await().atMost(Duration.ofSeconds(60)).until(() -> door.callBytes() == 0);
     }
 
     @Test
@@ -315,7 +315,7 @@ class CallMemoryTest {
                 .watch(HealthCheckRequest.getDefaultInstance())
                 .next();
 
-        await().atMost(Duration.ofSeconds(60)).until(() -> door.door.callBytes() > 1_000);
+        await().atMost(Duration.ofSeconds(60)).until(() -> door.callBytes() > 1_000);
     }
 
     @Test
@@ -331,7 +331,7 @@ class CallMemoryTest {
             call.start(new ClientCall.Listener<>() {}, headers);
             open.add(call);
         }
-        await().atMost(Duration.ofSeconds(60)).until(() -> door.door.callBytes() > 200 * 6_000);
+        await().atMost(Duration.ofSeconds(60)).until(() -> door.callBytes() > 200 * 6_000);
 
         assertThat(WatchServiceGrpc.newBlockingStub(otherClient().getChannel())
                         .watch(WatchRequest.newBuilder().setName("job").build())
@@ -339,7 +339,7 @@ class CallMemoryTest {
                 .isTrue();
 
         open.forEach(call -> call.cancel("the client leaves", null));
-        await().atMost(Duration.ofSeconds(60)).until(() -> door.door.callBytes() == 0);
+        await().atMost(Duration.ofSeconds(60)).until(() -> door.callBytes() == 0);
     }
 
     @Test
@@ -472,7 +472,7 @@ class CallMemoryTest {
         call.sendMessage(request);
 
         assertThat(listOrError()).as("a later call sends the earlier one").isEqualTo("locks: 0");
-        await().atMost(Duration.ofSeconds(60)).until(() -> door.door.callBytes() > 10_000 * 64);
+        await().atMost(Duration.ofSeconds(60)).until(() -> door.callBytes() > 10_000 * 64);
     }
 
     @Test
@@ -567,7 +567,7 @@ class CallMemoryTest {
         security.access().limits().memory().add(MAX_BYTES - ROOM);
         assertThatThrownBy(() -> door.locks().acquireAll(request.build())).hasMessageContaining("fill the memory");
 
-        await().until(() -> door.door.callBytes() == MAX_BYTES - ROOM);
+        await().until(() -> door.callBytes() == MAX_BYTES - ROOM);
     }
 
     @Test
@@ -580,7 +580,7 @@ class CallMemoryTest {
                         .acquire(large("a")))
                 .isInstanceOf(StatusRuntimeException.class);
 
-        await().until(() -> door.door.callBytes() == 0);
+        await().until(() -> door.callBytes() == 0);
     }
 
     @Test

@@ -59,14 +59,14 @@ class StaleReadTest {
             continued.acquireUninterruptibly();
         };
         try {
-            for (int i = 0; i < GrpcDoor.READ_THREADS; i++) {
+            for (int i = 0; i < io.holdfast.server.routing.LeaderPath.READ_THREADS; i++) {
                 var unused = LockServiceGrpc.newFutureStub(door.channel)
                         .getLock(GetLockRequest.newBuilder()
                                 .setName("a")
                                 .setStale(true)
                                 .build());
             }
-            blocked.acquireUninterruptibly(GrpcDoor.READ_THREADS);
+            blocked.acquireUninterruptibly(io.holdfast.server.routing.LeaderPath.READ_THREADS);
 
             RenewLeasesResponse renewed = door.sessions()
                     .withDeadlineAfter(20, TimeUnit.SECONDS)
@@ -80,7 +80,7 @@ class StaleReadTest {
             assertThat(renewed.getGoneSessionsList()).isEmpty();
             assertThat(renewed.getSessionHolds().getGoneList()).containsExactly(0);
         } finally {
-            continued.release(GrpcDoor.READ_THREADS);
+            continued.release(io.holdfast.server.routing.LeaderPath.READ_THREADS);
         }
     }
 

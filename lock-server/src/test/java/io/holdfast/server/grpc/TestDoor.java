@@ -1,4 +1,12 @@
 package io.holdfast.server.grpc;
+import java.util.stream.Stream;
+import java.util.List;
+import io.holdfast.server.tls.NodeCertificates;
+import io.holdfast.server.routing.LeaderPath;
+import io.holdfast.server.doors.DoorEndpoint;
+import io.holdfast.server.doors.DoorMembers;
+import io.holdfast.server.api.ApiServices;
+import io.grpc.BindableService;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.rpc.BadRequest;
@@ -44,7 +52,13 @@ public final class TestDoor implements AutoCloseable {
     public final WatchHub hub = new WatchHub(WATCH, new WatchEncoder(), System::nanoTime);
     public final FakeCluster cluster;
     final String nodeId;
+    public final LeaderPath path;
+    public final List<DoorEndpoint> doorEndpoints;
+    public final DoorMembers doorMembers;
+    public final GuardedServices services;
     public final GrpcDoor door;
+    private final ClientLimits limits;
+    private final ApiServices api;
     public final ManagedChannel channel;
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
 
@@ -67,19 +81,29 @@ public final class TestDoor implements AutoCloseable {
     TestDoor(String nodeId, GrpcConfig config, int port, DoorSecurity security) {
         this.nodeId = nodeId;
         this.cluster = new FakeCluster(nodeId);
+        this.limits = security.limits();
+        this.path = new LeaderPath(nodeId, config.toLeader(), cluster, store, timer, security);
+        Identity identity = new Identity("test", nodeId, "1.2.3", FeatureLevel.NEWEST);
+        this.api = new ApiServices(
+                config, identity, store, cluster, path.router(), path.peers(), operations, hub, limits);
+        this.doorEndpoints = Doors.ALL.stream()
+                .map(it -> new DoorEndpoint(it, store, path.router(), timer, limits.memory()))
+                .toList();
+        this.doorMembers = new DoorMembers(nodeId, cluster, store, path.router());
+        this.services = new GuardedServices(
+                api.definitions(),
+                Stream.<BindableService>concat(doorEndpoints.stream(), Stream.of(doorMembers)).toList(),
+                security.access(),
+                limits,
+                new MetricCollectingServerInterceptor(new NodeMetrics().registry()));
         this.door = new GrpcDoor(
                 new HostPort("127.0.0.1", port),
                 config,
-                new Identity("test", nodeId, "1.2.3", FeatureLevel.NEWEST),
-                store,
-                cluster,
-                operations,
-                hub,
+                services,
+                path.peers().recognizer(),
                 timer,
-                timer,
-                new MetricCollectingServerInterceptor(new NodeMetrics().registry()),
-                security,
-                Doors.ALL);
+                limits,
+                security.certificates().map(NodeCertificates::grpcServerContext));
         try {
             hub.outOfTouch(Optional.empty());
             hub.start();
@@ -110,6 +134,10 @@ public final class TestDoor implements AutoCloseable {
         door.cluster.add(leader.member());
         door.cluster.isLedBy(leader.nodeId);
         return door;
+    }
+
+    public long callBytes() {
+        return limits.requestMemory().usedBytes();
     }
 
     public Cluster.Member member() {
@@ -156,11 +184,13 @@ public final class TestDoor implements AutoCloseable {
     public void close() {
         channel.shutdownNow();
         hub.close();
+        api.close();
         try {
             door.close(Duration.ZERO);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+        path.close();
         timer.shutdownNow();
     }
 }

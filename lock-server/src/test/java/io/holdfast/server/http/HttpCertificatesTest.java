@@ -88,7 +88,7 @@ class HttpCertificatesTest {
         grpc = TestDoor.leading(DoorSecurity.plain(security.access()));
         door = HttpDoor.start(
                 new HttpDoor.Options(new HostPort("127.0.0.1", 0), 100, 1 << 20, Duration.ofSeconds(10)),
-                grpc.door.localServices().stream()
+                grpc.services.local().stream()
                         .map(service -> ServerInterceptors.intercept(service, new SessionRecorder()))
                         .toList(),
                 new StatusPages(new NodeMetrics(), () -> new Health("n1", true, Optional.of("n1"), List.of(TROUBLE))),

@@ -85,7 +85,7 @@ class HttpDoorTest {
                 new Health("n1", false, Optional.empty(), List.of(new Trouble(Trouble.Kind.NO_LEADER, "no leader")));
         door = HttpDoor.start(
                 new HttpDoor.Options(new HostPort("127.0.0.1", 0), MAX_CONNECTIONS, MAX_BODY, requestTimeout),
-                grpc.door.localServices().stream()
+                grpc.services.local().stream()
                         .map(service -> ServerInterceptors.intercept(service, new ThreadRecorder()))
                         .toList(),
                 new StatusPages(new NodeMetrics(), () -> health),

@@ -359,10 +359,10 @@ class LeaderRouterTest {
 
     @Test
     void a_node_can_query_the_supported_feature_level_of_another_node() {
-        assertThat(leader.door.supportOf(follower.member()).thenApply(NodeSupport::level))
+        assertThat(leader.path.supportOf(follower.member()).thenApply(NodeSupport::level))
                 .succeedsWithin(Duration.ofSeconds(10))
                 .isEqualTo(FeatureLevel.NEWEST);
-        assertThat(leader.door.supportOf(new Cluster.Member("n9", "127.0.0.1:1", "127.0.0.1:2")))
+        assertThat(leader.path.supportOf(new Cluster.Member("n9", "127.0.0.1:1", "127.0.0.1:2")))
                 .failsWithin(Duration.ofSeconds(10));
     }
 
@@ -425,7 +425,7 @@ class LeaderRouterTest {
         CompletableFuture<AcquireResponse> answer = acquireLater(follower);
         await().until(() -> leader.store.commandCount() == 1);
 
-        follower.door.followLeader(new Cluster.Member("n3", "127.0.0.1:1", "127.0.0.1:2"));
+        follower.path.peers().followLeader(new Cluster.Member("n3", "127.0.0.1:1", "127.0.0.1:2"));
 
         assertThat(TestDoor.infoOf(failure(() -> unwrap(answer))).getReason()).isEqualTo("OUTCOME_UNKNOWN");
     }
@@ -436,7 +436,7 @@ class LeaderRouterTest {
         CompletableFuture<AcquireResponse> answer = acquireLater(follower);
         await().until(() -> leader.store.commandCount() == 1);
 
-        follower.door.followLeader(leader.member());
+        follower.path.peers().followLeader(leader.member());
         open.complete(new Answer<>(new Outcome.Held(Optional.empty()), 1, 1));
 
         assertThat(answer.get(20, TimeUnit.SECONDS).hasNotGranted()).isTrue();

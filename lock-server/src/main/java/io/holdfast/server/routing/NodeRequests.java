@@ -1,0 +1,150 @@
+package io.holdfast.server.routing;
+
+import io.grpc.Status;
+import io.grpc.health.v1.HealthCheckRequest;
+import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
+import io.grpc.health.v1.HealthGrpc;
+import io.grpc.stub.StreamObserver;
+import io.holdfast.core.LockTable;
+import io.holdfast.server.error.ApiException;
+import io.holdfast.server.error.StatusMapper;
+import io.holdfast.server.health.RequestProbe;
+import io.holdfast.v1.ClusterServiceGrpc;
+import io.holdfast.v1.ErrorReason;
+import io.holdfast.v1.GetNodeStatusRequest;
+import io.holdfast.v1.ListMembersRequest;
+import io.holdfast.v1.ListMembersResponse;
+import io.holdfast.v1.TransferLeadershipRequest;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.LongSupplier;
+
+/**
+ * The requests that a node makes itself to check and to move the leadership.
+ *
+ * <p>Those of a {@link RequestProbe} go through the router, like those of a client. Each is a linearizable read, which
+ * passes the proposer of the leader and writes nothing to the log. Nodes of all versions know its method.
+ */
+public final class NodeRequests implements RequestProbe.Path {
+
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
+
+    private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(10);
+
+    private final LeaderRouter router;
+    private final Cluster cluster;
+    private final LongSupplier commits;
+
+    // Only for the thread that polls the probe.
+    private long lastCommits;
+
+    /**
+     * Creates it for one node.
+     *
+     * @param commits counts the log entries that this node has committed as the leader
+     */
+    public NodeRequests(LeaderRouter router, Cluster cluster, LongSupplier commits) {
+        this.router = router;
+        this.cluster = cluster;
+        this.commits = commits;
+    }
+
+    /** The router does not count the commands of doors, but each of them needs a commit. */
+    @Override
+    public boolean takeSuccess() {
+        long before = lastCommits;
+        lastCommits = commits.getAsLong();
+        return router.takeSuccess() || lastCommits != before;
+    }
+
+    @Override
+    public CompletionStage<Optional<RequestProbe.Failure>> send(Duration timeout) {
+        Result result = new Result();
+        LeaderRouter.withTimeout(LeaderRouter.OWN_REQUEST, timeout.toMillis())
+                .run(() -> router.read(
+                        ClusterServiceGrpc.getListMembersMethod(),
+                        ListMembersRequest.getDefaultInstance(),
+                        result,
+                        request -> LockTable::appliedIndex,
+                        answer -> ListMembersResponse.getDefaultInstance()));
+        return result.failure;
+    }
+
+    @Override
+    public CompletionStage<Boolean> isLeaderServing(Duration timeout) {
+        Cluster.View view = cluster.view();
+        Optional<Cluster.Member> leader = view.leader().filter(it -> view.role() != Cluster.Role.LEADER);
+        return leader.isEmpty()
+                ? CompletableFuture.completedFuture(false)
+                : router.ask(
+                                leader.get(),
+                                HealthGrpc.getCheckMethod(),
+                                HealthCheckRequest.getDefaultInstance(),
+                                timeout)
+                        .handle((answer, failure) -> failure == null && answer.getStatus() == ServingStatus.SERVING);
+    }
+
+    /** Asks the leader to transfer its leadership to this node. The result fails if it does not. */
+    public CompletionStage<?> askForLeadership(String ownId) {
+        Optional<Cluster.Member> leader = cluster.view().leader();
+        if (leader.isEmpty()) {
+            return CompletableFuture.failedFuture(ApiException.because(ErrorReason.NO_LEADER, "no leader is known"));
+        }
+        return router.ask(
+                leader.get(),
+                ClusterServiceGrpc.getTransferLeadershipMethod(),
+                TransferLeadershipRequest.newBuilder()
+                        .setNodeId(ownId)
+                        .setIfLeaderId(leader.get().id())
+                        .build(),
+                TRANSFER_TIMEOUT);
+    }
+
+    /**
+     * Connects to the client port of a member, as this node will if that member becomes the leader.
+     *
+     * @return why that has failed; empty if a request was sent, however late its answer is
+     */
+    public CompletionStage<Optional<String>> connectTo(String memberId) {
+        Optional<Cluster.Member> member = cluster.view().members().stream()
+                .filter(it -> it.id().equals(memberId))
+                .findFirst();
+        if (member.isEmpty()) {
+            return CompletableFuture.completedFuture(Optional.empty()); // it is being added
+        }
+        return router.ask(
+                        member.get(),
+                        ClusterServiceGrpc.getGetNodeStatusMethod(),
+                        GetNodeStatusRequest.getDefaultInstance(),
+                        CONNECT_TIMEOUT)
+                .handle((status, failure) -> failure instanceof ApiException refusal
+                                && StatusMapper.reason(refusal).equals(Optional.of(ErrorReason.NO_LEADER))
+                        ? Optional.of(String.valueOf(refusal.getMessage()))
+                        : Optional.empty());
+    }
+
+    private static final class Result implements StreamObserver<ListMembersResponse> {
+        final CompletableFuture<Optional<RequestProbe.Failure>> failure = new CompletableFuture<>();
+
+        @Override
+        public void onNext(ListMembersResponse response) {}
+
+        @Override
+        public void onCompleted() {
+            failure.complete(Optional.empty());
+        }
+
+        /** A refusal because of load shows that the path works. */
+        @Override
+        public void onError(Throwable error) {
+            ErrorReason reason = StatusMapper.reason(error).orElse(ErrorReason.OUTCOME_UNKNOWN);
+            String cause = String.valueOf(Status.fromThrowable(error).getDescription());
+            failure.complete(
+                    reason == ErrorReason.OVERLOADED
+                            ? Optional.empty()
+                            : Optional.of(new RequestProbe.Failure(cause, reason != ErrorReason.OUTCOME_UNKNOWN)));
+        }
+    }
+}
