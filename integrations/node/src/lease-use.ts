@@ -10,7 +10,7 @@ export class LeaseUse {
   isInBlock = false;
   /** Is set if the lease was taken back. Contains the rows and resources that this use has written. */
   written?: Set<string>;
-  /** Is set if the lease was taken back. Contains the connections that had not committed their writes then. */
+  /** The connections with open writes when a task got the lease back. Is removed at its first write on one of them. */
   keptFor?: object[];
   #end?: { cause: string; isLoss: boolean; error?: LockLost };
   // Signals and errors are expensive, so they are created when the program asks for them.

@@ -1,5 +1,7 @@
 // One grant of the cluster: its deadline, the calls that use it, and its release.
 import { uptime } from "node:os";
+import { setImmediate } from "node:timers/promises";
+import type { Link } from "./guard/types.js";
 import { forgetGrant, releaseAtExit } from "./exit.js";
 import { isKept, keep, stopKeeping } from "./kept.js";
 import { LeaseUse } from "./lease-use.js";
@@ -36,6 +38,12 @@ function stricter(one: Limits, other: Limits): Limits {
   return { ...(one.holdUntil <= other.holdUntil ? one : other), progressWithinMs };
 }
 
+/** A connection, and the number of its fenced writes that are not committed. */
+interface Writer {
+  readonly link: Link;
+  open: number;
+}
+
 /** @internal A granted request. It is released when its uses and the transactions of its fenced writes have ended. */
 export class Lease {
   readonly token: string;
@@ -53,7 +61,7 @@ export class Lease {
   /** The uses that the program has to end. The others end with their transaction. */
   readonly #running = new Set<LeaseUse>();
   /** The number of uncommitted fenced writes for each connection. */
-  #writes?: Map<object, number>;
+  #writes?: Map<object, Writer>;
   #limits = NO_LIMITS;
   /** The limits of the calls with `until`, which apply beyond their blocks. */
   #lastingLimits = NO_LIMITS;
@@ -215,17 +223,24 @@ export class Lease {
     return [...(this.#writes?.keys() ?? [])];
   }
 
+  /** Waits until the statements are answered that the program has begun on these connections, such as a commit. */
+  async awaitWriters(): Promise<void> {
+    await setImmediate();
+    await Promise.allSettled([...(this.#writes?.values() ?? [])].map(({ link }) => link.isInTransaction()));
+  }
+
   /** Delays the release until the returned function is called, at the end of the write's transaction. */
-  beginWrite(connection: object): () => void {
-    const writes = (this.#writes ??= new Map<object, number>());
-    writes.set(connection, (writes.get(connection) ?? 0) + 1);
+  beginWrite(link: Link): () => void {
+    const writes = (this.#writes ??= new Map<object, Writer>());
+    const writer = writes.get(link.connection) ?? { link, open: 0 };
+    writes.set(link.connection, writer);
+    writer.open++;
     let isOpen = true;
     return () => {
       if (!isOpen) return;
       isOpen = false;
-      const left = writes.get(connection)! - 1;
-      if (left > 0) return void writes.set(connection, left);
-      writes.delete(connection);
+      if (--writer.open > 0) return;
+      writes.delete(link.connection);
       void this.#releaseOrKeep();
     };
   }

@@ -10,8 +10,8 @@ import { TransactionLocks, needsUntil, waitsForItself } from "./transaction-lock
 import { admission, inTurn } from "./turns.js";
 
 const TAKEN_BACK =
-  "A task has got back a lock that was kept for an open transaction. If the task now works for another transaction," +
-  " it can read old values. Name the transaction with `until`";
+  "A task has got back a lock that was kept for an open transaction, so it protects only writes in that transaction." +
+  " Name the transaction with `until`";
 
 /** @internal The calls of one client that take locks. */
 export class LockCalls {
@@ -60,7 +60,10 @@ export class LockCalls {
     const use = (lease: Lease) => new LeaseUse(lease, request.names, limits, false);
     const takeBack = async () => {
       await caller.known;
-      return caller.task && this.#takeBack(acquire, (it) => it.keeper?.task === caller.task, use);
+      const isOwn = (it: Lease) => Boolean(caller.task) && it.keeper?.task === caller.task;
+      // Another task can be committing, as when this one is the worker of a queue. This call then waits as usual.
+      await Promise.all(keptLeases(request.names).filter(isOwn).map((it) => it.awaitWriters()));
+      return this.#takeBack(acquire, isOwn, use);
     };
     const hasKept = keptLeases(request.names).length > 0;
     return acquire.run((grant) => use(new Lease(this.leases, request, grant)), hasKept ? takeBack : undefined);

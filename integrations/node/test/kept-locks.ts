@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fencedUpdate, present, type Held } from "holdfast";
+import type { Client } from "pg";
 import { add, cluster, count, inTransaction, locks, newCounter, other } from "./postgres.js";
 import { ttlMs, until, warningsOf } from "./support.js";
 
@@ -88,4 +89,24 @@ test("a kept lock is released 10 s after its last block, although nobody waits",
     }),
   );
   assert.match(String(warnings), /its block ended 10 s ago.*until: transaction/);
+});
+
+test("a queue's worker loses no update of transactions that others commit", async () => {
+  const [id, jobs] = [await newCounter(), [] as { client: Client; done: () => void }[]];
+  const requests = [1, 2, 3, 4, 5].map(() =>
+    inTransaction((client) => new Promise<void>((done) => jobs.push({ client, done }))),
+  );
+  await until(async () => jobs.length === requests.length);
+
+  for (const { client, done } of jobs) {
+    await locks.withLock(id, async (held) => {
+      const { n } = (await client.query("SELECT n FROM counters WHERE id = $1", [id])).rows[0];
+      await fencedUpdate(client, held, "counters", { where: { id } });
+      await fencedUpdate(client, held, "counters", { set: { n: n + 1 }, where: { id } });
+    });
+    done();
+  }
+
+  await Promise.all(requests);
+  assert.equal(await count(id), requests.length);
 });

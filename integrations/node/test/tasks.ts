@@ -7,7 +7,7 @@ import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import { setImmediate, setTimeout as sleep } from "node:timers/promises";
-import { fencedUpdate, InMemoryCluster, type Held, type Transaction } from "holdfast";
+import { fencedUpdate, InMemoryCluster, present, type Held, type Transaction } from "holdfast";
 import { ttlMs, until, warningsOf } from "./support.js";
 
 /** One lock, and a transaction that stays open until `commit` is called. */
@@ -199,18 +199,32 @@ for (const [name, form] of Object.entries(OTHER_TASK)) {
   });
 }
 
-test("a worker that serves a second transaction can write there only after a claim", async () => {
-  const { locks, keep, commit } = setUp();
-  const execute = async () => ({ rows: [], rowCount: 1 });
+test("a worker that has got back the lock of another transaction cannot write or claim in its own", async () => {
+  const { locks, keep, write, commit } = setUp();
+  const execute = async () => ({ rows: [{ newest: null }], rowCount: 1 });
   const second: Transaction = { dialect: "postgresql", execute, onEnd: (callback) => callback() };
   await keep();
 
   await locks.withLock("a", { ttlMs }, async (held) => {
-    const write = () => fencedUpdate(second, held, "t", { set: { n: 1 }, where: { id: 1 } });
-    await assert.rejects(write(), /kept for another transaction/);
-    await assert.rejects(write(), /kept for another transaction/);
-    await fencedUpdate(second, held, "t", { where: { id: 1 } });
-    await write();
+    const update = () => fencedUpdate(second, held, "t", { set: { n: 1 }, where: { id: 1 } });
+    await assert.rejects(update(), /kept for another transaction/);
+    await assert.rejects(fencedUpdate(second, held, "t", { where: { id: 1 } }), /kept for another transaction/);
+    await assert.rejects(present(second, held), /kept for another transaction/);
+    await write(held);
+    await update();
   });
   commit();
+});
+
+test("a worker gets a new grant if another task commits directly after the job", async () => {
+  const { tokens, keep, ask, commit } = setUp();
+  const job = gate();
+  const handler = job.opened.then(commit);
+
+  await keep();
+  job.open();
+  await ask();
+
+  await handler;
+  assert.equal(new Set(tokens).size, 2);
 });

@@ -43,7 +43,7 @@ export class Fence {
       );
     }
     this.check(resource);
-    const onEnd = this.#use?.lease.beginWrite(link.connection) ?? (() => {});
+    const onEnd = this.#use?.lease.beginWrite(link) ?? (() => {});
     let isPending = false;
     try {
       const result = await send();
@@ -61,17 +61,13 @@ export class Fence {
    * Runs the write to one row or resource, and tells it whether to refuse its own token. A hold that was taken back has
    * the token of an earlier block, so `once` applies only from its second write.
    */
-  async withOnce(
-    once: boolean,
-    target: () => string,
-    write: (once: boolean, isFirst: boolean) => Promise<void>,
-  ): Promise<void> {
+  async withOnce(once: boolean, target: () => string, write: (once: boolean) => Promise<void>): Promise<void> {
     const written = this.#use?.written;
     const key = written && target();
-    if (!key || written.has(key)) return write(once, false);
+    if (!key || written.has(key)) return write(once);
     written.add(key);
     try {
-      await write(false, true);
+      await write(false);
     } catch (error) {
       if (error instanceof RowMissing || error instanceof HoldEnded) written.delete(key);
       throw error;
@@ -79,14 +75,17 @@ export class Fence {
   }
 
   /**
-   * One task can serve several transactions. If it has got back the lock of another one, it may have read the row
-   * before that one's commit. Only a claim waits for the commit, so a write without one is refused.
+   * One task can serve several transactions. If it has got back the lock of another one, it may have read before that
+   * one's commit. So its first write must be in the transaction for which the lock was kept.
    */
-  requireKeptFor(connection: object, table: string): void {
-    if (this.#use?.keptFor?.includes(connection) ?? true) return;
-    const cause = "its lock was kept for another transaction, so this one may have read old values";
-    const remedy = "Take the lock with `until`, or claim the row before you read it";
-    throw new HoldEnded(`the write to ${table} was refused: ${cause}. ${remedy}`, this.token);
+  requireKeptFor(connection: object, resource: string): void {
+    if (!this.#use?.keptFor) return;
+    if (!this.#use.keptFor.includes(connection)) {
+      const cause = "its lock was kept for another transaction, so this one may have read old values";
+      const remedy = "Take the lock with `until`, or commit inside its block";
+      throw new HoldEnded(`the write to ${resource} was refused: ${cause}. ${remedy}`, this.token);
+    }
+    this.#use.keptFor = undefined;
   }
 
   refusal(resource: string, newest: bigint): StaleToken {

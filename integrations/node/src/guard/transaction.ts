@@ -69,7 +69,7 @@ export async function fencedTransaction<T>(
   presentation.check();
 
   async function run(link: Link, block: Block, handle: unknown, isOwn: boolean): Promise<T> {
-    await presentation.send(link);
+    await presentation.send(link, adapter.kind === "pool" ? adapter : link.connection);
     link.onEnd?.(() => (block.hasEnded = true));
     const result = checkResult(await withNestedTransactions(link, () => work(handle as never)));
     await checkStillOpen(link, block);
@@ -106,7 +106,7 @@ export async function present(database: Handle, held: Held | bigint, options: Pr
       const form = "pass the handle of an open transaction, or use fencedTransaction";
       throw new InvalidArgument(`the database is not in a transaction, so the token would protect nothing; ${form}`);
     }
-    await presentation.send(link);
+    await presentation.send(link, link.connection);
   });
 }
 
@@ -133,8 +133,10 @@ class Presentation {
     this.#fence.checkBeforeCommit(this.#resources.join(", "));
   }
 
-  async send(link: Link): Promise<void> {
+  /** `handle` is the connection, or the pool, which can hand out the connection of an earlier transaction again. */
+  async send(link: Link, handle: object): Promise<void> {
     const fence = this.#fence;
+    fence.requireKeptFor(handle, this.#resources.join(", "));
     for (const name of this.#resources) {
       const sql = "SELECT holdfast.present($1, $2, $3)::text AS newest";
       await fence.withOnce(this.#once, () => JSON.stringify(name), async (once) => {

@@ -47,11 +47,10 @@ export async function fencedUpdate(
   }
   const [fence, adapter] = [new Fence(held), adapt(database)];
   fence.check(table);
-  await fence.withOnce(once, () => rowKey(table, column, where), (once, isFirst) =>
+  await fence.withOnce(once, () => rowKey(table, column, where), (once) =>
     adapter.borrow((link) => {
       // A pool can hand out the connection of the earlier transaction again.
-      const connection = adapter.kind === "pool" ? adapter : link.connection;
-      if (isFirst && Object.keys(set).length > 0) fence.requireKeptFor(connection, table);
+      fence.requireKeptFor(adapter.kind === "pool" ? adapter : link.connection, table);
       return new RowUpdate(link, fence, table, { set, add, where, once, column }).run();
     }),
   );
