@@ -5,6 +5,7 @@ import io.holdfast.bench.load.BenchWorkload;
 import io.holdfast.bench.load.Sizes;
 import io.holdfast.bench.report.JsonLines;
 import io.holdfast.bench.report.Plots;
+import io.holdfast.bench.report.ResultFile;
 import io.holdfast.bench.report.ResultFormat;
 import io.holdfast.bench.report.RoundSummary;
 import io.holdfast.bench.report.Tables;
@@ -39,7 +40,7 @@ import picocli.CommandLine.Option;
                     + " Rounds are interleaved. The system floor is the limit of this machine: three processes that only pass on and sync two records for each lock."
                     + " docs/operators/performance.md describes the workloads.",
             "No other programs should run at the same time. DIR gets results.jsonl, summary.jsonl, tables.md and plots. The"
-                    + " summary includes earlier rounds in DIR, so a long comparison can be made in parts.",
+                    + " summary includes earlier rounds in DIR if only --rounds differs, so a long comparison can be made in parts.",
             "With -o json: system, workload (W1 to W14), clients, rounds, then medians (pairsPerSecond, p50Ms, p99Ms …), each also with"
                     + " Least and Most if there were several rounds.",
             "",
@@ -163,6 +164,9 @@ final class CompareCommand implements Callable<Integer> {
     @Mixin
     private ResultFormat format = new ResultFormat();
 
+    /** What decides the results of a round. */
+    private record Options(List<MeasureCommand.Plan> plans, int roundTripMillis) {}
+
     /** The names for the help of {@code --systems}. */
     static final class SystemNames implements Iterable<String> {
         @Override
@@ -179,7 +183,11 @@ final class CompareCommand implements Callable<Integer> {
             return 2;
         }
         List<SystemChoice> present = present();
-        Path results = Files.createDirectories(out).resolve("results.jsonl");
+        Options options = new Options(present.stream().map(this::plan).toList(), roundTripMillis);
+        Path results = ResultFile.prepare(
+                out,
+                JsonLines.write(options),
+                moved -> System.err.println("the earlier results have other options, and are now in " + moved));
         int steps = (isQuick ? 1 : rounds) * present.size();
         boolean isSuccessful = true;
         try (ProgressBar progress = progress(steps)) {

@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /**
@@ -39,7 +40,13 @@ record LoadProfile(
 
     /** What was measured around one load. */
     record Measurement(
-            BenchResult result, double seconds, Instant begin, Instant end, NodeCounters used, long entries) {}
+            BenchResult result,
+            double seconds,
+            Instant begin,
+            Instant end,
+            NodeCounters used,
+            long entries,
+            Optional<Long> messages) {}
 
     static LoadProfile of(Measurement load, Recordings.Sums recorded) {
         long pairs = Math.round(load.result.values().getOrDefault("pairsPerSecond", 0.0) * load.seconds);
@@ -53,6 +60,8 @@ record LoadProfile(
         figures.put("allocatedBytesPerPair", recorded.allocatedBytes.total() * perPair);
         figures.put("contextSwitchesPerPair", used.switches() * perPair);
         figures.put("readsAndWritesPerPair", used.calls() * perPair);
+        figures.put("entriesPerPair", load.entries * perPair);
+        load.messages.ifPresent(count -> figures.put("nodeMessagesPerPair", count * perPair));
         figures.put("pairsPerEntry", pairs * perEntry);
         figures.put("diskSyncsPerEntry", recorded.diskSyncs * perEntry);
         figures.put("fileBytesPerEntry", recorded.fileBytes * perEntry);
@@ -76,7 +85,7 @@ record LoadProfile(
         Formatter text = new Formatter(Locale.ROOT);
         String unit = workload.equals(BenchWorkload.FIXED_RATE.id()) ? "a second" : "callers";
         text.format("%s, %s, %d %s: %,d locks%n", system, BenchWorkload.of(workload), clients, unit, pairs);
-        figures.forEach((name, value) -> text.format("  %-26s %,12.1f%n", name, value));
+        figures.forEach((name, value) -> text.format("  %-26s %,12.2f%n", name, value));
         text.format("  processor time by thread%n");
         threadPercent.entrySet().stream()
                 .sorted(Map.Entry.comparingByValue(Comparator.reverseOrder()))

@@ -17,6 +17,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -26,38 +27,43 @@ import picocli.CommandLine.Option;
 @Command(
         name = "profile",
         description =
-                "Shows what three nodes spend for each lock: processor time, memory, system calls and disk syncs.",
+                "Shows what three nodes spend for each lock: processor time, log entries, messages, memory and disk syncs.",
         footer = {
             "",
             "Starts a cluster on this machine and puts loads on it: distinct-names, one-lock, fixed-rate,"
-                    + " and distinct-names with a Redis client. For each load it shows the costs of a lock that is acquired and released,"
+                    + " and some of these with other clients. For each load it shows the costs of a lock that is acquired and released,"
                     + " all nodes together, and the five largest causes. These figures change little if other programs run"
-                    + " at the same time; the number of locks a second does. Needs Linux and a JDK.",
+                    + " at the same time; the number of locks a second does. Needs Linux and a JDK, and ss of iproute2 to count the messages between the nodes.",
             "DIR gets profile.jsonl with the 40 largest causes, and the recordings of the JDK Flight Recorder.",
             "",
             "Examples:",
             "  holdfast-bench profile",
             "  holdfast-bench profile --workloads distinct-names --clients 64 --seconds 20",
-            "  holdfast-bench profile --systems holdfast-redis"
+            "  holdfast-bench profile --systems holdfast-etcd,holdfast-zookeeper,holdfast-zookeeper@../other"
         })
 public final class ProfileCommand implements Callable<Integer> {
     @Option(
             names = "--systems",
             split = ",",
-            description = "holdfast: its Java client; holdfast-redis: a Redis client (default: both).")
-    private List<SystemType> systems = List.of(SystemType.HOLDFAST, SystemType.HOLDFAST_REDIS);
+            paramLabel = "SYSTEM",
+            description =
+                    "holdfast: its Java client; holdfast-redis: a Redis client; holdfast-etcd: jetcd; holdfast-zookeeper: Curator (default: the first two)."
+                            + " @DIR and +KEY=VALUE work as in compare.")
+    private List<SystemChoice> systems =
+            List.of(SystemChoice.of(SystemType.HOLDFAST), SystemChoice.of(SystemType.HOLDFAST_REDIS));
 
     @Option(
             names = "--workloads",
             split = ",",
             description =
-                    "distinct-names, one-lock and fixed-rate (default: all; with a Redis client only distinct-names).")
+                    "distinct-names, one-lock and fixed-rate (default: all; with jetcd and Curator the first two; with a Redis client the first).")
     private List<BenchWorkload> workloads = List.of();
 
     @Option(
             names = "--clients",
             split = ",",
-            description = "Callers of distinct-names (default: 1,64,1024; with a Redis client 64).")
+            description =
+                    "Callers of distinct-names (default: 1,64,1024; with jetcd and Curator 1,64; with a Redis client 64).")
     private List<Integer> clients = List.of();
 
     @Option(names = "--seconds", defaultValue = "6", description = "Seconds for each load (default: ${DEFAULT-VALUE}).")
@@ -91,7 +97,7 @@ public final class ProfileCommand implements Callable<Integer> {
             return 2;
         }
         List<String> lines = new ArrayList<>();
-        for (SystemType system : systems) {
+        for (SystemChoice system : systems) {
             for (LoadProfile profile : profiles(system)) {
                 String line = JsonLines.write(profile);
                 lines.add(line);
@@ -102,10 +108,12 @@ public final class ProfileCommand implements Callable<Integer> {
         return 0;
     }
 
-    private List<LoadProfile> profiles(SystemType type) throws Exception {
-        LockSystem system = SystemChoice.of(type).in(out.resolve("data").toAbsolutePath());
+    private List<LoadProfile> profiles(SystemChoice choice) throws Exception {
+        LockSystem system = choice.in(out.resolve("data").toAbsolutePath());
+        Defaults defaults = Defaults.of(choice.type());
         if (!(system instanceof LockSystem.Replicated replicated)) {
-            throw new IllegalArgumentException(type + " cannot be profiled: only holdfast and holdfast-redis can");
+            throw new IllegalArgumentException(choice.name()
+                    + " cannot be profiled; use holdfast, holdfast-redis, holdfast-etcd or holdfast-zookeeper");
         }
         Thread stop = new Thread(system::stopOrWarn, "stop");
         Runtime.getRuntime().addShutdownHook(stop);
@@ -115,15 +123,10 @@ public final class ProfileCommand implements Callable<Integer> {
             system.start();
             recordings.start(system.servers());
             Meter meter = new Meter(system, replicated, loads);
-            boolean isRedis = type == SystemType.HOLDFAST_REDIS;
-            List<Integer> callers = !clients.isEmpty() ? clients : isRedis ? List.of(64) : List.of(1, 64, 1_024);
+            List<Integer> callers = clients.isEmpty() ? defaults.callers : clients;
             Sizes sizes = new Sizes(callers, warmSeconds, seconds, 0, List.of(), 0, 0, rate);
-            WorkloadRun run = new WorkloadRun(type.id(), system, sizes, meter::end, meter::begin);
-            for (BenchWorkload workload : !workloads.isEmpty()
-                    ? workloads
-                    : isRedis
-                            ? List.of(BenchWorkload.DISTINCT_NAMES)
-                            : List.of(BenchWorkload.DISTINCT_NAMES, BenchWorkload.ONE_LOCK, BenchWorkload.FIXED_RATE)) {
+            WorkloadRun run = new WorkloadRun(choice.name(), system, sizes, meter::end, meter::begin);
+            for (BenchWorkload workload : workloads.isEmpty() ? defaults.workloads : workloads) {
                 run.run(workload);
             }
             recordings.stop();
@@ -138,6 +141,21 @@ public final class ProfileCommand implements Callable<Integer> {
         return profiles;
     }
 
+    /** The loads that suit a client. */
+    private record Defaults(List<BenchWorkload> workloads, List<Integer> callers) {
+        static Defaults of(SystemType type) {
+            return switch (type) {
+                case HOLDFAST_REDIS -> new Defaults(List.of(BenchWorkload.DISTINCT_NAMES), List.of(64));
+                case HOLDFAST_ETCD, HOLDFAST_ZOOKEEPER ->
+                    new Defaults(List.of(BenchWorkload.DISTINCT_NAMES, BenchWorkload.ONE_LOCK), List.of(1, 64));
+                default ->
+                    new Defaults(
+                            List.of(BenchWorkload.DISTINCT_NAMES, BenchWorkload.ONE_LOCK, BenchWorkload.FIXED_RATE),
+                            List.of(1, 64, 1_024));
+            };
+        }
+    }
+
     /** Reads the counters of the nodes when a load begins and ends. */
     private static final class Meter {
         private final LockSystem system;
@@ -145,6 +163,7 @@ public final class ProfileCommand implements Callable<Integer> {
         private final List<Measurement> loads;
         private Instant begin = Instant.EPOCH;
         private long entries;
+        private Optional<NodeMessages> messages = Optional.empty();
         private NodeCounters counters = new NodeCounters(Map.of(), 0, 0);
 
         Meter(LockSystem system, LockSystem.Replicated replicated, List<Measurement> loads) {
@@ -155,6 +174,7 @@ public final class ProfileCommand implements Callable<Integer> {
 
         void begin() {
             entries = replicated.entries();
+            messages = NodeMessages.read(system.servers());
             begin = Instant.now();
             counters = NodeCounters.read(system.servers());
         }
@@ -163,7 +183,9 @@ public final class ProfileCommand implements Callable<Integer> {
             NodeCounters used = NodeCounters.read(system.servers()).since(counters);
             Instant end = Instant.now();
             double seconds = Duration.between(begin, end).toNanos() / 1e9;
-            loads.add(new Measurement(result, seconds, begin, end, used, replicated.entries() - entries));
+            Optional<Long> sent = messages.flatMap(
+                    before -> NodeMessages.read(system.servers()).map(it -> it.since(before)));
+            loads.add(new Measurement(result, seconds, begin, end, used, replicated.entries() - entries, sent));
         }
     }
 }
