@@ -130,6 +130,16 @@ class ArchitectureTest {
                 .because("what all ports share is in access, api, routing and net"));
     }
 
+    @Test
+    void no_port_depends_on_another_one() {
+        check(slices().matching("io.holdfast.server.(*)..")
+                .that(DescribedPredicate.describe(
+                        "are ports", slice -> List.of("grpc", "http", "doors").contains(slice.getNamePart(1))))
+                .should()
+                .notDependOnEachOther()
+                .because("the node gives each of them the same way to the leader"));
+    }
+
     /** A rule that names a package which does not exist cannot fail. */
     @Test
     void each_package_that_this_file_names_has_classes() throws IOException {

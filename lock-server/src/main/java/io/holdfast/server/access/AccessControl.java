@@ -7,7 +7,6 @@ import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
-import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerInterceptors;
@@ -332,14 +331,13 @@ public final class AccessControl {
     /**
      * Confirms that a request may run now.
      *
-     * @param request the context in which the request runs
      * @return the options for a call that forwards it
      * @throws RuntimeException an error of the API, if the request must not run now
      */
-    public CallOptions confirm(Context request) {
+    public CallOptions confirm(RequestProperties request) {
         // Read first: if the permissions change during the check, the leader sees the older revision.
         long revision = policy.revision();
-        Admission admission = Admission.CURRENT.get(request);
+        Admission admission = request.admission();
         if (admission == null && !knowsPermissions()) {
             throw notKnown();
         }

@@ -1,12 +1,10 @@
 package io.holdfast.server.access;
 
-import io.grpc.Context;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.v1.AccessRule;
 import io.holdfast.v1.AccessRule.Permission;
 import java.util.List;
-import java.util.Objects;
 
 /**
  * The sender of a request.
@@ -16,9 +14,6 @@ import java.util.Objects;
  * @param isForwarded whether another node received the request from this caller
  */
 public record Caller(String name, List<AccessRule> rules, boolean isForwarded) {
-    /** The caller of the present request. */
-    public static final Context.Key<Caller> CURRENT = Context.key("holdfast-caller");
-
     private static final List<AccessRule> EVERYTHING =
             List.of(AccessRule.newBuilder().setPermission(Permission.ADMIN).build());
 
@@ -42,17 +37,6 @@ public record Caller(String name, List<AccessRule> rules, boolean isForwarded) {
     /** {@return the name of the principal; empty if the caller is none} */
     public String principal() {
         return equals(OPERATOR) ? "" : name;
-    }
-
-    /** {@return the name of the principal that sends the present request; empty if it is none} */
-    public static String currentPrincipal() {
-        Caller caller = CURRENT.get();
-        return caller == null ? "" : caller.principal();
-    }
-
-    /** {@return the caller of the present request} */
-    public static Caller current() {
-        return Objects.requireNonNullElse(CURRENT.get(), ANYBODY);
     }
 
     /**

@@ -2,7 +2,6 @@ package io.holdfast.server.access;
 
 import io.grpc.Attributes;
 import io.grpc.Context;
-import io.grpc.Contexts;
 import io.grpc.Deadline;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Grpc;
@@ -39,8 +38,8 @@ final class PermissionCheck implements ServerInterceptor {
             return start(call, headers, next);
         }
         if (MethodPermissions.explainsOutage(call.getMethodDescriptor())) {
-            return Contexts.interceptCall(
-                    Context.current().withValue(Caller.CURRENT, Caller.UNKNOWN), call, headers, next);
+            CallProperties.current().setCaller(Caller.UNKNOWN, null);
+            return next.startCall(call, headers);
         }
         if (carriesCalls(call)) {
             return next.startCall(call, headers);
@@ -99,8 +98,8 @@ final class PermissionCheck implements ServerInterceptor {
             return next.startCall(call, headers);
         }
         CheckedCall<Q, A> checked = new CheckedCall<>(call, access, headers, caller, policy);
-        Context context = Context.current().withValues(Caller.CURRENT, caller, Admission.CURRENT, checked);
-        ServerCall.Listener<Q> listener = Contexts.interceptCall(context, checked, headers, next);
+        CallProperties.current().setCaller(caller, checked);
+        ServerCall.Listener<Q> listener = next.startCall(checked, headers);
         checked.start(listener);
         if (isStream) {
             access.opened(checked);

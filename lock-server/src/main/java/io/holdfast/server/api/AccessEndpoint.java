@@ -7,6 +7,7 @@ import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.server.access.AccessKeyspace;
+import io.holdfast.server.access.CallProperties;
 import io.holdfast.server.access.Caller;
 import io.holdfast.server.api.convert.RequestValidator;
 import io.holdfast.server.api.convert.ResponseMapper;
@@ -50,7 +51,7 @@ final class AccessEndpoint extends AccessServiceGrpc.AccessServiceImplBase {
 
     @Override
     public void getCaller(GetCallerRequest request, StreamObserver<GetCallerResponse> out) {
-        Caller caller = Caller.current();
+        Caller caller = CallProperties.ofRequest().caller();
         router.readHere(
                 AccessServiceGrpc.getGetCallerMethod(),
                 out,

@@ -1,11 +1,10 @@
 package io.holdfast.server.api;
-import io.holdfast.server.net.ClientLimits;
 
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.holdfast.server.api.convert.CommandMapper;
 import io.holdfast.server.api.convert.ResponseMapper;
-import io.holdfast.server.net.ClientRegistry;
+import io.holdfast.server.net.ClientLimits;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.routing.Cluster;
 import io.holdfast.server.routing.LeaderRouter;

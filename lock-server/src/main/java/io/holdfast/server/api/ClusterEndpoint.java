@@ -4,6 +4,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.core.LockTable;
 import io.holdfast.core.view.LimitView;
+import io.holdfast.server.access.CallProperties;
 import io.holdfast.server.access.Caller;
 import io.holdfast.server.api.convert.CommandMapper;
 import io.holdfast.server.api.convert.RequestValidator;
@@ -16,6 +17,7 @@ import io.holdfast.server.routing.Cluster;
 import io.holdfast.server.routing.LeaderRouter;
 import io.holdfast.server.routing.LeaderRouter.Operation;
 import io.holdfast.server.routing.PeerForwarder;
+import io.holdfast.server.routing.Retries.Repetition;
 import io.holdfast.v1.AddMemberRequest;
 import io.holdfast.v1.AddMemberResponse;
 import io.holdfast.v1.BackupRequest;
@@ -110,7 +112,7 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
 
     /** A node that does not know the permissions yet tells everybody its state, but nothing about the data. */
     private static boolean isCallerKnown() {
-        return !Caller.UNKNOWN.equals(Caller.CURRENT.get());
+        return !Caller.UNKNOWN.equals(CallProperties.ofRequest().caller());
     }
 
     private static GetNodeStatusResponse withoutData(GetNodeStatusResponse status) {
@@ -218,7 +220,7 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
 
     @Override
     public void addMember(AddMemberRequest request, StreamObserver<AddMemberResponse> out) {
-        router.route(ClusterServiceGrpc.getAddMemberMethod(), request, out, () -> {
+        router.route(ClusterServiceGrpc.getAddMemberMethod(), request, out, properties -> {
             RequestValidator fields = new RequestValidator();
             fields.nodeId("node_id", request.getNodeId());
             fields.hostPort("endpoint", request.getEndpoint());
@@ -237,7 +239,7 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
             Duration catchUp =
                     request.getCatchUpMs() == 0 ? DEFAULT_CATCH_UP : Duration.ofMillis(request.getCatchUpMs());
             return new Operation<>(
-                    false,
+                    Repetition.WITHOUT_EFFECT,
                     catchUp,
                     limit -> operations
                             .addMember(member, limit)
@@ -249,7 +251,7 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
 
     @Override
     public void removeMember(RemoveMemberRequest request, StreamObserver<RemoveMemberResponse> out) {
-        router.route(ClusterServiceGrpc.getRemoveMemberMethod(), request, out, () -> {
+        router.route(ClusterServiceGrpc.getRemoveMemberMethod(), request, out, properties -> {
             RequestValidator fields = new RequestValidator();
             fields.nodeId("node_id", request.getNodeId());
             fields.done();
@@ -263,7 +265,7 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
 
     @Override
     public void transferLeadership(TransferLeadershipRequest request, StreamObserver<TransferLeadershipResponse> out) {
-        router.route(ClusterServiceGrpc.getTransferLeadershipMethod(), request, out, () -> {
+        router.route(ClusterServiceGrpc.getTransferLeadershipMethod(), request, out, properties -> {
             RequestValidator fields = new RequestValidator();
             if (!request.getNodeId().isEmpty()) {
                 fields.nodeId("node_id", request.getNodeId());

@@ -1,6 +1,6 @@
 package io.holdfast.server.api;
-import io.holdfast.server.routing.LeaderPath;
 
+import io.holdfast.server.routing.LeaderPath;
 import java.time.Duration;
 
 /**

@@ -3,12 +3,15 @@ package io.holdfast.server.api;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Context.CancellableContext;
+import io.grpc.Contexts;
+import io.grpc.Deadline;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.holdfast.server.access.CallProperties;
 import io.holdfast.server.error.StatusMapper;
 import java.io.InputStream;
 import java.util.Objects;
@@ -78,12 +81,13 @@ public final class LocalCall<Q, A> extends ServerCall<Q, A> {
      * Starts the call.
      *
      * @param headers headers of the request
+     * @param deadline when the client stops waiting; null for the deadline of the parent context
      * @param request the encoded request message
      */
-    public void start(Metadata headers, InputStream request) {
-        Context before = context.attach();
+    public void start(Metadata headers, @Nullable Deadline deadline, InputStream request) {
         try {
-            Listener<Q> started = method.getServerCallHandler().startCall(this, headers);
+            Listener<Q> started = Contexts.interceptCall(
+                    CallProperties.begin(context, headers, deadline), this, headers, method.getServerCallHandler());
             listener = started;
             started.onMessage(method.getMethodDescriptor().parseRequest(request));
             started.onHalfClose();
@@ -91,8 +95,6 @@ public final class LocalCall<Q, A> extends ServerCall<Q, A> {
             StatusRuntimeException status =
                     StatusMapper.of(e, method.getMethodDescriptor().getFullMethodName());
             close(status.getStatus(), Objects.requireNonNullElseGet(status.getTrailers(), Metadata::new));
-        } finally {
-            context.detach(before);
         }
     }
 

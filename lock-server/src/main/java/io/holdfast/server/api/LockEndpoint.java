@@ -12,16 +12,16 @@ import io.holdfast.core.model.LockName;
 import io.holdfast.core.view.HoldView;
 import io.holdfast.core.view.LockView;
 import io.holdfast.core.view.TokenStatus;
+import io.holdfast.server.access.RequestProperties;
 import io.holdfast.server.api.convert.CommandMapper;
 import io.holdfast.server.api.convert.RequestValidator;
 import io.holdfast.server.api.convert.ResponseMapper;
 import io.holdfast.server.api.convert.ViewMapper;
-import io.holdfast.server.net.CallClassification;
-import io.holdfast.server.overload.Classification;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import io.holdfast.server.routing.LeaderRouter;
 import io.holdfast.server.routing.LeaderRouter.Operation;
+import io.holdfast.server.routing.Retries.Repetition;
 import io.holdfast.v1.AcquireAllRequest;
 import io.holdfast.v1.AcquireAllResponse;
 import io.holdfast.v1.AcquireRequest;
@@ -62,7 +62,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
 
 /** Implements the gRPC service for locks. */
 final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
@@ -101,8 +100,9 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
                 LockServiceGrpc.getAcquireMethod(),
                 request,
                 out,
-                () -> acquire(
-                        commands.acquire(request),
+                properties -> acquire(
+                        commands.acquire(request, properties),
+                        properties,
                         request.getTtlMs(),
                         request.getWaitMs(),
                         request.getBlockMs(),
@@ -115,8 +115,9 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
                 LockServiceGrpc.getAcquireAllMethod(),
                 request,
                 out,
-                () -> acquire(
-                        commands.acquireAll(request),
+                properties -> acquire(
+                        commands.acquireAll(request, properties),
+                        properties,
                         request.getTtlMs(),
                         request.getWaitMs(),
                         request.getBlockMs(),
@@ -125,6 +126,7 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
 
     private <A> Operation<A> acquire(
             Command.Once acquire,
+            RequestProperties properties,
             long ttlMillis,
             long waitMillis,
             long blockMillis,
@@ -133,12 +135,10 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
                 ? Duration.ZERO
                 : Duration.ofNanos(ttl(acquire.owner(), ttlMillis).toNanos() / REQUESTS_PER_TTL);
         Duration wait = blockMillis == 0 || most.toMillis() < blockMillis ? most : Duration.ofMillis(blockMillis);
-        UnaryOperator<Command> fromCaller = router.fromCaller();
-        Classification classification = CallClassification.current();
         return new Operation<>(
-                false,
+                Repetition.WITHOUT_EFFECT,
                 wait,
-                limit -> store.acquire(fromCaller.apply(acquire), limit, classification)
+                limit -> store.acquire(router.fromCaller(acquire, properties), limit, properties.classification())
                         .thenApply(toResponse));
     }
 
@@ -187,11 +187,9 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
             StreamObserver<A> out,
             Function<Q, Command> toCommand,
             BiFunction<Answer<Outcome>, Boolean, A> toResponse) {
-        router.route(method, request, out, () -> {
+        router.route(method, request, out, properties -> {
             Command command = toCommand.apply(request);
-            UnaryOperator<Command> fromCaller = router.fromCaller();
-            Classification classification = CallClassification.current();
-            return Operation.write(() -> store.submit(fromCaller.apply(command), classification)
+            return Operation.write(() -> router.submitHere(command, properties)
                     .thenCompose(answer -> isShared(answer.value()).thenApply(it -> toResponse.apply(answer, it))));
         });
     }
@@ -224,8 +222,9 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
                 LockServiceGrpc.getReleaseMethod(),
                 request,
                 out,
-                () -> ReleaseByToken.operation(
+                properties -> ReleaseByToken.operation(
                         store,
+                        properties,
                         List.of(request.getName()),
                         request.getToken(),
                         owner -> commands.release(
@@ -244,8 +243,9 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
                 LockServiceGrpc.getReleaseAllMethod(),
                 request,
                 out,
-                () -> ReleaseByToken.operation(
+                properties -> ReleaseByToken.operation(
                         store,
+                        properties,
                         request.getNamesList(),
                         request.getToken(),
                         owner -> commands.releaseAll(

@@ -6,9 +6,9 @@ import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.view.HoldOrigin;
 import io.holdfast.server.access.Caller;
+import io.holdfast.server.access.RequestProperties;
 import io.holdfast.server.api.convert.ViewMapper;
 import io.holdfast.server.error.ApiException;
-import io.holdfast.server.net.CallClassification;
 import io.holdfast.server.overload.Classification;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
@@ -34,6 +34,7 @@ final class ReleaseByToken {
      */
     static <A> Operation<A> operation(
             ReplicatedStore store,
+            RequestProperties properties,
             List<String> names,
             long token,
             Function<Owner, Command> toCommand,
@@ -42,8 +43,8 @@ final class ReleaseByToken {
         // it answered the first attempt.
         Command ofNobody = toCommand.apply(
                 Owner.newBuilder().setId(UUID.randomUUID().toString()).build());
-        Caller caller = Caller.current();
-        Classification classification = CallClassification.current();
+        Caller caller = properties.caller();
+        Classification classification = properties.classification();
         // A token never changes its owner, so the release ends the hold that was read, or none.
         return Operation.write(() -> store.read(
                         table -> names.stream()

@@ -19,8 +19,6 @@ import io.holdfast.server.api.convert.ResponseMapper;
 import io.holdfast.server.api.convert.ViewMapper;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.error.StatusMapper;
-import io.holdfast.server.net.CallClassification;
-import io.holdfast.server.overload.Classification;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import io.holdfast.server.routing.LeaderRouter;
@@ -48,7 +46,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
-import java.util.function.UnaryOperator;
 
 /** Implements the gRPC service for sessions and for the renewal of leases. */
 final class SessionEndpoint extends SessionServiceGrpc.SessionServiceImplBase {
@@ -80,12 +77,10 @@ final class SessionEndpoint extends SessionServiceGrpc.SessionServiceImplBase {
 
     @Override
     public void openSession(OpenSessionRequest request, StreamObserver<OpenSessionResponse> out) {
-        router.submit(
-                SessionServiceGrpc.getOpenSessionMethod(),
-                request,
-                out,
-                commands::openSession,
-                responses::sessionOpened);
+        router.route(SessionServiceGrpc.getOpenSessionMethod(), request, out, properties -> {
+            Command command = commands.openSession(request, properties);
+            return Operation.write(() -> router.submitHere(command, properties).thenApply(responses::sessionOpened));
+        });
     }
 
     @Override
@@ -111,14 +106,11 @@ final class SessionEndpoint extends SessionServiceGrpc.SessionServiceImplBase {
     /** Renews many leases. If one command fails, the whole request fails. */
     @Override
     public void renewLeases(RenewLeasesRequest request, StreamObserver<RenewLeasesResponse> out) {
-        router.route(SessionServiceGrpc.getRenewLeasesMethod(), request, out, () -> {
+        router.route(SessionServiceGrpc.getRenewLeasesMethod(), request, out, properties -> {
             List<Command> renewals = commands.renewLeases(request);
-            UnaryOperator<Command> fromCaller = router.fromCaller();
-            Classification classification = CallClassification.current();
             return Operation.write(() -> {
                 List<CompletableFuture<Answer<Outcome>>> answers = renewals.stream()
-                        .map(renewal -> store.submit(fromCaller.apply(renewal), classification)
-                                .toCompletableFuture())
+                        .map(renewal -> router.submitHere(renewal, properties).toCompletableFuture())
                         .toList();
                 return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
                         .thenApply(done -> responses.leasesRenewed(

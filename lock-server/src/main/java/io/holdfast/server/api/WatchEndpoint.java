@@ -14,7 +14,7 @@ import io.grpc.stub.ServerCalls;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.LockName;
 import io.holdfast.door.NodeMemory.Counted;
-import io.holdfast.server.access.Caller;
+import io.holdfast.server.access.CallProperties;
 import io.holdfast.server.access.EncodedEvents;
 import io.holdfast.server.api.convert.RequestValidator;
 import io.holdfast.server.error.ApiException;
@@ -170,8 +170,7 @@ final class WatchEndpoint implements BindableService {
             this.memory = memory;
             this.connection = connection;
             this.out = out;
-            Caller caller = Caller.CURRENT.get(); // null at a port that checks no permissions
-            this.showsIds = caller == null || caller.isAdministrator();
+            this.showsIds = CallProperties.ofRequest().caller().isAdministrator();
         }
 
         void open(WatchRequest request) {

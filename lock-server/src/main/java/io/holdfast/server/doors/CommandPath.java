@@ -3,15 +3,18 @@ package io.holdfast.server.doors;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.door.FrontDoor;
+import io.holdfast.server.access.RequestProperties;
 import io.holdfast.server.overload.Classification;
 import io.holdfast.server.proposer.ReplicatedStore;
+import io.holdfast.server.routing.Destination;
+import io.holdfast.server.routing.Retries;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The ways in which the commands of one door reach the leader. A failure has one of the reasons of the public API.
+ * The way on which the commands of one door reach the leader. A failure has one of the reasons of the public API.
  * Unless the reason says that there was no effect, each command of the call may have had one.
  */
 interface CommandPath {
@@ -20,17 +23,22 @@ interface CommandPath {
     /** {@return the lease time for a new request id; empty while the cluster does not support request ids} */
     OptionalLong issueTimeNanos();
 
+    /** {@return where the next attempt goes} */
+    Destination destination();
+
     /**
-     * Executes a command if this node leads. See {@link ReplicatedStore#submit(Command, Classification)} for the order.
+     * Makes one attempt to execute commands in their order. See {@link ReplicatedStore#submit(Command, Classification)}
+     * for the order of several attempts {@link Destination#HERE}.
      */
-    CompletionStage<Outcome> executeHere(Command.OnKeyspace command, Classification classification);
+    CompletionStage<List<Outcome>> attempt(
+            Destination to, List<Command.OnKeyspace> commands, RequestProperties properties);
 
-    /** Executes commands on the leader in their order, and waits some time if there is none. */
-    CompletionStage<List<Outcome>> execute(List<Command.OnKeyspace> commands, Classification classification);
+    /** {@return the rules for further attempts} */
+    Retries retries();
 
     /**
-     * {@return whether a connection should have several small calls of {@link #execute} under way} The leader then
-     * usually executes them in their order.
+     * {@return whether a connection should have several small forwarded calls under way} The leader then usually
+     * executes them in their order.
      */
     boolean overlapsCalls();
 

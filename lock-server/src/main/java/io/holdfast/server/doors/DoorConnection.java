@@ -1,6 +1,5 @@
 package io.holdfast.server.doors;
 
-import io.grpc.Context;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.door.ConnectionLimits;
@@ -10,8 +9,8 @@ import io.holdfast.door.FrontDoor.Refusal;
 import io.holdfast.door.ListedClient;
 import io.holdfast.door.RequestClass;
 import io.holdfast.server.access.AccessControl;
-import io.holdfast.server.access.Admission;
 import io.holdfast.server.access.Caller;
+import io.holdfast.server.access.RequestProperties;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.net.ClientEntry;
 import io.holdfast.server.net.ClientLimits;
@@ -27,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -60,6 +60,7 @@ final class DoorConnection implements DoorClient {
     private final Supplier<Optional<String>> certificate;
 
     private final KnownPermissions permissions;
+    private final Executor afterRead;
 
     private boolean isInLogOrder;
 
@@ -72,7 +73,7 @@ final class DoorConnection implements DoorClient {
     /** The caller of the last command. Commands that share it travel together. */
     private @Nullable Admitted admitted;
 
-    private record Admitted(Caller caller, DoorCaller shown, Context admission) {}
+    private record Admitted(Caller caller, DoorCaller shown, RequestProperties properties) {}
 
     DoorConnection(
             DoorEndpoint endpoint,
@@ -83,7 +84,8 @@ final class DoorConnection implements DoorClient {
             int maxCommandBytes,
             ClientEntry connection,
             Supplier<Optional<String>> certificate,
-            KnownPermissions permissions) {
+            KnownPermissions permissions,
+            Executor afterRead) {
         this.endpoint = endpoint;
         this.reads = reads;
         this.access = access;
@@ -94,13 +96,23 @@ final class DoorConnection implements DoorClient {
         this.permissions = permissions;
         this.credentials = ifKnown(this::withoutToken);
         this.connection = connection;
-        this.commands = new OrderedCommands(endpoint, limits.buffers());
+        this.commands = new OrderedCommands(endpoint, limits.buffers(), afterRead);
+        this.afterRead = afterRead;
     }
 
     @Override
     public DoorClient fork() {
         return new DoorConnection(
-                endpoint, reads, access, address, limits, maxCommandBytes, connection, certificate, permissions);
+                endpoint,
+                reads,
+                access,
+                address,
+                limits,
+                maxCommandBytes,
+                connection,
+                certificate,
+                permissions,
+                afterRead);
     }
 
     @Override
@@ -181,14 +193,12 @@ final class DoorConnection implements DoorClient {
                 connection.setPrincipal(caller.name());
             }
             Supplier<Optional<Caller>> sent = credentials;
-            admitted =
-                    new Admitted(caller, shown(caller, areIdsBound), Context.ROOT.withValue(Admission.CURRENT, () -> {
-                        if (!sent.get().equals(Optional.of(caller))) {
-                            throw ApiException.because(
-                                    ErrorReason.ACCESS_DENIED, "the permissions of the client have changed");
-                        }
-                        return Caller.NODE;
-                    }));
+            admitted = new Admitted(caller, shown(caller, areIdsBound), RequestProperties.of(caller, () -> {
+                if (!sent.get().equals(Optional.of(caller))) {
+                    throw ApiException.because(ErrorReason.ACCESS_DENIED, "the permissions of the client have changed");
+                }
+                return Caller.NODE;
+            }));
         }
         return admitted;
     }
@@ -205,7 +215,7 @@ final class DoorConnection implements DoorClient {
 
     @Override
     public void submit(Function<DoorCaller, Bytes> command, RequestClass requestClass, CompletableFuture<Bytes> reply) {
-        ifAllowed(command, requestClass, reply, (encoded, admission) -> {
+        ifAllowed(command, requestClass, reply, (encoded, properties) -> {
             boolean isRenewal = requestClass == RequestClass.RENEWAL;
             if (isRenewal) {
                 connection.recordRenewal();
@@ -223,8 +233,7 @@ final class DoorConnection implements DoorClient {
             commands.submit(
                     encoded,
                     requestClass.isRateLimited() ? origin() : "",
-                    classification,
-                    admission,
+                    properties.with(classification),
                     isInLogOrder,
                     reply);
         });
@@ -264,15 +273,15 @@ final class DoorConnection implements DoorClient {
                 command,
                 requestClass,
                 reply,
-                (encoded, admission) -> reads.add(encoded, admission, isLinearizable, reply));
+                (encoded, properties) -> reads.add(encoded, properties, isLinearizable, reply));
     }
 
-    /** Passes on the encoded command with its admission, or else replies with a refusal. */
+    /** Passes on the encoded command with its properties, or else replies with a refusal. */
     private void ifAllowed(
             Function<DoorCaller, Bytes> command,
             RequestClass requestClass,
             CompletableFuture<Bytes> reply,
-            BiConsumer<Bytes, Context> execute) {
+            BiConsumer<Bytes, RequestProperties> execute) {
         Optional<Caller> caller = credentials.get();
         if (caller.isEmpty()) {
             reply.complete(
@@ -305,7 +314,7 @@ final class DoorConnection implements DoorClient {
         } else {
             long startNanos = System.nanoTime();
             var unused = reply.whenComplete((any, unknown) -> connection.answered(startNanos));
-            execute.accept(encoded, sender.admission);
+            execute.accept(encoded, sender.properties);
         }
     }
 

@@ -4,7 +4,6 @@ import com.google.protobuf.ListValue;
 import com.google.protobuf.Message;
 import com.google.protobuf.Value;
 import io.grpc.BindableService;
-import io.grpc.Context;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.protobuf.ProtoUtils;
@@ -21,14 +20,17 @@ import io.holdfast.door.NodeMemory;
 import io.holdfast.door.UnlessStopped;
 import io.holdfast.internal.v1.DoorCommands;
 import io.holdfast.internal.v1.DoorOutcomes;
+import io.holdfast.server.access.RequestProperties;
 import io.holdfast.server.error.ApiException;
-import io.holdfast.server.error.StatusMapper;
-import io.holdfast.server.net.CallClassification;
 import io.holdfast.server.overload.Classification;
 import io.holdfast.server.proposer.NoAnswerException;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
+import io.holdfast.server.routing.Destination;
+import io.holdfast.server.routing.ForwardedRequest;
 import io.holdfast.server.routing.LeaderRouter;
+import io.holdfast.server.routing.Retries;
+import io.holdfast.server.routing.Retries.Repetition;
 import io.holdfast.statemachine.ratis.flow.Pace;
 import io.holdfast.v1.ErrorReason;
 import java.time.Duration;
@@ -118,8 +120,13 @@ public final class DoorEndpoint implements BindableService, CommandPath {
     }
 
     @Override
-    public CompletionStage<Outcome> executeHere(Command.OnKeyspace command, Classification classification) {
-        return store.submit(command, classification).thenApply(Answer::value);
+    public Destination destination() {
+        return router.destination();
+    }
+
+    @Override
+    public Retries retries() {
+        return router.retries();
     }
 
     @Override
@@ -203,85 +210,53 @@ public final class DoorEndpoint implements BindableService, CommandPath {
     }
 
     @Override
-    public CompletionStage<List<Outcome>> execute(List<Command.OnKeyspace> commands, Classification classification) {
-        if (featureLevel() >= FeatureLevel.TYPED_FORWARDING) {
-            return send(commands, classification).thenApply(TypedCommands::decodeOutcomes);
+    public CompletionStage<List<Outcome>> attempt(
+            Destination to, List<Command.OnKeyspace> commands, RequestProperties properties) {
+        if (to == Destination.HERE) {
+            return router.runHere(
+                    properties, () -> submitAll(commands, properties.classification(), (command, outcome) -> outcome));
         }
-        Response<ListValue> response = new Response<>();
-        Context.current()
-                .withValue(CallClassification.OF_CALL, () -> classification)
-                .run(() -> routeValues(list(commands.stream().map(ValueCommands::encode)), response));
-        return response.value.thenApply(outcomes -> outcomes.getValuesList().stream()
-                .map(ValueCommands::decodeOutcome)
-                .toList());
+        if (featureLevel() >= FeatureLevel.TYPED_FORWARDING) {
+            return timed(() -> router.forward(typed(commands, properties))).thenApply(TypedCommands::decodeOutcomes);
+        }
+        ListValue values = list(commands.stream().map(ValueCommands::encode));
+        return router.forward(new ForwardedRequest<>(execute, values, properties, /* isOnStream= */ false))
+                .thenApply(outcomes -> outcomes.getValuesList().stream()
+                        .map(ValueCommands::decodeOutcome)
+                        .toList());
     }
 
     /**
      * {@return a log index that contains everything that any node has answered before this call} The leader writes no
-     * entry for it. Needs {@link FeatureLevel#READS_WITHOUT_ENTRY}.
-     *
-     * <p>If the leader does not answer, the request is repeated for as long as a command is, so that reads survive the
-     * same changes of leader.
+     * entry for it. Needs {@link FeatureLevel#READS_WITHOUT_ENTRY}. It survives the same changes of leader as a
+     * command.
      */
-    CompletionStage<Long> readIndex() {
-        CompletableFuture<Long> index = new CompletableFuture<>();
-        askForIndex(index, OptionalLong.empty());
-        return index;
+    CompletionStage<Long> readIndex(RequestProperties properties) {
+        return timed(() -> router.readIndex(typed(List.of(), properties), Repetition.PERSISTENT, DoorEndpoint::atIndex))
+                .thenApply(DoorOutcomes::getAppliedIndex);
     }
 
-    private void askForIndex(CompletableFuture<Long> index, OptionalLong repeatedSinceNanos) {
-        Context admission = Context.current();
-        var unused = send(List.of(), Classification.NODE).whenComplete((answer, failure) -> {
-            if (failure == null) {
-                index.complete(answer.getAppliedIndex());
-                return;
-            }
-            ErrorReason reason = StatusMapper.reason(failure).orElse(ErrorReason.OUTCOME_UNKNOWN);
-            long since = repeatedSinceNanos.orElse(nanoTime());
-            boolean isWorthRetry = reason == ErrorReason.OUTCOME_UNKNOWN
-                    || (repeatedSinceNanos.isPresent() && reason != ErrorReason.ACCESS_DENIED);
-            if (isWorthRetry && nanoTime() - since < OrderedCommands.RETRY_TIME.toNanos()) {
-                var unusedCancel = after(
-                        OrderedCommands.RETRY_PAUSE, admission.wrap(() -> askForIndex(index, OptionalLong.of(since))));
-            } else {
-                index.completeExceptionally(failure);
-            }
-        });
+    private static DoorOutcomes atIndex(long appliedIndex) {
+        return DoorOutcomes.newBuilder().setAppliedIndex(appliedIndex).build();
     }
 
-    private CompletionStage<DoorOutcomes> send(List<Command.OnKeyspace> commands, Classification classification) {
-        Response<DoorOutcomes> response = new Response<>();
-        String client = featureLevel() >= FeatureLevel.FORWARDED_CLIENTS ? classification.client() : "";
+    private ForwardedRequest<DoorCommands, DoorOutcomes> typed(
+            List<Command.OnKeyspace> commands, RequestProperties properties) {
+        String client = featureLevel() >= FeatureLevel.FORWARDED_CLIENTS
+                ? properties.classification().client()
+                : "";
+        return new ForwardedRequest<>(
+                submit, TypedCommands.encodeCommands(commands, client), properties, /* isOnStream= */ true);
+    }
+
+    private <A> CompletionStage<A> timed(Supplier<CompletionStage<A>> call) {
         long sentNanos = nanoTime();
-        var unused = response.value.thenRun(() -> {
+        return call.get().thenApply(response -> {
             synchronized (calls) {
                 calls.ended(nanoTime() - sentNanos);
             }
+            return response;
         });
-        router.routeOnStream(
-                submit,
-                TypedCommands.encodeCommands(commands, client),
-                response,
-                classification,
-                operation(commands, classification));
-        return response.value;
-    }
-
-    private static final class Response<A> implements StreamObserver<A> {
-        final CompletableFuture<A> value = new CompletableFuture<>();
-
-        @Override
-        public void onNext(A response) {
-            value.complete(response);
-        }
-
-        @Override
-        public void onError(Throwable failure) {
-            value.completeExceptionally(failure);
-        }
-
-        @Override
-        public void onCompleted() {}
     }
 
     private void routeTyped(DoorCommands request, StreamObserver<DoorOutcomes> out) {
@@ -289,26 +264,23 @@ public final class DoorEndpoint implements BindableService, CommandPath {
                 submit,
                 request,
                 out,
-                () -> operation(
+                properties -> operation(
                         checked(() ->
                                 TypedCommands.decodeCommands(door.keyspace().id(), request)),
-                        request.getClient().isEmpty() ? ofUnnamedClient() : CallClassification.current()));
+                        request.getClient().isEmpty() ? ofUnnamedClient(properties) : properties.classification()));
     }
 
     /** Below feature level 10, a follower does not name the client. Each call then counts as a new client. */
-    private Classification ofUnnamedClient() {
-        Classification ofCall = CallClassification.current();
+    private Classification ofUnnamedClient(RequestProperties properties) {
+        Classification ofCall = properties.classification();
         return new Classification("#" + lastUnnamedClient.incrementAndGet(), ofCall.isRenewal(), ofCall.memory());
     }
 
     private LeaderRouter.Operation<DoorOutcomes> operation(
             List<Command.OnKeyspace> commands, Classification classification) {
         if (commands.isEmpty()) {
-            // As a write, so that the router leaves an unknown outcome to askForIndex.
-            return LeaderRouter.Operation.write(() -> store.read(LockTable::appliedIndex, classification)
-                    .thenApply(index -> DoorOutcomes.newBuilder()
-                            .setAppliedIndex(index.value())
-                            .build()));
+            return LeaderRouter.Operation.read(() ->
+                    store.read(LockTable::appliedIndex, classification).thenApply(index -> atIndex(index.value())));
         }
         return LeaderRouter.Operation.write(() -> {
             AtomicLong replyBytes = new AtomicLong();
@@ -329,11 +301,11 @@ public final class DoorEndpoint implements BindableService, CommandPath {
     }
 
     private void routeValues(ListValue request, StreamObserver<ListValue> out) {
-        router.route(execute, request, out, () -> {
+        router.route(execute, request, out, properties -> {
             List<Command.OnKeyspace> commands = checked(() -> request.getValuesList().stream()
                     .map(it -> ValueCommands.decodeCommand(door.keyspace().id(), it))
                     .toList());
-            Classification classification = ofUnnamedClient();
+            Classification classification = ofUnnamedClient(properties);
             return LeaderRouter.Operation.write(() -> {
                 NodeMemory.Account account = memory.open(() -> {});
                 return submitAll(
@@ -362,6 +334,10 @@ public final class DoorEndpoint implements BindableService, CommandPath {
             List<Command.OnKeyspace> commands,
             Classification classification,
             BiFunction<Command.OnKeyspace, Outcome, T> keep) {
+        if (commands.size() == 1) {
+            Command.OnKeyspace only = commands.getFirst();
+            return store.submit(only, classification).thenApply(answer -> List.of(keep.apply(only, answer.value())));
+        }
         List<CompletableFuture<T>> answers = commands.stream()
                 .map(command -> store.submit(command, classification)
                         .thenApply(answer -> keep.apply(command, answer.value()))
@@ -372,7 +348,7 @@ public final class DoorEndpoint implements BindableService, CommandPath {
                     if (failure == null) {
                         return answers.stream().map(CompletableFuture::join).toList();
                     }
-                    // The router repeats a request that had no effect. That must be true for each command.
+                    // A request that had no effect is repeated. That must be true for each command.
                     for (CompletableFuture<?> answer : answers) {
                         if (!hadNoEffect(answer)) {
                             throw new NoAnswerException(

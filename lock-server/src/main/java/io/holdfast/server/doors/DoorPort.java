@@ -14,6 +14,7 @@ import io.holdfast.door.NodeMemory;
 import io.holdfast.door.OpenDoor;
 import io.holdfast.server.access.AccessControl;
 import io.holdfast.server.access.DoorSecurity;
+import io.holdfast.server.access.RequestProperties;
 import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.config.ServerConfig;
@@ -25,7 +26,6 @@ import io.holdfast.server.net.LimitedServerChannel;
 import io.holdfast.server.net.PortCounts;
 import io.holdfast.server.overload.Classification;
 import io.holdfast.server.overload.FairExecutor;
-import io.holdfast.server.routing.LeaderRouter;
 import io.holdfast.server.tls.NodeCertificates;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
@@ -130,11 +130,21 @@ public final class DoorPort implements AutoCloseable {
                                 certificate::get,
                                 new KnownPermissions(access::knowsPermissions, () -> {
                                     var unused = client.close();
-                                }));
+                                }),
+                                task -> afterRead(client, task));
                         client.pipeline().addLast(new EarlyRequests(progress, limits, leaderWait));
                         opened.serve(client, connection);
                     }
                 });
+    }
+
+    /** Runs a task when the thread of a connection has handled the bytes that it is reading. */
+    private static void afterRead(Channel client, Runnable task) {
+        if (client.eventLoop().inEventLoop() && !client.eventLoop().isShuttingDown()) {
+            client.eventLoop().execute(task);
+        } else {
+            task.run();
+        }
     }
 
     private void onMessageThread(Runnable task) {
@@ -186,8 +196,8 @@ public final class DoorPort implements AutoCloseable {
                 return CompletableFuture.completedFuture(DoorEndpoint.beingUpgraded(endpoint.door()));
             }
             CompletableFuture<Bytes> reply = new CompletableFuture<>();
-            new OrderedCommands(endpoint, NodeMemory.unlimited())
-                    .submit(command, "", Classification.NODE_RENEWAL, LeaderRouter.OWN_REQUEST, false, reply);
+            new OrderedCommands(endpoint, NodeMemory.unlimited(), Runnable::run)
+                    .submit(command, "", RequestProperties.OF_NODE.with(Classification.NODE_RENEWAL), false, reply);
             return reply.thenApplyAsync(Function.identity(), timer); // not on the thread that applies entries
         }
 

@@ -1,6 +1,5 @@
 package io.holdfast.server.doors;
 
-import io.grpc.Context;
 import io.holdfast.core.LockTable;
 import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.keyspace.EntryBudget;
@@ -8,9 +7,10 @@ import io.holdfast.core.model.Bytes;
 import io.holdfast.door.FrontDoor.Refusal;
 import io.holdfast.door.NodeMemory;
 import io.holdfast.door.NodeMemory.Counted;
-import io.holdfast.server.access.Admission;
+import io.holdfast.server.access.RequestProperties;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.overload.FairExecutor;
+import io.holdfast.server.routing.Retries;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -58,7 +58,10 @@ final class KeyspaceReads {
 
     /** The door has counted the command. It is dropped here as soon as its connection is closed. */
     private record Read(
-            Counted<Bytes> command, Context admission, boolean isLinearizable, CompletableFuture<Bytes> reply) {}
+            Counted<Bytes> command,
+            RequestProperties properties,
+            boolean isLinearizable,
+            CompletableFuture<Bytes> reply) {}
 
     KeyspaceReads(DoorEndpoint endpoint, DoorNotifier notifier, FairExecutor thread) {
         this.endpoint = endpoint;
@@ -97,7 +100,7 @@ final class KeyspaceReads {
             }
             byIndex.computeIfAbsent(index, it -> new ArrayList<>()).add(waiter);
         }
-        Runnable cancel = endpoint.after(OrderedCommands.RETRY_TIME, () -> {
+        Runnable cancel = endpoint.after(Retries.PERSISTENCE, () -> {
             synchronized (this) {
                 byIndex.computeIfPresent(index, (key, all) -> all.remove(waiter) && all.isEmpty() ? null : all);
             }
@@ -151,9 +154,9 @@ final class KeyspaceReads {
         }
 
         /** Adds a read, see {@link io.holdfast.door.DoorClient#read}. */
-        void add(Bytes command, Context admission, boolean isLinearizable, CompletableFuture<Bytes> reply) {
+        void add(Bytes command, RequestProperties properties, boolean isLinearizable, CompletableFuture<Bytes> reply) {
             unanswered.addAndGet(isLinearizable ? 1 : 0);
-            Read read = new Read(buffers.hold(command, 0), admission, isLinearizable, reply);
+            Read read = new Read(buffers.hold(command, 0), properties, isLinearizable, reply);
             synchronized (this) {
                 if (groups.isEmpty()) {
                     idleBytes = buffers.held();
@@ -179,11 +182,9 @@ final class KeyspaceReads {
                 setReady(group, true);
                 return;
             }
-            group.reads.getLast().admission.run(() -> {
-                var unused = endpoint.readIndex()
-                        .thenCompose(KeyspaceReads.this::applied)
-                        .whenComplete((isApplied, failure) -> setReady(group, failure == null && isApplied));
-            });
+            var unused = endpoint.readIndex(group.reads.getLast().properties)
+                    .thenCompose(KeyspaceReads.this::applied)
+                    .whenComplete((isApplied, failure) -> setReady(group, failure == null && isApplied));
         }
 
         private void setReady(ReadGroup group, boolean isUpToDate) {
@@ -219,9 +220,8 @@ final class KeyspaceReads {
         private void answerWhenSent(Deque<Read> reads, boolean isUpToDate, long sinceNanos) {
             // The wait has a limit, because the memory can also have grown for new watches.
             if (wasLastReplyLarge && buffers.held() - idleBytes > EntryBudget.MAX_OUTPUT) {
-                if (endpoint.nanoTime() - sinceNanos < OrderedCommands.RETRY_TIME.toNanos()) {
-                    var unused = endpoint.after(
-                            OrderedCommands.RETRY_PAUSE, () -> answerWhenSent(reads, isUpToDate, sinceNanos));
+                if (endpoint.nanoTime() - sinceNanos < Retries.PERSISTENCE.toNanos()) {
+                    var unused = endpoint.after(Retries.PAUSE, () -> answerWhenSent(reads, isUpToDate, sinceNanos));
                     return;
                 }
                 idleBytes = buffers.held();
@@ -266,8 +266,7 @@ final class KeyspaceReads {
          */
         private boolean execute(Read read, Bytes command, LockTable table) {
             try {
-                var unused = Objects.requireNonNull(Admission.CURRENT.get(read.admission))
-                        .confirm();
+                var unused = Objects.requireNonNull(read.properties.admission()).confirm();
             } catch (ApiException e) {
                 return false;
             }

@@ -1,6 +1,5 @@
 package io.holdfast.server.doors;
 
-import io.grpc.Context;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.Bytes;
@@ -8,13 +7,14 @@ import io.holdfast.core.model.RequestId;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.door.FrontDoor.Refusal;
 import io.holdfast.door.NodeMemory;
-import io.holdfast.server.error.StatusMapper;
+import io.holdfast.server.access.Caller;
+import io.holdfast.server.access.RequestProperties;
 import io.holdfast.server.overload.Classification;
 import io.holdfast.server.overload.RequestMemory;
-import io.holdfast.server.routing.LeaderRouter;
-import io.holdfast.v1.ErrorReason;
+import io.holdfast.server.routing.Destination;
+import io.holdfast.server.routing.Retries;
+import io.holdfast.server.routing.Retries.Repetition;
 import java.security.SecureRandom;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -23,7 +23,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.PriorityQueue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
@@ -32,31 +32,23 @@ import org.jspecify.annotations.Nullable;
  * Submits the commands of one connection in their order and with one effect each, also if the leader changes. Thread
  * safe.
  *
- * <p>If this node leads, it gets each command at once, so that all commands that a client has sent share a log entry.
- * Otherwise they are sent to the leader, over a distance also without waiting for earlier answers. Each names its
- * predecessor, so the lock table refuses one that has passed another. A large backlog waits until all calls have ended,
- * and is sent together.
+ * <p>If this node leads, it gets each command without waiting for earlier answers, so that all commands that a client
+ * has sent share a log entry. Otherwise the commands that have arrived together are sent to the leader in one call, and
+ * over a distance also without waiting for earlier answers. Each names its predecessor, so the lock table refuses one
+ * that has passed another. A large backlog waits until all calls have ended, and is sent together.
  *
  * <p>Renewals wait in another queue than other commands, so the two are never under way together. A renewal behind an
  * unanswered command of another kind counts as such a command.
  *
- * <p>A command with an unknown outcome is repeated with its request id. If the store has already executed it, the reply
- * comes from {@link LocalReplies}. If the outcome stays unknown, no further commands are submitted: the connection is
- * about to be closed.
+ * <p>{@link Retries} decides whether a failed command returns to the waiting ones. After an unknown outcome, it is
+ * repeated with its request id. If the store has already executed it, the reply comes from {@link LocalReplies}. If the
+ * outcome stays unknown, no further commands are submitted: the connection is about to be closed.
  */
 final class OrderedCommands {
-    /**
-     * How long a command is repeated after its first unknown outcome, while no command of its connection is applied.
-     * Longer than an election takes.
-     */
-    static final Duration RETRY_TIME = Duration.ofSeconds(5);
-
-    static final Duration RETRY_PAUSE = Duration.ofMillis(25);
-
     /** Maximum size of the commands that are sent together, unless one alone is larger. */
     private static final int MAX_BATCH_BYTES = 128 << 10;
 
-    /** Further commands wait while this many calls are under way. */
+    /** Further commands wait while this many forwarded calls are under way. */
     static final int MAX_CALLS = 16;
 
     /** Calls of this size share a stream to the leader, which keeps their order. */
@@ -69,6 +61,7 @@ final class OrderedCommands {
 
     private final CommandPath path;
     private final NodeMemory.Account buffers;
+    private final Executor afterRead;
 
     // Guards the fields below, and those of each Pending.
     private final ReentrantLock lock = new ReentrantLock();
@@ -79,8 +72,6 @@ final class OrderedCommands {
     // A request id has 128 random bits, plus the number of its command.
     private final RequestId firstId = new RequestId(RANDOM.nextLong(), RANDOM.nextLong());
 
-    private final ForwardDelay delay;
-
     /** The commands without a reply that do not travel as renewals. */
     private final AtomicInteger unansweredOthers = new AtomicInteger();
 
@@ -88,12 +79,15 @@ final class OrderedCommands {
     private volatile long appliedNanos;
 
     private long lastNumber;
-    private long lastExecutedHere;
-    private int underWayHere;
-    private boolean areRenewalsHere;
+    private long lastExecuted;
 
-    /** The calls to the leader that have not ended. */
+    /** The calls that have not ended, and their common destination. */
     private int calls;
+
+    private Destination destination = Destination.FORWARD;
+
+    /** Whether {@link #afterRead} will send the waiting commands. */
+    private boolean isSendPlanned;
 
     /** The last command of the newest call, if further calls can follow it before it has ended. */
     private @Nullable Pending lastOfPipeline;
@@ -110,8 +104,7 @@ final class OrderedCommands {
         final long number;
         final Bytes command;
         final String origin;
-        final Classification classification;
-        final Context context;
+        final RequestProperties properties;
         final boolean isInLogOrder;
         final CompletableFuture<Bytes> reply;
 
@@ -123,24 +116,28 @@ final class OrderedCommands {
         /** Cancels the wait for the reply of this node. */
         volatile Runnable cancelWait = () -> {};
 
+        /** Is set at the first attempt. */
+        Retries.@Nullable Attempts attempts;
+
         boolean mayHaveHadEffect;
-        OptionalLong repeatedSinceNanos = OptionalLong.empty();
 
         Pending(
                 long number,
                 Bytes command,
                 String origin,
-                Classification classification,
-                Context context,
+                RequestProperties properties,
                 boolean isInLogOrder,
                 CompletableFuture<Bytes> reply) {
             this.reply = reply;
             this.number = number;
             this.command = command;
             this.origin = origin;
-            this.classification = classification;
-            this.context = context;
+            this.properties = properties;
             this.isInLogOrder = isInLogOrder;
+        }
+
+        boolean isRenewal() {
+            return properties.classification().isRenewal();
         }
 
         int bytes() {
@@ -152,66 +149,67 @@ final class OrderedCommands {
      * Creates it for a new connection.
      *
      * @param buffers counts the replies that wait for the connection
+     * @param afterRead runs a task as soon as the commands that have arrived together are submitted
      */
-    OrderedCommands(CommandPath path, NodeMemory.Account buffers) {
+    OrderedCommands(CommandPath path, NodeMemory.Account buffers, Executor afterRead) {
         this.buffers = buffers;
         this.path = path;
+        this.afterRead = afterRead;
         this.appliedNanos = path.nanoTime();
-        this.delay = new ForwardDelay(path, this::sendNext);
     }
 
     /**
      * Submits a command, see {@link io.holdfast.door.DoorClient#submit}.
      *
      * @param origin see {@link Command.OnKeyspace}
-     * @param classification what the port has decided
-     * @param context the context in which it is sent to the leader
      * @param isInLogOrder see {@link io.holdfast.door.DoorClient#replyInLogOrder}
      */
     void submit(
             Bytes encoded,
             String origin,
-            Classification classification,
-            Context context,
+            RequestProperties properties,
             boolean isInLogOrder,
             CompletableFuture<Bytes> reply) {
-        Pending pending;
-        CompletionStage<Outcome> answer = null;
+        Classification wanted = properties.classification();
+        boolean isRenewal;
+        boolean plansSend;
         lock.lock();
         try {
-            boolean isRenewal = classification.isRenewal() && unansweredOthers.get() == 0;
+            isRenewal = wanted.isRenewal() && unansweredOthers.get() == 0;
             unansweredOthers.addAndGet(isRenewal ? 0 : 1);
-            Classification inOrder = new Classification(classification.client(), isRenewal, classification.memory());
-            pending = new Pending(++lastNumber, encoded, origin, inOrder, context, isInLogOrder, reply);
-            delay.submitted();
+            RequestProperties inOrder = isRenewal == wanted.isRenewal()
+                    ? properties
+                    : properties.with(new Classification(wanted.client(), false, wanted.memory()));
+            Pending pending = new Pending(++lastNumber, encoded, origin, inOrder, isInLogOrder, reply);
             // Register this listener first. Otherwise this thread could run the door's listener, out of log order.
             var unused = reply.whenComplete((any, failure) -> {
-                unansweredOthers.addAndGet(isRenewal ? 0 : -1);
-                delay.replied();
+                unansweredOthers.addAndGet(pending.isRenewal() ? 0 : -1);
                 if (isInLogOrder && failure == null) {
                     appliedNanos = path.nanoTime();
                 }
                 pending.cancelWait.run();
             });
-            if (isBroken
-                    || calls > 0
-                    || isPaused
-                    || !waiting.isEmpty()
-                    || (underWayHere > 0 && areRenewalsHere != isRenewal)) {
-                waiting.add(pending);
-            } else {
-                areRenewalsHere = isRenewal;
-                // With the lock, so that commands stay in their order.
-                answer = path.executeHere(attempt(pending, underWayHere++ > 0), inOrder);
-            }
+            waiting.add(pending);
+            plansSend = !isRenewal && !isSendPlanned;
+            isSendPlanned |= plansSend;
         } finally {
             lock.unlock();
         }
-        if (answer == null) {
-            sendNext();
-        } else {
-            var unused = answer.whenComplete((outcome, failure) -> endedHere(pending, outcome, failure));
+        if (isRenewal) {
+            sendNext(); // invariant I11
+        } else if (plansSend) {
+            afterRead.execute(this::sendPlanned);
         }
+    }
+
+    private void sendPlanned() {
+        lock.lock();
+        try {
+            isSendPlanned = false;
+        } finally {
+            lock.unlock();
+        }
+        sendNext();
     }
 
     /** Called with the lock held. The issue time stays the same once the command may have had an effect. */
@@ -225,6 +223,10 @@ final class OrderedCommands {
             }
             pending.request = new RequestIdentity.Identified(id, now.getAsLong());
         }
+        if (pending.attempts == null) {
+            pending.attempts =
+                    path.retries().begin(pending.request == null ? Repetition.WITHOUT_EFFECT : Repetition.PERSISTENT);
+        }
         return new Command.OnKeyspace(
                 path.door().keyspace().id(),
                 pending.command,
@@ -233,34 +235,17 @@ final class OrderedCommands {
                 pending.origin);
     }
 
-    /** Replies to a command that this node got. If it does not lead, the command is sent to the leader instead. */
-    private void endedHere(Pending pending, @Nullable Outcome outcome, @Nullable Throwable failure) {
-        Runnable then = () -> {};
-        lock.lock();
-        try {
-            underWayHere--;
-            if (outcome instanceof Outcome.KeyspaceReply) {
-                lastExecutedHere = Math.max(lastExecutedHere, pending.number);
-            }
-            if (failure != null && hadNoEffect(failure) && reason(failure) != ErrorReason.OVERLOADED) {
-                waiting.add(pending);
-            } else {
-                then = settle(pending, outcome, failure);
-            }
-        } finally {
-            lock.unlock();
-        }
-        then.run();
-        sendNext();
-    }
-
     /**
      * Decides what follows an attempt. Called with the lock held.
      *
      * @return replies to the client, if the command is not repeated. It must run without the lock
      */
     private Runnable settle(Pending pending, @Nullable Outcome outcome, @Nullable Throwable failure) {
-        boolean needsLocalApply = pending.isInLogOrder || pending.context == LeaderRouter.OWN_REQUEST;
+        boolean needsLocalApply =
+                pending.isInLogOrder || pending.properties.caller().equals(Caller.NODE);
+        if (outcome instanceof Outcome.KeyspaceReply) {
+            lastExecuted = Math.max(lastExecuted, pending.number);
+        }
         if (outcome instanceof Outcome.KeyspaceReply it && !(needsLocalApply && pending.request != null)) {
             return () -> pending.reply.complete(it.reply());
         }
@@ -270,20 +255,15 @@ final class OrderedCommands {
         if (outcome instanceof Outcome.FeatureLevelTooLow && !pending.mayHaveHadEffect) {
             return () -> pending.reply.complete(DoorEndpoint.beingUpgraded(path.door()));
         }
-        pending.mayHaveHadEffect |= failure != null && !hadNoEffect(failure);
-        boolean isWorthRetry = pending.request != null
-                && (failure == null || (pending.mayHaveHadEffect && reason(failure) != ErrorReason.ACCESS_DENIED));
-        if (isWorthRetry && hasTime(pending)) {
+        Retries.Attempts attempts = Objects.requireNonNull(pending.attempts);
+        attempts.sawProgress(appliedNanos);
+        boolean isRepeated = failure == null ? attempts.continueAfterWrongOrder() : attempts.continueAfter(failure);
+        pending.mayHaveHadEffect |= attempts.mayHaveHadEffect();
+        if (isRepeated) {
             waiting.add(pending);
             return () -> {};
         }
         return giveUp(pending, failure);
-    }
-
-    private boolean hasTime(Pending pending) {
-        long now = path.nanoTime();
-        pending.repeatedSinceNanos = OptionalLong.of(pending.repeatedSinceNanos.orElse(now));
-        return Math.min(now - pending.repeatedSinceNanos.getAsLong(), now - appliedNanos) < RETRY_TIME.toNanos();
     }
 
     /** Called with the lock held. */
@@ -303,7 +283,7 @@ final class OrderedCommands {
         if (pending.reply.isDone()) {
             return;
         }
-        pending.cancelWait = path.after(RETRY_TIME, () -> {
+        pending.cancelWait = path.after(Retries.PERSISTENCE, () -> {
             Runnable fail;
             lock.lock();
             try {
@@ -336,42 +316,44 @@ final class OrderedCommands {
         List<Pending> batch = new ArrayList<>();
         List<Command.OnKeyspace> commands = new ArrayList<>();
         List<Runnable> refusals = new ArrayList<>();
+        Destination to;
         lock.lock();
         try {
-            if (isSending || isPaused || underWayHere > 0 || waiting.isEmpty() || (calls > 0 && !canFollow())) {
+            if (isSending || isPaused || waiting.isEmpty()) {
                 return false;
             }
-            if (calls == 0 && !delay.startsBatch(waiting.size())) {
+            to = path.destination();
+            if (calls > 0 && !canFollow(to)) {
                 return false;
             }
             isSending = true;
+            destination = to;
             takeBatch(batch, refusals);
             batch.forEach(pending -> commands.add(attempt(pending, calls > 0 || !commands.isEmpty())));
             if (!batch.isEmpty()) {
                 calls++;
-                lastOfPipeline = path.overlapsCalls() && isSmall(batch) ? batch.getLast() : null;
+                boolean canOverlap = to == Destination.HERE || (path.overlapsCalls() && isSmall(batch));
+                lastOfPipeline = canOverlap ? batch.getLast() : null;
             }
         } finally {
             lock.unlock();
         }
         refusals.forEach(Runnable::run);
         if (!batch.isEmpty()) {
-            batch.getFirst().context.run(() -> {
-                var unused = path.execute(commands, batch.getLast().classification)
-                        .whenComplete((outcomes, failure) -> ended(batch, outcomes, failure));
-            });
+            var unused = path.attempt(to, commands, batch.getLast().properties)
+                    .whenComplete((outcomes, failure) -> ended(batch, outcomes, failure));
         }
         return true;
     }
 
     /** {@return whether the waiting commands can be sent behind the calls under way} */
-    private boolean canFollow() {
+    private boolean canFollow(Destination to) {
         Pending next = waiting.element();
         return lastOfPipeline != null
-                && calls < MAX_CALLS
+                && to == destination
                 && next.number == lastOfPipeline.number + 1
-                && next.classification.isRenewal() == lastOfPipeline.classification.isRenewal()
-                && isSmall(waiting);
+                && next.isRenewal() == lastOfPipeline.isRenewal()
+                && (to == Destination.HERE || (calls < MAX_CALLS && isSmall(waiting)));
     }
 
     private static boolean isSmall(Iterable<Pending> commands) {
@@ -385,23 +367,25 @@ final class OrderedCommands {
         return true;
     }
 
+    /** At the leader, each command is a call of its own, so that its reply waits for no other. */
     private void takeBatch(List<Pending> batch, List<Runnable> refusals) {
         int bytes = 0;
         while (!waiting.isEmpty()) {
             Pending next = waiting.element();
             bytes += next.bytes();
             if (!batch.isEmpty()
-                    && (bytes > MAX_BATCH_BYTES
-                            || next.context != batch.getLast().context
-                            || next.classification.isRenewal()
-                                    != batch.getLast().classification.isRenewal()
+                    && (destination == Destination.HERE
+                            || bytes > MAX_BATCH_BYTES
+                            || next.properties.admission()
+                                    != batch.getLast().properties.admission()
+                            || next.isRenewal() != batch.getLast().isRenewal()
                             || next.number != batch.getLast().number + 1)) {
                 return;
             }
             waiting.remove();
             next.mayHaveHadEffect |= isBroken;
             // Leadership was lost and won again between two commands, and only the later one was executed.
-            boolean isOvertaken = next.number < lastExecutedHere && !next.mayHaveHadEffect;
+            boolean isOvertaken = next.number < lastExecuted && !next.mayHaveHadEffect;
             if (isBroken || isOvertaken) {
                 refusals.add(giveUp(next, null));
             } else if (!next.reply.isDone()) {
@@ -421,16 +405,13 @@ final class OrderedCommands {
             }
             isPaused |= waiting.size() > before;
             calls--;
-            if (calls == 0) {
-                delay.batchEnded();
-            }
             startsPause = isPaused && calls == 0;
         } finally {
             lock.unlock();
         }
         replies.forEach(Runnable::run);
         if (startsPause) {
-            var unused = path.after(RETRY_PAUSE, this::endPause);
+            path.retries().later(this::endPause);
         } else {
             sendNext();
         }
@@ -444,16 +425,5 @@ final class OrderedCommands {
             lock.unlock();
         }
         sendNext();
-    }
-
-    private static ErrorReason reason(Throwable failure) {
-        return StatusMapper.reason(failure).orElse(ErrorReason.ERROR_REASON_UNSPECIFIED);
-    }
-
-    private static boolean hadNoEffect(Throwable failure) {
-        return switch (reason(failure)) {
-            case NO_LEADER, SHUTTING_DOWN, OVERLOADED, ACCESS_DENIED -> true;
-            default -> false;
-        };
     }
 }

@@ -3,7 +3,6 @@ package io.holdfast.server.grpc;
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
 import io.grpc.Context;
-import io.grpc.Contexts;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.InternalMetadata;
@@ -20,6 +19,7 @@ import io.holdfast.door.NodeMemory.Counted;
 import io.holdfast.door.RequestClass;
 import io.holdfast.internal.v1.DoorCommands;
 import io.holdfast.server.access.AccessControl;
+import io.holdfast.server.access.CallProperties;
 import io.holdfast.server.access.EncodedEvents;
 import io.holdfast.server.access.MethodPermissions;
 import io.holdfast.server.error.ApiException;
@@ -142,8 +142,8 @@ final class CallMemory implements ServerInterceptor {
         if (incomplete != null) {
             incomplete.call.compareAndSet(null, counted);
         }
-        Context context = Context.current().withValue(CallClassification.OF_CALL, () -> counted.classification);
-        ServerCall.Listener<Q> handler = Contexts.interceptCall(context, counted, headers, next);
+        CallProperties.current().setClassification(() -> counted.classification);
+        ServerCall.Listener<Q> handler = next.startCall(counted, headers);
         counted.started();
         return new SimpleForwardingServerCallListener<>(handler) {
             @Override

@@ -2,8 +2,6 @@ package io.holdfast.server.grpc;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.grpc.Context;
-import io.grpc.Contexts;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -13,7 +11,7 @@ import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.holdfast.core.model.ClientOrigin;
 import io.holdfast.server.access.AccessControl;
-import io.holdfast.server.access.Caller;
+import io.holdfast.server.access.CallProperties;
 import io.holdfast.server.net.ClientEntry;
 import io.holdfast.v1.CallServiceGrpc;
 import io.holdfast.v1.LockServiceGrpc;
@@ -90,7 +88,7 @@ final class CallRecords {
         };
     }
 
-    /** {@return an interceptor that records the principal and sets {@link ClientEntry#ORIGIN}} It needs the caller. */
+    /** {@return an interceptor that records the principal and sets the origin} It needs the caller. */
     static ServerInterceptor identifying(AccessControl access) {
         return new ServerInterceptor() {
             @Override
@@ -101,14 +99,14 @@ final class CallRecords {
                 if (client == null) {
                     return next.startCall(call, headers);
                 }
-                String caller = Caller.current().name();
+                CallProperties properties = CallProperties.current();
+                String caller = properties.caller().name();
                 client.setPrincipal(caller);
-                if (!isAcquire(method) && !method.equals(OPEN_SESSION)) {
-                    return next.startCall(call, headers);
+                if (isAcquire(method) || method.equals(OPEN_SESSION)) {
+                    properties.setOrigin(
+                            isForwarded(access, headers) ? forwardedOrigin(headers) : client.origin(caller));
                 }
-                String origin = isForwarded(access, headers) ? forwardedOrigin(headers) : client.origin(caller);
-                return Contexts.interceptCall(
-                        Context.current().withValue(ClientEntry.ORIGIN, origin), call, headers, next);
+                return next.startCall(call, headers);
             }
         };
     }

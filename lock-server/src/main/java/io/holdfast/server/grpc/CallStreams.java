@@ -4,23 +4,20 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.grpc.Attributes;
 import io.grpc.Context;
-import io.grpc.Contexts;
+import io.grpc.Deadline;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor.MethodType;
-import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
-import io.grpc.ServerInterceptor;
-import io.grpc.ServerInterceptors;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.protobuf.StatusProto;
 import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.door.NodeMemory.Counted;
 import io.holdfast.server.api.LocalCall;
 import io.holdfast.server.net.ConnectionMemory;
-import io.holdfast.server.routing.LeaderRouter;
 import io.holdfast.v1.CallAnswers;
 import io.holdfast.v1.CallServiceGrpc;
 import io.holdfast.v1.Calls;
@@ -28,18 +25,18 @@ import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
  * Serves streams that carry many calls, which is how Java clients send their calls. Each call runs through the same
  * interceptors and handler as a call of its own.
  */
-final class CallStreams extends CallServiceGrpc.CallServiceImplBase {
+final class CallStreams {
     /** Clients accept messages of 4 MiB by default, and a single answer can have 2 MiB. */
     private static final int MAX_MESSAGE_BYTES = 1 << 20;
 
@@ -53,9 +50,6 @@ final class CallStreams extends CallServiceGrpc.CallServiceImplBase {
 
     /** What a call that has not started needs besides its bytes. */
     private static final int UNSTARTED_CALL_BYTES = 128;
-
-    private static final Context.Key<Metadata> HEADERS = Context.key("holdfast-stream-headers");
-    private static final Context.Key<Attributes> CONNECTION = Context.key("holdfast-stream-connection");
 
     private final Map<String, ServerMethodDefinition<?, ?>> methods = new HashMap<>();
     private final int maxCalls;
@@ -81,19 +75,16 @@ final class CallStreams extends CallServiceGrpc.CallServiceImplBase {
 
     /** {@return the service, which gives the headers and the connection of a stream to each of its calls} */
     ServerServiceDefinition service() {
-        return ServerInterceptors.intercept(this, new ServerInterceptor() {
-            @Override
-            public <Q, A> ServerCall.Listener<Q> interceptCall(
-                    ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-                Context context = Context.current().withValues(HEADERS, headers, CONNECTION, call.getAttributes());
-                return Contexts.interceptCall(context, call, headers, next);
-            }
-        });
+        ServerCallHandler<Calls, CallAnswers> handler = (call, headers) ->
+                ServerCalls.<Calls, CallAnswers>asyncBidiStreamingCall(out -> open(out, headers, call.getAttributes()))
+                        .startCall(call, headers);
+        return ServerServiceDefinition.builder(CallServiceGrpc.getServiceDescriptor())
+                .addMethod(CallServiceGrpc.getCarryCallsMethod(), handler)
+                .build();
     }
 
-    @Override
-    public StreamObserver<Calls> carryCalls(StreamObserver<CallAnswers> out) {
-        Stream stream = new Stream((ServerCallStreamObserver<CallAnswers>) out);
+    StreamObserver<Calls> open(StreamObserver<CallAnswers> out, Metadata headers, Attributes connection) {
+        Stream stream = new Stream((ServerCallStreamObserver<CallAnswers>) out, headers, connection);
         streams.add(stream);
         return stream;
     }
@@ -110,7 +101,8 @@ final class CallStreams extends CallServiceGrpc.CallServiceImplBase {
     private final class Stream implements StreamObserver<Calls> {
         private final ServerCallStreamObserver<CallAnswers> client;
         private final Context context = Context.current();
-        private final Attributes connection = Objects.requireNonNullElse(CONNECTION.get(context), Attributes.EMPTY);
+        private final Metadata headers;
+        private final Attributes connection;
         private final Map<Long, LocalCall<?, ?>> calls = new ConcurrentHashMap<>();
         private final Queue<CallAnswers.Answer> answers = new ArrayDeque<>();
         private long answerBytes;
@@ -120,8 +112,10 @@ final class CallStreams extends CallServiceGrpc.CallServiceImplBase {
         private boolean isClientDone;
         private boolean isOver;
 
-        Stream(ServerCallStreamObserver<CallAnswers> client) {
+        Stream(ServerCallStreamObserver<CallAnswers> client, Metadata headers, Attributes connection) {
             this.client = client;
+            this.headers = headers;
+            this.connection = connection;
             client.setOnCancelHandler(this::cancel);
             client.setOnReadyHandler(this::proceed);
             client.disableAutoRequest();
@@ -186,14 +180,11 @@ final class CallStreams extends CallServiceGrpc.CallServiceImplBase {
                 return;
             }
             LocalCall<?, ?> call = new LocalCall<>(
-                    method,
-                    LeaderRouter.withTimeout(context, request.getTimeoutMs()),
-                    connection,
-                    new StreamedAnswer(request.getNumber(), this::answer),
-                    Runnable::run);
+                    method, context, connection, new StreamedAnswer(request.getNumber(), this::answer), Runnable::run);
             if (calls.putIfAbsent(request.getNumber(), call) == null) {
-                Metadata headers = Objects.requireNonNullElseGet(HEADERS.get(context), Metadata::new);
-                call.start(headers, request.getRequest().newInput());
+                long millis = request.getTimeoutMs();
+                Deadline deadline = millis == 0 ? null : Deadline.after(millis, TimeUnit.MILLISECONDS);
+                call.start(headers, deadline, request.getRequest().newInput());
             } else {
                 fail(Status.INVALID_ARGUMENT.withDescription("two calls have the number " + request.getNumber()));
             }

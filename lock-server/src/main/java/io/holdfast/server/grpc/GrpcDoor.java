@@ -1,42 +1,20 @@
 package io.holdfast.server.grpc;
 
-import io.grpc.BindableService;
 import io.grpc.DecompressorRegistry;
 import io.grpc.Server;
 import io.grpc.ServerInterceptor;
-import io.grpc.ServerInterceptors;
-import io.grpc.ServerServiceDefinition;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
-import io.holdfast.door.FrontDoor;
-import io.holdfast.server.access.AccessControl;
-import io.holdfast.server.access.DoorSecurity;
-import io.holdfast.server.api.ApiServices;
 import io.holdfast.server.api.GrpcConfig;
-import io.holdfast.server.api.Identity;
-import io.holdfast.server.api.LocalCall;
-import io.holdfast.server.api.Operations;
 import io.holdfast.server.api.StrictRequests;
 import io.holdfast.server.config.HostPort;
-import io.holdfast.server.doors.DoorEndpoint;
-import io.holdfast.server.doors.DoorMembers;
 import io.holdfast.server.net.ClientLimits;
 import io.holdfast.server.net.DeferringServerChannel;
 import io.holdfast.server.net.LimitedServerChannel;
 import io.holdfast.server.net.PortCounts;
-import io.holdfast.server.overload.RequestMemory;
-import io.holdfast.server.proposer.ReplicatedStore;
-import io.holdfast.server.routing.Cluster;
 import io.holdfast.server.routing.ForwardConnections;
-import io.holdfast.server.routing.ForwardRoute;
-import io.holdfast.server.routing.LeaderPath;
-import io.holdfast.server.routing.LeaderRouter;
-import io.holdfast.server.routing.NodeSupport;
-import io.holdfast.server.routing.PeerForwarder;
-import io.holdfast.server.tls.NodeCertificates;
-import io.holdfast.server.watch.WatchHub;
 import io.holdfast.v1.CallServiceGrpc;
 import io.holdfast.v1.ClusterServiceGrpc;
 import io.holdfast.v1.InspectServiceGrpc;
@@ -53,16 +31,9 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.UnaryOperator;
 import java.util.logging.Level;
-import java.util.stream.Stream;
-import java.util.stream.StreamSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -137,8 +108,8 @@ public final class GrpcDoor {
         callStreams = new CallStreams(services.local(), config.maxCallsPerConnection(), answerThread);
 
         NettyServerBuilder builder = NettyServerBuilder.forAddress(new InetSocketAddress(listen.host(), listen.port()))
-                .channelFactory(() -> connections.acceptFrom(LimitedServerChannel.create(
-                        config.maxConnections(), ClientLimits.Port.CLIENT, limits, tls)))
+                .channelFactory(() -> connections.acceptFrom(
+                        LimitedServerChannel.create(config.maxConnections(), ClientLimits.Port.CLIENT, limits, tls)))
                 .bossEventLoopGroup(acceptThread)
                 .workerEventLoopGroup(ioThreads)
                 .directExecutor()

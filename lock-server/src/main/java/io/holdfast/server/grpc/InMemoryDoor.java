@@ -1,5 +1,4 @@
 package io.holdfast.server.grpc;
-import io.holdfast.server.net.ClientLimits;
 
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
@@ -13,7 +12,7 @@ import io.holdfast.server.api.Operations.PinnedSnapshot;
 import io.holdfast.server.api.StrictRequests;
 import io.holdfast.server.error.OperationRefusedException;
 import io.holdfast.server.health.Health;
-import io.holdfast.server.net.ClientRegistry;
+import io.holdfast.server.net.ClientLimits;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.routing.Cluster;
 import io.holdfast.server.routing.LeaderRouter;
@@ -72,15 +71,7 @@ public final class InMemoryDoor {
                 Runnable::run);
         Identity identity = new Identity("memory", NODE, "in memory", FeatureLevel.NEWEST);
         return new ApiServices(
-                        GRPC,
-                        identity,
-                        store,
-                        cluster,
-                        router,
-                        peers,
-                        new NoOperations(),
-                        watchers,
-                        ClientLimits.NONE)
+                        GRPC, identity, store, cluster, router, peers, new NoOperations(), watchers, ClientLimits.NONE)
                 .definitions().stream()
                         .map(service ->
                                 ServerInterceptors.intercept(StrictRequests.forServer(service), new StrictRequests()))

@@ -66,7 +66,7 @@ abstract class ApiExchange implements LocalCall.Receiver<Object> {
      */
     final void start(Metadata headers, Message request, UnaryOperator<String> names) {
         fieldNames = names;
-        call.start(headers, request.toByteString().newInput());
+        call.start(headers, null, request.toByteString().newInput());
     }
 
     /** Ends the exchange, because the client has gone. */

@@ -1,7 +1,6 @@
 package io.holdfast.server.net;
 
 import io.grpc.Attributes;
-import io.grpc.Context;
 import io.grpc.Metadata;
 import io.holdfast.core.model.ClientOrigin;
 import io.holdfast.door.ClientActivity;
@@ -23,10 +22,7 @@ public final class ClientEntry implements ClientActivity {
     /** Each gRPC and HTTP call finds it among the attributes of its connection. */
     public static final Attributes.Key<ClientEntry> OF_CALL = Attributes.Key.create("holdfast-client");
 
-    /** The encoded {@link ClientOrigin} of the present call, if it can create a lease; otherwise empty. */
-    public static final Context.Key<String> ORIGIN = Context.keyWithDefault("holdfast-origin", "");
-
-    /** Takes {@link #ORIGIN} to the leader. */
+    /** Takes the encoded {@link ClientOrigin} of a call to the leader. */
     public static final Metadata.Key<byte[]> FORWARDED_ORIGIN =
             Metadata.Key.of("holdfast-origin-bin", Metadata.BINARY_BYTE_MARSHALLER);
 

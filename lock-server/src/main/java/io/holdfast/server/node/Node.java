@@ -1,19 +1,13 @@
 package io.holdfast.server.node;
-import java.util.stream.StreamSupport;
-import io.holdfast.server.overload.RequestMemory;
-import io.holdfast.server.routing.NodeRequests;
-import io.holdfast.server.routing.LeaderPath;
-import io.holdfast.server.grpc.GuardedServices;
-import io.holdfast.server.doors.DoorMembers;
-import io.holdfast.server.api.ApiServices;
-import io.grpc.BindableService;
 
+import io.grpc.BindableService;
 import io.holdfast.core.LockTable;
 import io.holdfast.core.model.Limit;
 import io.holdfast.door.FrontDoor;
 import io.holdfast.door.UnlessStopped;
 import io.holdfast.server.access.AuditLog;
 import io.holdfast.server.access.DoorSecurity;
+import io.holdfast.server.api.ApiServices;
 import io.holdfast.server.api.GrpcConfig;
 import io.holdfast.server.api.Identity;
 import io.holdfast.server.api.convert.WatchEncoder;
@@ -21,8 +15,10 @@ import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.doors.DoorEndpoint;
+import io.holdfast.server.doors.DoorMembers;
 import io.holdfast.server.doors.DoorPort;
 import io.holdfast.server.grpc.GrpcDoor;
+import io.holdfast.server.grpc.GuardedServices;
 import io.holdfast.server.health.Health;
 import io.holdfast.server.http.HttpDoor;
 import io.holdfast.server.metrics.MetricsPort;
@@ -30,9 +26,12 @@ import io.holdfast.server.metrics.NodeMetrics;
 import io.holdfast.server.metrics.OldestHolds;
 import io.holdfast.server.metrics.StatusPages;
 import io.holdfast.server.net.ClientLimits;
+import io.holdfast.server.overload.RequestMemory;
 import io.holdfast.server.proposer.Proposer;
 import io.holdfast.server.proposer.ProposerConfig;
 import io.holdfast.server.routing.Cluster;
+import io.holdfast.server.routing.LeaderPath;
+import io.holdfast.server.routing.NodeRequests;
 import io.holdfast.server.routing.NodeSupport;
 import io.holdfast.server.tls.NodeCertificates;
 import io.holdfast.server.watch.WatchConfig;
@@ -59,13 +58,14 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One node of a cluster. Starts data folder, Raft, proposer and ports in this order, and stops them in the
- * reverse order. All ports share one {@link LeaderPath}.
+ * One node of a cluster. Starts data folder, Raft, proposer and ports in this order, and stops them in the reverse
+ * order. All ports share one {@link LeaderPath}.
  */
 public final class Node implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Node.class);
@@ -177,7 +177,8 @@ public final class Node implements AutoCloseable {
         doorMembers = new DoorMembers(config.node(), cluster, proposer, path.router());
         services = new GuardedServices(
                 api.definitions(),
-                Stream.<BindableService>concat(doorEndpoints.stream(), Stream.of(doorMembers)).toList(),
+                Stream.<BindableService>concat(doorEndpoints.stream(), Stream.of(doorMembers))
+                        .toList(),
                 security.access(),
                 limits,
                 new MetricCollectingServerInterceptor(metrics.registry()));
@@ -235,7 +236,8 @@ public final class Node implements AutoCloseable {
         raft = started;
         PermissionKnowledge permissions = new PermissionKnowledge(started, cluster, security.access());
         security.access().closeUntil(permissions, config.get(ConfigKeys.LEADER_WAIT));
-        NodeRequests requests = new NodeRequests(path.router(), cluster, () -> operations.commits().count());
+        NodeRequests requests = new NodeRequests(
+                path.router(), cluster, () -> operations.commits().count());
         HealthMonitor health =
                 new HealthMonitor(config, started, cluster, security, doorPorts, requests, isStopping::get);
         security.certificates().ifPresent(it -> it.acceptMembers(this::memberAddresses));
@@ -257,7 +259,11 @@ public final class Node implements AutoCloseable {
             throw new StartException(config.file() + ": cannot listen for clients on "
                     + config.get(ConfigKeys.BIND_CLIENT) + ": " + root(e));
         }
-        health.watch("client", Stream.of(grpc.threads(), path.threads()).flatMap(it -> StreamSupport.stream(it.spliterator(), false)).toList());
+        health.watch(
+                "client",
+                Stream.of(grpc.threads(), path.threads())
+                        .flatMap(it -> StreamSupport.stream(it.spliterator(), false))
+                        .toList());
         doorMembers.start(config, health::canServeDoors);
         for (DoorEndpoint endpoint : doorEndpoints) {
             openDoor(endpoint, health);
@@ -352,7 +358,10 @@ public final class Node implements AutoCloseable {
                 cluster,
                 it -> it.memory().usedPartOf(Limit.STORE_PERCENT_PER_PRINCIPAL));
         metrics.gauge(
-                "holdfast.calls.bytes", "Memory of the requests and responses under way", limits.requestMemory(), RequestMemory::usedBytes);
+                "holdfast.calls.bytes",
+                "Memory of the requests and responses under way",
+                limits.requestMemory(),
+                RequestMemory::usedBytes);
         metrics.counter(
                 "holdfast.renewals",
                 "Renewals that this node has executed as the leader",

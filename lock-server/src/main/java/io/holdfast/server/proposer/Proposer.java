@@ -475,10 +475,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
             pipeline.end(step, now);
             inbox.finish(step.batch, applyNanos, now);
             if (step.entry != null) {
-                long ofDoors = step.entry.commands().stream()
-                        .filter(Command.OnKeyspace.class::isInstance)
-                        .count();
-                delay.entryEnded(now, now - step.sinceNanos, answered, inbox.size(), (int) ofDoors);
+                delay.entryEnded(now, now - step.sinceNanos, answered, inbox.size());
             }
             entryEnded.signalAll();
             wakeIfLate();

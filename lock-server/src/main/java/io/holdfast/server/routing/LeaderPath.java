@@ -107,7 +107,12 @@ public final class LeaderPath implements AutoCloseable {
 
     private static ThreadPoolExecutor threads(String name, int count, int maxWaiting) {
         ThreadPoolExecutor threads = new ThreadPoolExecutor(
-                count, count, 10, TimeUnit.SECONDS, new ArrayBlockingQueue<>(maxWaiting), new DefaultThreadFactory(name));
+                count,
+                count,
+                10,
+                TimeUnit.SECONDS,
+                new ArrayBlockingQueue<>(maxWaiting),
+                new DefaultThreadFactory(name));
         threads.allowCoreThreadTimeOut(true);
         return threads;
     }

@@ -4,11 +4,11 @@ import io.grpc.Status;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.health.v1.HealthGrpc;
-import io.grpc.stub.StreamObserver;
-import io.holdfast.core.LockTable;
+import io.holdfast.server.access.RequestProperties;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.error.StatusMapper;
 import io.holdfast.server.health.RequestProbe;
+import io.holdfast.server.routing.Retries.Repetition;
 import io.holdfast.v1.ClusterServiceGrpc;
 import io.holdfast.v1.ErrorReason;
 import io.holdfast.v1.GetNodeStatusRequest;
@@ -61,15 +61,24 @@ public final class NodeRequests implements RequestProbe.Path {
 
     @Override
     public CompletionStage<Optional<RequestProbe.Failure>> send(Duration timeout) {
-        Result result = new Result();
-        LeaderRouter.withTimeout(LeaderRouter.OWN_REQUEST, timeout.toMillis())
-                .run(() -> router.read(
-                        ClusterServiceGrpc.getListMembersMethod(),
-                        ListMembersRequest.getDefaultInstance(),
-                        result,
-                        request -> LockTable::appliedIndex,
-                        answer -> ListMembersResponse.getDefaultInstance()));
-        return result.failure;
+        return router.readIndex(
+                        new ForwardedRequest<>(
+                                ClusterServiceGrpc.getListMembersMethod(),
+                                ListMembersRequest.getDefaultInstance(),
+                                RequestProperties.OF_NODE.withTimeout(timeout),
+                                /* isOnStream= */ false),
+                        Repetition.READ,
+                        index -> ListMembersResponse.getDefaultInstance())
+                .handle((response, error) -> error == null ? Optional.empty() : failure(error));
+    }
+
+    /** A refusal because of load shows that the path works. */
+    private static Optional<RequestProbe.Failure> failure(Throwable error) {
+        ErrorReason reason = StatusMapper.reason(error).orElse(ErrorReason.OUTCOME_UNKNOWN);
+        String cause = String.valueOf(Status.fromThrowable(error).getDescription());
+        return reason == ErrorReason.OVERLOADED
+                ? Optional.empty()
+                : Optional.of(new RequestProbe.Failure(cause, reason != ErrorReason.OUTCOME_UNKNOWN));
     }
 
     @Override
@@ -123,28 +132,5 @@ public final class NodeRequests implements RequestProbe.Path {
                                 && StatusMapper.reason(refusal).equals(Optional.of(ErrorReason.NO_LEADER))
                         ? Optional.of(String.valueOf(refusal.getMessage()))
                         : Optional.empty());
-    }
-
-    private static final class Result implements StreamObserver<ListMembersResponse> {
-        final CompletableFuture<Optional<RequestProbe.Failure>> failure = new CompletableFuture<>();
-
-        @Override
-        public void onNext(ListMembersResponse response) {}
-
-        @Override
-        public void onCompleted() {
-            failure.complete(Optional.empty());
-        }
-
-        /** A refusal because of load shows that the path works. */
-        @Override
-        public void onError(Throwable error) {
-            ErrorReason reason = StatusMapper.reason(error).orElse(ErrorReason.OUTCOME_UNKNOWN);
-            String cause = String.valueOf(Status.fromThrowable(error).getDescription());
-            failure.complete(
-                    reason == ErrorReason.OVERLOADED
-                            ? Optional.empty()
-                            : Optional.of(new RequestProbe.Failure(cause, reason != ErrorReason.OUTCOME_UNKNOWN)));
-        }
     }
 }

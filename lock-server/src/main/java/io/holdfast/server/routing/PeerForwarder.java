@@ -21,6 +21,7 @@ import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.server.access.AccessControl;
+import io.holdfast.server.access.CallProperties;
 import io.holdfast.server.access.DoorSecurity;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.error.StatusMapper;
@@ -51,8 +52,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Forwards requests to other nodes and returns their responses. Thread safe. */
 public final class PeerForwarder implements AutoCloseable {
-    private static final Context.Key<Boolean> IS_FORWARDED = Context.keyWithDefault("holdfast-forwarded", false);
-
     /** The node for which a request is meant, and the id of the sender's cluster. Older versions send neither. */
     private static final Metadata.Key<String> TO_NODE =
             Metadata.Key.of("holdfast-to-node", Metadata.ASCII_STRING_MARSHALLER);
@@ -63,8 +62,6 @@ public final class PeerForwarder implements AutoCloseable {
     /** Marks the refusal of such a request. Its sender reports it, because any client could send the two headers. */
     private static final Metadata.Key<String> WRONG_NODE =
             Metadata.Key.of("holdfast-wrong-node", Metadata.ASCII_STRING_MARSHALLER);
-
-    private static final CallOptions.Key<String> ORIGIN = CallOptions.Key.create("holdfast-origin");
 
     /** Stands for the time of a client that has set no deadline. */
     static final Duration NO_DEADLINE = Duration.ofDays(1);
@@ -118,17 +115,9 @@ public final class PeerForwarder implements AutoCloseable {
         this.cluster = cluster;
     }
 
-    /** {@return the options for forwarding a request, with the origin of its client if the leader needs that} */
-    static CallOptions withOrigin(CallOptions options, Context request) {
-        String origin = ClientEntry.ORIGIN.get(request);
-        return origin.isEmpty() ? options : options.withOption(ORIGIN, origin);
-    }
-
-    private ClientInterceptor marker(
-            Cluster.Member member, @Nullable String client, boolean isRenewal, CallOptions options) {
+    private ClientInterceptor marker(Cluster.Member member, @Nullable String client, boolean isRenewal, String origin) {
         Metadata headers = new Metadata();
-        String origin = options.getOption(ORIGIN);
-        if (origin != null) {
+        if (!origin.isEmpty()) {
             headers.put(ClientEntry.FORWARDED_ORIGIN, origin.getBytes(StandardCharsets.ISO_8859_1));
         }
         if (client != null) {
@@ -155,8 +144,8 @@ public final class PeerForwarder implements AutoCloseable {
     }
 
     /**
-     * Returns an interceptor for the API server, which recognizes forwarded requests. It refuses those that are meant
-     * for another node or cluster.
+     * Returns an interceptor for the API server, which begins the {@link CallProperties} of each call. It refuses
+     * forwarded requests that are meant for another node or cluster.
      */
     public ServerInterceptor recognizer() {
         return new ServerInterceptor() {
@@ -177,16 +166,10 @@ public final class PeerForwarder implements AutoCloseable {
                     call.close(refusal.getStatus(), trailers);
                     return new ServerCall.Listener<>() {};
                 }
-                return headers.containsKey(AccessControl.FORWARDED_BY)
-                        ? Contexts.interceptCall(Context.current().withValue(IS_FORWARDED, true), call, headers, next)
-                        : next.startCall(call, headers);
+                return Contexts.interceptCall(
+                        CallProperties.begin(Context.current(), headers, null), call, headers, next);
             }
         };
-    }
-
-    /** {@return whether another node forwarded the present request} */
-    static boolean isForwarded() {
-        return IS_FORWARDED.get();
     }
 
     private EventLoop thread(ForwardRoute route) {
@@ -216,29 +199,32 @@ public final class PeerForwarder implements AutoCloseable {
      */
     <Q, A> CompletionStage<A> forward(
             Cluster.Member member,
-            MethodDescriptor<Q, A> method,
-            Q request,
-            Classification classification,
-            ForwardRoute route,
+            ForwardedRequest<Q, A> request,
             Duration timeLeft,
             Duration maxSilence,
             CallOptions options) {
+        Classification classification = request.properties().classification();
+        ForwardRoute route = request.route();
         ForwardPeer peer = peer(member);
         ForwardConnections.Connection connection = peer.connections(route).enter();
         Forwarded<A> forwarded = new Forwarded<>("the leader", member);
         ClientCall<Q, A> call = newCall(
-                marker(member, classification.client(), classification.isRenewal(), options),
+                marker(
+                        member,
+                        classification.client(),
+                        classification.isRenewal(),
+                        request.properties().origin()),
                 connection.channel(),
-                method,
+                request.method(),
                 timeLeft,
                 options.withStreamTracerFactory(forwarded));
-        peer.start(call, () -> ClientCalls.asyncUnaryCall(call, request, forwarded));
+        peer.start(call, () -> ClientCalls.asyncUnaryCall(call, request.message(), forwarded));
         Runnable stopTimer = timeLeft.compareTo(maxSilence) <= 0
                 ? () -> {}
                 : SilenceTimer.start(
                         thread(route),
                         maxSilence,
-                        ((MessageLite) request).getSerializedSize(),
+                        ((MessageLite) request.message()).getSerializedSize(),
                         () -> forwarded.receivedNanos,
                         () -> call.cancel("no bytes for " + maxSilence.toMillis() + " ms", null));
         return forwarded.response.whenComplete((response, failure) -> {
@@ -255,30 +241,28 @@ public final class PeerForwarder implements AutoCloseable {
 
     /**
      * Like {@link #forward}, on the one stream of the route. A request that the stream does not take gets a call of its
-     * own. The method must not wait for a lock, and must have a small response.
+     * own.
      */
     <Q, A> CompletionStage<A> forwardOnStream(
-            Cluster.Member member,
-            MethodDescriptor<Q, A> method,
-            Q request,
-            Classification classification,
-            ForwardRoute route,
-            Duration timeLeft,
-            CallOptions options) {
+            Cluster.Member member, ForwardedRequest<Q, A> request, Duration timeLeft, CallOptions options) {
         ForwardPeer peer = peer(member);
         // The headers of a stream count for all its calls.
         Object headers = List.of(member.id(), cluster.clusterId(), access().credentialsOf(options));
         ForwardStream stream = peer.streamFor(
-                route,
+                request.route(),
                 headers,
                 channel -> ClientInterceptors.intercept(
-                                channel, marker(member, null, classification.isRenewal(), options))
+                                channel,
+                                marker(
+                                        member,
+                                        null,
+                                        request.properties().classification().isRenewal(),
+                                        ""))
                         .newCall(CallServiceGrpc.getCarryCallsMethod(), options),
                 member.id());
-        CompletionStage<A> response = stream == null ? null : stream.send(method, request, timeLeft);
-        return response != null
-                ? response
-                : forward(member, method, request, classification, route, timeLeft, timeLeft, options);
+        CompletionStage<A> response =
+                stream == null ? null : stream.send(request.method(), request.message(), timeLeft);
+        return response != null ? response : forward(member, request, timeLeft, timeLeft, options);
     }
 
     /** Like {@link #forward}, for a request to this very member. A change of leader does not cancel it. */
@@ -287,7 +271,7 @@ public final class PeerForwarder implements AutoCloseable {
         Forwarded<A> asked = new Forwarded<>("node", member);
         ClientCalls.asyncUnaryCall(
                 newCall(
-                        marker(member, null, false, options),
+                        marker(member, null, false, ""),
                         peer(member).connections(ForwardRoute.SPARSE).first(),
                         method,
                         timeLeft,

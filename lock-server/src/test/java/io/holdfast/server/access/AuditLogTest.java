@@ -1,4 +1,5 @@
 package io.holdfast.server.access;
+import io.grpc.Context;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -34,12 +35,12 @@ class AuditLogTest {
         try (AuditLog audit = AuditLog.of(ConfigFile.load(config))) {
             audit.open();
             AtomicReference<ServerCall<RevokeRequest, RevokeResponse>> handled = new AtomicReference<>();
-            ServerCall.Listener<RevokeRequest> listener = new PermissionCheck(
-                            new AccessControl(Optional.empty(), audit))
-                    .interceptCall(new RevokeCall(), new Metadata(), (call, headers) -> {
+            PermissionCheck check = new PermissionCheck(new AccessControl(Optional.empty(), audit));
+            ServerCall.Listener<RevokeRequest> listener = CallProperties.begin(Context.ROOT, new Metadata(), null)
+                    .call(() -> check.interceptCall(new RevokeCall(), new Metadata(), (call, headers) -> {
                         handled.set(call);
                         return new ServerCall.Listener<>() {};
-                    });
+                    }));
             listener.onMessage(RevokeRequest.newBuilder().setName("orders/1").build());
 
             listener.onCancel();

@@ -19,11 +19,13 @@ import io.holdfast.core.model.RequestId;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
 import io.holdfast.redis.value.RedisReply;
+import io.holdfast.server.access.RequestProperties;
 import io.holdfast.server.error.StatusMapper;
 import io.holdfast.server.grpc.TestDoor;
-import io.holdfast.server.overload.Classification;
 import io.holdfast.server.proposer.NoAnswerException;
+import io.holdfast.server.routing.Destination;
 import io.holdfast.v1.ErrorReason;
+import io.holdfast.v1.GetLockRequest;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -56,13 +58,15 @@ class DoorEndpointTest {
     }
 
     private static List<RedisReply> execute(TestDoor node, List<List<String>> commands) {
-        return node.doorEndpoints
+        return node
+                .doorEndpoints
                 .getFirst()
-                .execute(
+                .attempt(
+                        node.path.router().destination(),
                         commands.stream()
                                 .map(it -> new Command.OnKeyspace("redis", ReplicatedKeyspace.encode(it)))
                                 .toList(),
-                        Classification.NODE)
+                        RequestProperties.OF_NODE)
                 .toCompletableFuture()
                 .join()
                 .stream()
@@ -86,10 +90,11 @@ class DoorEndpointTest {
         RequestIdentity.Identified id = new RequestIdentity.Identified(new RequestId(1, ++lastId), 0);
         return follower.doorEndpoints
                 .getFirst()
-                .execute(
+                .attempt(
+                        Destination.FORWARD,
                         List.of(new Command.OnKeyspace(
                                 "redis", ReplicatedKeyspace.encode(List.of(command)), Optional.of(id), false)),
-                        Classification.NODE)
+                        RequestProperties.OF_NODE)
                 .toCompletableFuture();
     }
 
@@ -138,7 +143,7 @@ class DoorEndpointTest {
 
         assertThat(follower.doorEndpoints
                         .getFirst()
-                        .readIndex()
+                        .readIndex(RequestProperties.OF_NODE)
                         .toCompletableFuture()
                         .join())
                 .isEqualTo(leader.store.readStale(LockTable::appliedIndex).value());
@@ -151,11 +156,15 @@ class DoorEndpointTest {
         leader.store.failNext(new NoAnswerException(NoAnswerException.Why.OUTCOME_UNKNOWN, "test"));
         leader.store.beforeFailure = leader.cluster::hasNoLeader;
 
-        CompletableFuture<Long> index =
-                follower.doorEndpoints.getFirst().readIndex().toCompletableFuture();
-        // A request that arrives during the election gives up meanwhile.
+        CompletableFuture<Long> index = follower.doorEndpoints
+                .getFirst()
+                .readIndex(RequestProperties.OF_NODE)
+                .toCompletableFuture();
+        // A call that arrives during the election gives up meanwhile.
         await().until(() -> !leader.cluster.isLeading());
-        assertThatThrownBy(() -> sendTyped("GET", "a").join()).hasMessageContaining("not the leader");
+        assertThatThrownBy(() -> follower.locks()
+                        .getLock(GetLockRequest.newBuilder().setName("a").build()))
+                .hasMessageContaining("not the leader");
         leader.cluster.isLedBy("n1");
 
         assertThat(index.join())
@@ -171,7 +180,7 @@ class DoorEndpointTest {
     }
 
     @Test
-    void commands_are_repeated_only_if_none_of_them_had_an_effect() {
+    void a_call_has_no_effect_only_if_none_of_its_commands_had_one() {
         raiseFeatureLevel();
         List<List<String>> commands = List.of(List.of("INCR", "a"), List.of("INCR", "a"));
 
@@ -181,7 +190,8 @@ class DoorEndpointTest {
                 .matches(failure -> StatusMapper.reason(failure).orElseThrow() == ErrorReason.OUTCOME_UNKNOWN);
 
         leader.store.failNext(new NoAnswerException(NoAnswerException.Why.NOT_LEADER, "test"));
-        assertThat(execute(leader, List.of(List.of("INCR", "a")))).containsExactly(new RedisReply.Int(2));
+        assertThatThrownBy(() -> execute(leader, commands.subList(0, 1)))
+                .matches(failure -> StatusMapper.reason(failure).orElseThrow() == ErrorReason.NO_LEADER);
     }
 
     @Test

@@ -2,7 +2,6 @@ package io.holdfast.server.doors;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grpc.Context;
 import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
@@ -15,9 +14,12 @@ import io.holdfast.door.NodeMemory;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
 import io.holdfast.redis.server.RedisDoor;
 import io.holdfast.redis.value.RedisReply;
+import io.holdfast.server.access.Caller;
+import io.holdfast.server.access.RequestProperties;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.overload.Classification;
-import io.holdfast.server.routing.LeaderRouter;
+import io.holdfast.server.routing.Destination;
+import io.holdfast.server.routing.Retries;
 import io.holdfast.v1.ErrorReason;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,6 +33,9 @@ import org.junit.jupiter.api.Test;
 
 /** One connection sends commands to a real lock table. The test decides what happens to each call. */
 class OrderedCommandsTest {
+    private static final Duration LEADER_WAIT = Duration.ofSeconds(2);
+    private static final RequestProperties CLIENT = RequestProperties.of(Caller.ANYBODY, () -> Caller.NODE);
+
     private final RuntimeException unknown = ApiException.because(ErrorReason.OUTCOME_UNKNOWN, "test");
     private final RuntimeException noLeader = ApiException.because(ErrorReason.NO_LEADER, "test");
 
@@ -70,7 +75,7 @@ class OrderedCommandsTest {
 
         path.calls.removeLast().answer();
         path.answerAll();
-        path.pass(OrderedCommands.RETRY_PAUSE);
+        path.pass(Retries.PAUSE);
         path.answerAll();
 
         assertThat(numbers(replies)).containsExactly(1L, 2L, 3L);
@@ -88,22 +93,40 @@ class OrderedCommandsTest {
     }
 
     @Test
-    void threads_that_share_the_connection_send_together_but_wait_no_longer_than_the_last_call_took() {
+    void commands_that_arrive_together_share_a_call_but_a_renewal_leaves_at_once() {
         FakePath path = new FakePath(FeatureLevel.NEWEST);
-        path.isDistant = false;
-        path.increment(5);
-        path.pass(Duration.ofMillis(2));
-        path.next().answer();
-        assertThat(path.calls).as("four wait for the thread that got its reply").isEmpty();
+        path.isReading = true;
+        path.renew();
+        assertThat(path.next().answer().commands).hasSize(1);
+
+        path.increment(3);
+        assertThat(path.calls).isEmpty();
+        path.afterRead.forEach(Runnable::run);
+
+        assertThat(path.next().commands).hasSize(3);
+    }
+
+    @Test
+    void a_follower_offers_no_command_to_its_own_store() {
+        FakePath path = new FakePath(FeatureLevel.NEWEST);
 
         path.increment(1);
-        path.pass(Duration.ofMillis(2));
-        assertThat(path.next().answer().commands).hasSize(5);
 
-        path.increment(2);
-        assertThat(path.calls).isEmpty();
-        path.pass(Duration.ofMillis(2));
-        assertThat(path.next().commands).hasSize(2);
+        assertThat(path.destinations).containsExactly(Destination.FORWARD);
+    }
+
+    @Test
+    void a_command_is_not_forwarded_while_the_store_of_this_node_has_an_earlier_one() {
+        FakePath path = new FakePath(FeatureLevel.KEYSPACE_REQUEST_IDS - 1);
+        path.isLeader = true;
+        path.increment(1);
+        path.isLeader = false;
+
+        path.increment(1);
+
+        assertThat(path.destinations).containsExactly(Destination.HERE);
+        path.next().answer();
+        assertThat(path.destinations).containsExactly(Destination.HERE, Destination.FORWARD);
     }
 
     /** The two kinds wait in different queues of the leader, where they could pass each other. */
@@ -118,12 +141,14 @@ class OrderedCommandsTest {
 
             assertThat(path.calls).hasSize(1);
             path.next().answer();
-            assertThat(path.next().answer().commands)
+            assertThat(path.calls.stream().flatMap(it -> it.commands.stream()))
                     .as("the renewal behind another command")
                     .hasSize(2);
+            path.answerAll();
             path.renew();
 
-            assertThat(path.wereRenewals).containsExactly(true, false, true);
+            assertThat(path.wereRenewals)
+                    .isEqualTo(isLeader ? List.of(true, false, false, true) : List.of(true, false, true));
         }
     }
 
@@ -148,7 +173,7 @@ class OrderedCommandsTest {
 
         path.next().apply().fail(unknown);
         path.next().fail(unknown);
-        path.pass(OrderedCommands.RETRY_PAUSE);
+        path.pass(Retries.PAUSE);
         path.next().answer();
 
         assertThat(second).isCompletedWithValue(new RedisReply.Int(2));
@@ -161,7 +186,7 @@ class OrderedCommandsTest {
     @Test
     void a_command_of_the_door_is_answered_when_this_node_has_applied_it() {
         FakePath path = new FakePath(FeatureLevel.NEWEST);
-        CompletableFuture<Bytes> reply = path.submit(LeaderRouter.OWN_REQUEST, false);
+        CompletableFuture<Bytes> reply = path.submit(RequestProperties.OF_NODE, false);
 
         path.next().answer();
 
@@ -174,7 +199,7 @@ class OrderedCommandsTest {
     @Test
     void the_answer_of_the_leader_adds_no_listener_to_a_reply_in_log_order() {
         FakePath path = new FakePath(FeatureLevel.NEWEST);
-        CompletableFuture<Bytes> reply = path.submit(Context.ROOT, true);
+        CompletableFuture<Bytes> reply = path.submit(CLIENT, true);
         int listeners = reply.getNumberOfDependents();
 
         path.next().answer();
@@ -191,12 +216,15 @@ class OrderedCommandsTest {
             FakePath path = new FakePath(FeatureLevel.NEWEST);
             CompletableFuture<RedisReply> reply = path.increment();
             path.next().apply().fail(unknown);
-            path.pass(OrderedCommands.RETRY_TIME);
+            path.pass(Retries.PERSISTENCE);
 
             if (hasLeader) {
                 path.next().answer();
-                path.pass(OrderedCommands.RETRY_TIME);
+                path.pass(Retries.PERSISTENCE);
             } else {
+                path.next().fail(noLeader);
+                assertThat(reply).as("an election can take longer").isNotDone();
+                path.pass(LEADER_WAIT);
                 path.next().fail(noLeader);
             }
 
@@ -216,10 +244,10 @@ class OrderedCommandsTest {
         path.catchUp();
 
         path.next().apply().fail(unknown);
-        path.pass(OrderedCommands.RETRY_TIME);
+        path.pass(Retries.PERSISTENCE);
         path.notAppliedHere.removeFirst().run();
         path.next().fail(unknown);
-        path.pass(OrderedCommands.RETRY_PAUSE);
+        path.pass(Retries.PAUSE);
         path.catchUp();
         path.answerAll();
 
@@ -231,7 +259,7 @@ class OrderedCommandsTest {
         FakePath path = new FakePath(FeatureLevel.NEWEST);
         CompletableFuture<RedisReply> reply = path.increment();
         path.next().fail(unknown);
-        path.pass(OrderedCommands.RETRY_PAUSE);
+        path.pass(Retries.PAUSE);
 
         path.next().fail(ApiException.because(ErrorReason.ACCESS_DENIED, "test"));
 
@@ -243,6 +271,9 @@ class OrderedCommandsTest {
         FakePath path = new FakePath(FeatureLevel.NEWEST);
         CompletableFuture<RedisReply> first = path.increment();
 
+        path.next().fail(noLeader);
+        assertThat(first).as("it waits for a leader").isNotDone();
+        path.pass(LEADER_WAIT);
         path.next().fail(noLeader);
 
         assertThat(first.getNow(RedisReply.OK).toString()).contains("LOADING");
@@ -275,6 +306,7 @@ class OrderedCommandsTest {
 
         path.next().answer();
         lost.fail(noLeader);
+        path.pass(Retries.PAUSE);
 
         assertThat(second).isCompletedWithValue(new RedisReply.Int(1));
         assertThat(first.getNow(RedisReply.OK).toString()).contains("LOADING");
@@ -305,7 +337,8 @@ class OrderedCommandsTest {
 
         assertThat(path.calls).hasSize(1);
         path.next().fail(noLeader);
-        path.next().answer();
+        path.pass(Retries.PAUSE);
+        path.answerAll();
         assertThat(numbers(List.of(first, second, third))).containsExactly(1L, 2L, 3L);
     }
 
@@ -318,7 +351,7 @@ class OrderedCommandsTest {
 
         path.nanos += 1_000_000;
         path.apply(List.of());
-        path.pass(OrderedCommands.RETRY_PAUSE);
+        path.pass(Retries.PAUSE);
 
         assertThat(path.next().commands).isEqualTo(first.commands);
     }
@@ -326,7 +359,10 @@ class OrderedCommandsTest {
     @Test
     void commands_with_different_permissions_are_not_sent_together() {
         FakePath path = new FakePath(FeatureLevel.FORWARDED_CLIENTS - 1);
-        var unused = List.of(path.increment(), path.increment(), path.submit(Context.ROOT.fork(), false));
+        var unused = List.of(
+                path.increment(),
+                path.increment(),
+                path.submit(RequestProperties.of(Caller.OPERATOR, () -> Caller.OPERATOR), false));
         path.next().answer();
 
         assertThat(path.next().answer().commands).hasSize(1);
@@ -346,7 +382,7 @@ class OrderedCommandsTest {
                 int kind = random.nextInt(step < 100 ? 10 : 3);
                 if (kind == 0) {
                     path.catchUp();
-                    path.pass(OrderedCommands.RETRY_PAUSE);
+                    path.pass(Retries.PAUSE);
                 } else if (kind >= 8) {
                     replies.add(path.increment());
                 } else if (kind == 7) {
@@ -430,12 +466,16 @@ class OrderedCommandsTest {
     private static final class FakePath implements CommandPath {
         final LockTable table = new LockTable(Limits.DEFAULT, List.of(ReplicatedKeyspace.TYPE));
         final LocalReplies localReplies = new LocalReplies();
-        final OrderedCommands commands = new OrderedCommands(this, NodeMemory.unlimited());
+        final Retries retries = new Retries(LEADER_WAIT, this::nanoTime, this::after);
+        final List<Runnable> afterRead = new ArrayList<>();
+        final OrderedCommands commands = new OrderedCommands(this, NodeMemory.unlimited(), this::runAfterRead);
+        final List<Destination> destinations = new ArrayList<>();
         final List<Call> calls = new ArrayList<>();
         final List<Runnable> notAppliedHere = new ArrayList<>();
         final List<Boolean> wereRenewals = new ArrayList<>();
         final List<Timer> timers = new ArrayList<>();
         boolean isLeader;
+        boolean isReading;
         boolean isDistant = true;
         long nanos;
 
@@ -449,7 +489,7 @@ class OrderedCommandsTest {
         }
 
         CompletableFuture<RedisReply> increment() {
-            return submit(Context.ROOT, false).thenApply(ReplicatedKeyspace::decodeReply);
+            return submit(CLIENT, false).thenApply(ReplicatedKeyspace::decodeReply);
         }
 
         void increment(int times) {
@@ -458,21 +498,23 @@ class OrderedCommandsTest {
             }
         }
 
-        CompletableFuture<Bytes> submit(Context context, boolean isInLogOrder) {
+        CompletableFuture<Bytes> submit(RequestProperties properties, boolean isInLogOrder) {
             CompletableFuture<Bytes> reply = new CompletableFuture<>();
-            commands.submit(
-                    ReplicatedKeyspace.encode(List.of("INCR", "a")),
-                    "",
-                    Classification.NODE,
-                    context,
-                    isInLogOrder,
-                    reply);
+            commands.submit(ReplicatedKeyspace.encode(List.of("INCR", "a")), "", properties, isInLogOrder, reply);
             return reply;
         }
 
         void renew() {
             Bytes command = ReplicatedKeyspace.encode(List.of("PEXPIRE", "a", "100000"));
-            commands.submit(command, "", Classification.NODE_RENEWAL, Context.ROOT, false, new CompletableFuture<>());
+            commands.submit(command, "", CLIENT.with(Classification.NODE_RENEWAL), false, new CompletableFuture<>());
+        }
+
+        void runAfterRead(Runnable task) {
+            if (isReading) {
+                afterRead.add(task);
+            } else {
+                task.run();
+            }
         }
 
         Call next() {
@@ -518,15 +560,20 @@ class OrderedCommandsTest {
         }
 
         @Override
-        public CompletionStage<Outcome> executeHere(Command.OnKeyspace command, Classification classification) {
-            return isLeader
-                    ? execute(List.of(command), classification).thenApply(List::getFirst)
-                    : CompletableFuture.failedFuture(ApiException.because(ErrorReason.NO_LEADER, "test"));
+        public Destination destination() {
+            return isLeader ? Destination.HERE : Destination.FORWARD;
         }
 
         @Override
-        public CompletionStage<List<Outcome>> execute(List<Command.OnKeyspace> batch, Classification classification) {
-            wereRenewals.add(classification.isRenewal());
+        public Retries retries() {
+            return retries;
+        }
+
+        @Override
+        public CompletionStage<List<Outcome>> attempt(
+                Destination to, List<Command.OnKeyspace> batch, RequestProperties properties) {
+            destinations.add(to);
+            wereRenewals.add(properties.classification().isRenewal());
             return new Call(this, batch).result;
         }
 

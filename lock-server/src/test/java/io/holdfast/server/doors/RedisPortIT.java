@@ -168,8 +168,8 @@ class RedisPortIT {
         PermissionCases.create(node, access);
         HostPort address = HostPort.parse(TestNode.freeAddress()).orElseThrow();
         ServerConfig config = TestNode.config(folder, "n1", folder.resolve("data"));
-        DoorPort door = new DoorPort(
-                node.doorEndpoints.getFirst(), config, node.doorMembers, DoorSecurity.plain(access));
+        DoorPort door =
+                new DoorPort(node.doorEndpoints.getFirst(), config, node.doorMembers, DoorSecurity.plain(access));
         opened.add(door);
         door.listen(address);
         port = address.port();

@@ -11,6 +11,7 @@ import io.grpc.Attributes;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Context;
+import io.grpc.Contexts;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -24,6 +25,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.protobuf.ProtoUtils;
 import io.grpc.stub.ClientCalls;
 import io.holdfast.door.NodeMemory;
+import io.holdfast.server.access.CallProperties;
 import io.holdfast.server.access.DoorSecurity;
 import io.holdfast.server.api.StrictRequests;
 import io.holdfast.server.net.ConnectionMemory;
@@ -346,11 +348,14 @@ class CallMemoryTest {
     void a_call_has_a_reservation_only_while_the_node_executes_it() {
         RequestMemory memory = new RequestMemory(new NodeMemory(MAX_BYTES));
         UnreadCall call = new UnreadCall();
-        ServerCall.Listener<RenewRequest> listener = new CallMemory(memory, any -> false)
-                .interceptCall(call, new Metadata(), (counted, headers) -> {
+        ServerCall.Listener<RenewRequest> listener = Contexts.interceptCall(
+                CallProperties.begin(Context.ROOT, new Metadata(), null),
+                call,
+                new Metadata(),
+                (begun, sent) -> new CallMemory(memory, any -> false).interceptCall(begun, sent, (counted, headers) -> {
                     call.counted = counted;
                     return new ServerCall.Listener<>() {};
-                });
+                }));
         listener.onMessage(renewal("job"));
         assertThat(memory.usedBytes())
                 .as("before the client has ended its side")
@@ -371,10 +376,11 @@ class CallMemoryTest {
                 .set(ConnectionMemory.KEY, new ConnectionMemory(buffers.open(() -> {}), Runnable::run))
                 .build();
         var parts = CallMemory.incompleteRequests().newServerStreamTracer("method", new Metadata());
-        parts.filterContext(Context.ROOT).run(() -> {
-            var unused = new CallMemory(new RequestMemory(buffers), headers -> false)
-                    .interceptCall(call, new Metadata(), (counted, headers) -> new ServerCall.Listener<>() {});
-        });
+        parts.filterContext(CallProperties.begin(Context.ROOT, new Metadata(), null))
+                .run(() -> {
+                    var unused = new CallMemory(new RequestMemory(buffers), headers -> false)
+                            .interceptCall(call, new Metadata(), (counted, headers) -> new ServerCall.Listener<>() {});
+                });
 
         for (int i = 0; i < 100; i++) {
             parts.inboundWireSize(1);

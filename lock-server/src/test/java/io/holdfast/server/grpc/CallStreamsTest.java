@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.grpc.Attributes;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -232,7 +234,7 @@ class CallStreamsTest {
             @Override
             public void onCompleted() {}
         };
-        opened.add(new CallStreams(List.of(), 10, Runnable::run).carryCalls(connection));
+        opened.add(new CallStreams(List.of(), 10, Runnable::run).open(connection, new Metadata(), Attributes.EMPTY));
 
         opened.getFirst().onNext(Calls.newBuilder().addCancelled(1).build());
 

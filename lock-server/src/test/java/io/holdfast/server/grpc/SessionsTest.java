@@ -191,7 +191,7 @@ class SessionsTest {
         assertThat(replies.next().getNumber()).isOne();
 
         long start = System.nanoTime();
-        door.door.close(Duration.ofSeconds(60));
+        door.closePort(Duration.ofSeconds(60));
 
         assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(30));
         assertThat(replies.end()).isEqualTo("SHUTTING_DOWN");

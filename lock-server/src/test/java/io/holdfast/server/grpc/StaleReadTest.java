@@ -2,6 +2,7 @@ package io.holdfast.server.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.server.routing.LeaderPath;
 import io.holdfast.v1.AnswerHeader;
 import io.holdfast.v1.GetLockRequest;
 import io.holdfast.v1.ListLocksRequest;
@@ -59,14 +60,14 @@ class StaleReadTest {
             continued.acquireUninterruptibly();
         };
         try {
-            for (int i = 0; i < io.holdfast.server.routing.LeaderPath.READ_THREADS; i++) {
+            for (int i = 0; i < LeaderPath.READ_THREADS; i++) {
                 var unused = LockServiceGrpc.newFutureStub(door.channel)
                         .getLock(GetLockRequest.newBuilder()
                                 .setName("a")
                                 .setStale(true)
                                 .build());
             }
-            blocked.acquireUninterruptibly(io.holdfast.server.routing.LeaderPath.READ_THREADS);
+            blocked.acquireUninterruptibly(LeaderPath.READ_THREADS);
 
             RenewLeasesResponse renewed = door.sessions()
                     .withDeadlineAfter(20, TimeUnit.SECONDS)
@@ -80,7 +81,7 @@ class StaleReadTest {
             assertThat(renewed.getGoneSessionsList()).isEmpty();
             assertThat(renewed.getSessionHolds().getGoneList()).containsExactly(0);
         } finally {
-            continued.release(io.holdfast.server.routing.LeaderPath.READ_THREADS);
+            continued.release(LeaderPath.READ_THREADS);
         }
     }
 

@@ -1,16 +1,9 @@
 package io.holdfast.server.grpc;
-import java.util.stream.Stream;
-import java.util.List;
-import io.holdfast.server.tls.NodeCertificates;
-import io.holdfast.server.routing.LeaderPath;
-import io.holdfast.server.doors.DoorEndpoint;
-import io.holdfast.server.doors.DoorMembers;
-import io.holdfast.server.api.ApiServices;
-import io.grpc.BindableService;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.rpc.BadRequest;
 import com.google.rpc.ErrorInfo;
+import io.grpc.BindableService;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
@@ -19,14 +12,19 @@ import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.server.access.AccessControl;
 import io.holdfast.server.access.AuditLog;
 import io.holdfast.server.access.DoorSecurity;
+import io.holdfast.server.api.ApiServices;
 import io.holdfast.server.api.GrpcConfig;
 import io.holdfast.server.api.Identity;
 import io.holdfast.server.api.convert.WatchEncoder;
 import io.holdfast.server.config.Doors;
 import io.holdfast.server.config.HostPort;
+import io.holdfast.server.doors.DoorEndpoint;
+import io.holdfast.server.doors.DoorMembers;
 import io.holdfast.server.metrics.NodeMetrics;
 import io.holdfast.server.net.ClientLimits;
 import io.holdfast.server.routing.Cluster;
+import io.holdfast.server.routing.LeaderPath;
+import io.holdfast.server.tls.NodeCertificates;
 import io.holdfast.server.watch.WatchConfig;
 import io.holdfast.server.watch.WatchHub;
 import io.holdfast.v1.ClusterServiceGrpc;
@@ -36,10 +34,12 @@ import io.micrometer.core.instrument.binder.grpc.MetricCollectingServerIntercept
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.stream.Stream;
 
 /** A real door on a free port, with a fake store, a fake cluster and a client. */
 public final class TestDoor implements AutoCloseable {
@@ -84,15 +84,16 @@ public final class TestDoor implements AutoCloseable {
         this.limits = security.limits();
         this.path = new LeaderPath(nodeId, config.toLeader(), cluster, store, timer, security);
         Identity identity = new Identity("test", nodeId, "1.2.3", FeatureLevel.NEWEST);
-        this.api = new ApiServices(
-                config, identity, store, cluster, path.router(), path.peers(), operations, hub, limits);
+        this.api =
+                new ApiServices(config, identity, store, cluster, path.router(), path.peers(), operations, hub, limits);
         this.doorEndpoints = Doors.ALL.stream()
                 .map(it -> new DoorEndpoint(it, store, path.router(), timer, limits.memory()))
                 .toList();
         this.doorMembers = new DoorMembers(nodeId, cluster, store, path.router());
         this.services = new GuardedServices(
                 api.definitions(),
-                Stream.<BindableService>concat(doorEndpoints.stream(), Stream.of(doorMembers)).toList(),
+                Stream.<BindableService>concat(doorEndpoints.stream(), Stream.of(doorMembers))
+                        .toList(),
                 security.access(),
                 limits,
                 new MetricCollectingServerInterceptor(new NodeMetrics().registry()));
@@ -180,13 +181,17 @@ public final class TestDoor implements AutoCloseable {
                 .orElse(none);
     }
 
+    void closePort(Duration timeout) throws InterruptedException {
+        api.close();
+        door.close(timeout);
+    }
+
     @Override
     public void close() {
         channel.shutdownNow();
         hub.close();
-        api.close();
         try {
-            door.close(Duration.ZERO);
+            closePort(Duration.ZERO);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

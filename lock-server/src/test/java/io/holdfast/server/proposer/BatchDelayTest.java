@@ -30,19 +30,6 @@ class BatchDelayTest {
     }
 
     @Test
-    void many_callers_of_other_protocols_get_more_time_until_the_entry_is_large() {
-        delay.entryEnded(now, COMMIT, 9, 0, 9);
-        assertThat(delay.nanosToWait(now, 1)).isEqualTo(COMMIT);
-
-        delay.entryEnded(now, COMMIT, 200, 0, 200);
-        assertThat(delay.nanosToWait(now, 1)).isEqualTo(5 * COMMIT);
-        assertThat(delay.nanosToWait(now, 128)).isEqualTo(COMMIT);
-
-        delay.entryEnded(now, TimeUnit.SECONDS.toNanos(2), 200, 0, 200);
-        assertThat(delay.nanosToWait(now, 1)).isEqualTo(TimeUnit.MILLISECONDS.toNanos(40));
-    }
-
-    @Test
     void a_single_caller_never_waits() {
         delay.entryEnded(now, COMMIT, 1, 0);
 

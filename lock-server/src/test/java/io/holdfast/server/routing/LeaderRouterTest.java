@@ -9,6 +9,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.Attributes;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
+import io.grpc.Context;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.ServerCallHandler;
@@ -152,7 +153,8 @@ class LeaderRouterTest {
         List<WeakReference<Object>> requests = new ArrayList<>();
         ServerCallHandler<AcquireRequest, AcquireResponse> handler = ServerCalls.asyncUnaryCall((request, out) -> {
             requests.add(new WeakReference<>(request));
-            router.route(LockServiceGrpc.getAcquireMethod(), request, out, () -> Operation.write(() -> operation));
+            router.route(
+                    LockServiceGrpc.getAcquireMethod(), request, out, properties -> Operation.write(() -> operation));
         });
 
         startAndCancel(ServerMethodDefinition.create(LockServiceGrpc.getAcquireMethod(), handler));
@@ -172,9 +174,10 @@ class LeaderRouterTest {
             @Override
             public void onEnd(Status status, Metadata trailers) {}
         };
-        var call = new LocalCall<>(method, LeaderRouter.OWN_REQUEST, Attributes.EMPTY, ignored, Runnable::run);
+        var call = new LocalCall<>(method, Context.ROOT, Attributes.EMPTY, ignored, Runnable::run);
         call.start(
                 new Metadata(),
+                null,
                 Requests.acquire("a", "A").build().toByteString().newInput());
         call.cancel();
     }

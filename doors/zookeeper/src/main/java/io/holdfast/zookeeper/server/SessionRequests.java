@@ -53,15 +53,6 @@ final class SessionRequests {
     /** What a command contains besides the request and the permissions. */
     private static final int COMMAND_BYTES = 64;
 
-    /** A write behind this many requests without a reply shows that many threads share the connection. */
-    private static final int PIPELINE_DEPTH = 4;
-
-    /**
-     * After a pipelined write, this many linearizable reads go through the log. They need no more round trips there,
-     * and the next write would copy most of them into the log anyway.
-     */
-    private static final int READS_IN_PIPELINE = 64;
-
     private static final int PING_XID = -2;
     private static final int MAX_AUDITED_CHARS = 256;
     private static final String PING = new JuteWriter().addInt(OpCode.PING).toString();
@@ -88,9 +79,6 @@ final class SessionRequests {
 
     /** The reads outside the log that wait for earlier commands. */
     private final Deque<OutsideRead> unstarted = new ArrayDeque<>(0);
-
-    /** How many further linearizable reads go through the log. */
-    private int readsInLog;
 
     private int pings;
     private boolean isRenewing;
@@ -367,11 +355,6 @@ final class SessionRequests {
             startReads();
             return;
         }
-        if (request instanceof KeeperRequest.Read) {
-            readsInLog = Math.max(0, readsInLog - 1);
-        } else if (pending.number - answered.get() >= PIPELINE_DEPTH) {
-            readsInLog = READS_IN_PIPELINE;
-        }
         afterLastCommand = submitted;
         ofLastCommand = from;
         boolean isLogin = request instanceof KeeperRequest.Auth || request instanceof KeeperRequest.Ping;
@@ -439,7 +422,7 @@ final class SessionRequests {
     /** A command binds the session to its connection and caller, and renews it at once. A read does neither. */
     private boolean canReadOutsideLog(Sender from, boolean isLinearizable) {
         return from.equals(ofLastCommand)
-                && !(isLinearizable && (readsInLog > 0 || answered.get() < afterLastCommand))
+                && !(isLinearizable && answered.get() < afterLastCommand)
                 && !output.isNearlyHeldBack()
                 && door.isAfterRestore(lastZxid);
     }

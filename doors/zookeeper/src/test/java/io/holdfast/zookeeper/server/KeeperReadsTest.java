@@ -72,7 +72,7 @@ class KeeperReadsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void only_linearizable_reads_share_the_entries_of_a_pipeline_until_it_only_reads(boolean hasLocalReads) {
+    void reads_after_a_pipeline_of_writes_need_no_log_entry(boolean hasLocalReads) {
         MemoryNode shared = hasLocalReads ? localNode() : node;
         WireClient threads = WireClient.of(shared);
         threads.create("/a", PERSISTENT);
@@ -90,7 +90,7 @@ class KeeperReadsTest {
             assertThat(threads.exists("/a/4")).isTrue();
         }
 
-        assertThat(shared.commands - before).isEqualTo(hasLocalReads ? 0 : 64);
+        assertThat(shared.commands).isEqualTo(before);
     }
 
     @Test

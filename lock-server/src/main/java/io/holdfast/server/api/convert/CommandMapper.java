@@ -15,9 +15,8 @@ import io.holdfast.core.model.RequestId;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.model.RequestedLock;
 import io.holdfast.core.model.SessionId;
-import io.holdfast.server.access.Caller;
+import io.holdfast.server.access.RequestProperties;
 import io.holdfast.server.error.ApiException;
-import io.holdfast.server.net.ClientEntry;
 import io.holdfast.v1.AcquireAllRequest;
 import io.holdfast.v1.AcquireRequest;
 import io.holdfast.v1.CloseSessionRequest;
@@ -73,7 +72,7 @@ public final class CommandMapper {
         this.leaseTimeNanos = leaseTimeNanos;
     }
 
-    public Command.Acquire acquire(AcquireRequest request) {
+    public Command.Acquire acquire(AcquireRequest request, RequestProperties from) {
         RequestValidator fields = new RequestValidator();
         fields.owner("owner", request.getOwner());
         fields.bound("name", Bounds.name(request.getName()));
@@ -92,13 +91,13 @@ public final class CommandMapper {
                 request(request.getTag()),
                 request.getTtlMs() * NANOS_PER_MILLI,
                 waitNanos(request.getWaitMs()),
-                withOrigin(request.getOwnerLabel()),
+                withOrigin(request.getOwnerLabel(), from),
                 terms(request.getTerms()),
                 request.getAllowDeadlock(),
-                principal(request.getOwner()));
+                principal(request.getOwner(), from));
     }
 
-    public Command.AcquireAll acquireAll(AcquireAllRequest request) {
+    public Command.AcquireAll acquireAll(AcquireAllRequest request, RequestProperties from) {
         RequestValidator fields = new RequestValidator();
         fields.owner("owner", request.getOwner());
         fields.wants(request.getWantsList());
@@ -118,9 +117,9 @@ public final class CommandMapper {
                 request(request.getTag()),
                 request.getTtlMs() * NANOS_PER_MILLI,
                 waitNanos(request.getWaitMs()),
-                withOrigin(request.getOwnerLabel()),
+                withOrigin(request.getOwnerLabel(), from),
                 request.getAllowDeadlock(),
-                principal(request.getOwner()));
+                principal(request.getOwner(), from));
     }
 
     public Command.GiveUp giveUp(GiveUpRequest request) {
@@ -271,7 +270,7 @@ public final class CommandMapper {
         return commands;
     }
 
-    public Command.OpenSession openSession(OpenSessionRequest request) {
+    public Command.OpenSession openSession(OpenSessionRequest request, RequestProperties from) {
         RequestValidator fields = new RequestValidator();
         fields.id("session_id", request.getSessionId());
         fields.bound("ttl_ms", Bounds.ttlMillis(request.getTtlMs()));
@@ -284,10 +283,10 @@ public final class CommandMapper {
                 session(request.getSessionId()),
                 issuedAt(request.getIssuedAt()),
                 request.getTtlMs() * NANOS_PER_MILLI,
-                withOrigin(request.getOwnerLabel()),
+                withOrigin(request.getOwnerLabel(), from),
                 request.getMetadata(),
                 request.getNamespace(),
-                Caller.currentPrincipal());
+                from.caller().principal());
     }
 
     public Command.CloseSession closeSession(CloseSessionRequest request) {
@@ -372,15 +371,15 @@ public final class CommandMapper {
                 : new LeaseOwner.OneShot(owner.getId());
     }
 
-    private String withOrigin(String label) {
+    private String withOrigin(String label, RequestProperties from) {
         return featureLevel.getAsInt() < FeatureLevel.CLIENT_ORIGINS
                 ? label
-                : ClientOrigin.attach(label, ClientEntry.ORIGIN.get());
+                : ClientOrigin.attach(label, from.origin());
     }
 
     /** The locks of a session count for the principal that opened it. */
-    private static String principal(Owner owner) {
-        return owner.hasSessionId() ? "" : Caller.currentPrincipal();
+    private static String principal(Owner owner, RequestProperties from) {
+        return owner.hasSessionId() ? "" : from.caller().principal();
     }
 
     private static List<LockName> names(List<String> names) {
