@@ -1,8 +1,8 @@
 package io.holdfast.server.access;
-import io.grpc.Context;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;

@@ -29,11 +29,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Submits the requests of one connection after its handshake, and answers them in their order.
  *
- * <p>A read is answered outside the log when the earlier commands of the connection are answered. A linearizable one
- * behind a command becomes a command itself, which is no slower. Each other request except a ping is one numbered
- * command, and the tree refuses a gap in the numbers. If a command is refused or its outcome is unknown, no later one
- * has an effect, and the connection is closed. A request that concerns only the connection is sent as a ping, and
- * handled at the place of that command in the log.
+ * <p>A read is answered outside the log when the earlier commands of the connection are answered. Each other request
+ * except a ping is one numbered command, and the tree refuses a gap in the numbers. If a command is refused or its
+ * outcome is unknown, no later one has an effect, and the connection is closed. A request that concerns only the
+ * connection is sent as a ping, and handled at the place of that command in the log.
  *
  * <p>A command does not wait for earlier reads, but they must not see its effect. So each read that has no reply yet is
  * copied into the log before the command, and the first of its two replies counts. Replies arrive in log order, so the
@@ -347,7 +346,7 @@ final class SessionRequests {
         pendingBytes.addAndGet(bytes);
         client.limits().add(bytes);
         canHoldLocks = true;
-        if (request instanceof KeeperRequest.Read && canReadOutsideLog(from, isLinearizable(request))) {
+        if (request instanceof KeeperRequest.Read && canReadOutsideLog(from)) {
             readRenewals.onRead(pending.arrivedNanos);
             OutsideRead read = new OutsideRead(pending, stored, afterLastCommand);
             uncopied.add(read);
@@ -420,11 +419,8 @@ final class SessionRequests {
     }
 
     /** A command binds the session to its connection and caller, and renews it at once. A read does neither. */
-    private boolean canReadOutsideLog(Sender from, boolean isLinearizable) {
-        return from.equals(ofLastCommand)
-                && !(isLinearizable && answered.get() < afterLastCommand)
-                && !output.isNearlyHeldBack()
-                && door.isAfterRestore(lastZxid);
+    private boolean canReadOutsideLog(Sender from) {
+        return from.equals(ofLastCommand) && !output.isNearlyHeldBack() && door.isAfterRestore(lastZxid);
     }
 
     private Bytes encode(Pending pending, long number, DoorCaller caller, String stored) {

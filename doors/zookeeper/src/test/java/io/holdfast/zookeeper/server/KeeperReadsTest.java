@@ -93,9 +93,10 @@ class KeeperReadsTest {
         assertThat(shared.commands).isEqualTo(before);
     }
 
-    @Test
-    void a_local_read_behind_a_write_is_answered_with_it_and_keeps_no_later_write_waiting() {
-        MemoryNode local = localNode();
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void a_read_behind_a_write_needs_no_entry_of_its_own_and_keeps_no_later_write_waiting(boolean hasLocalReads) {
+        MemoryNode local = hasLocalReads ? localNode() : node;
         WireClient shared = WireClient.of(local);
         shared.create("/first", PERSISTENT);
         local.isStopped = true;
