@@ -14,7 +14,7 @@ from fnmatch import fnmatchcase
 from modules import ROOT, Modules
 
 # The clients for other languages have no module. Their integration tests are in this one.
-TESTED_IN = {"integrations/python/*": "acceptance-tests", "integrations/node/*": "acceptance-tests"}
+TESTED_IN = {f"integrations/{it}/*": "acceptance-tests" for it in ("python", "node", "go")}
 
 # The modules whose integration tests read a file outside of all modules. Any other such file affects all modules.
 READ_BY: dict[str, list[str]] = {

@@ -17,7 +17,8 @@ record Combination(Language language, String library, String title, Server serve
         PYTHON("Python"),
         /** Debian's Python, with older versions of the libraries. */
         OLDER_PYTHON("Python"),
-        NODE("Node.js");
+        NODE("Node.js"),
+        GO("Go");
 
         final String title;
 
@@ -62,6 +63,7 @@ record Combination(Language language, String library, String title, Server serve
         add(all, Language.NODE, "knex", "knex", true, postgres, maria);
         add(all, Language.NODE, "drizzle", "Drizzle", true, postgres, maria);
         add(all, Language.NODE, "typeorm", "TypeORM", true, postgres, maria);
+        add(all, Language.GO, "sql", "database/sql with lib/pq or go-sql-driver/mysql", false, postgres, maria);
         return all;
     }
 
@@ -80,7 +82,7 @@ record Combination(Language language, String library, String title, Server serve
     /** {@return the combinations in whose name {@code -Dguards.only} is found; by default some, and nightly all} */
     static List<Combination> chosen() {
         String some = "^(java (spring postgresql|jdbc mariadb)|python (django|sqlalchemy|psycopg |asyncpg|pymysql)"
-                + "|node (pg|knex mariadb))";
+                + "|node (pg|knex mariadb)|go )";
         String usual = Boolean.getBoolean("holdfast.nightly") ? "" : some;
         Pattern only = Pattern.compile(System.getProperty("guards.only", usual), Pattern.CASE_INSENSITIVE);
         return all().stream().filter(it -> only.matcher(it.toString()).find()).toList();
@@ -94,6 +96,11 @@ record Combination(Language language, String library, String title, Server serve
     /** {@return the chosen combinations whose library reports the end of its transactions} */
     static List<Combination> reporting() {
         return chosen().stream().filter(Combination::keepsLock).toList();
+    }
+
+    /** {@return whether a guard can begin and commit a transaction; in Go, only the program does that} */
+    boolean guardCanCommit() {
+        return language != Language.GO;
     }
 
     boolean isPostgres() {

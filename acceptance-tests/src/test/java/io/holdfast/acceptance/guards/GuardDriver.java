@@ -34,6 +34,8 @@ final class GuardDriver implements AutoCloseable {
     static final String PYTHON =
             Path.of("../target/python-libraries/bin/python").toAbsolutePath().toString();
 
+    static final Path GO_PROGRAMS = INTEGRATIONS.resolveSibling("target/go-programs");
+
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final Duration LONGEST_PROGRAM = Duration.ofMinutes(2);
 
@@ -145,6 +147,7 @@ final class GuardDriver implements AutoCloseable {
             case PYTHON -> List.of(PYTHON, python);
             case OLDER_PYTHON -> List.of("/usr/bin/python3", python);
             case NODE -> List.of("node", INTEGRATIONS + "/node/target/tests/test/guard-driver.js");
+            case GO -> List.of(GO_PROGRAMS + "/guard-driver");
         };
     }
 

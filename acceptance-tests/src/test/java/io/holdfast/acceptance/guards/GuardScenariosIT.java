@@ -89,6 +89,10 @@ class GuardScenariosIT extends GuardScenarios {
         String name = newName(guard);
 
         run(guard, lock(name, RELEASE, fenced(name, record(name)))).ends("LockLost");
+        if (!guard.guardCanCommit()) {
+            assertThat(servers.ledger(guard.server(), name)).isEmpty();
+            return;
+        }
         Run releasing = run(guard, lock(name, fenced(name, record(name + "kept"), RELEASE, PAUSE)))
                 .awaitPause();
 
@@ -211,7 +215,7 @@ class GuardScenariosIT extends GuardScenarios {
 
     @Test
     void the_recipe_of_the_manual_debits_while_the_balance_allows_it() throws Exception {
-        servers.execute(Server.POSTGRESQL, "INSERT INTO accounts (id, balance) VALUES (1, 70)");
+        createAccountOfRecipes(70);
         String[] python = {GuardDriver.PYTHON, GuardDriver.INTEGRATIONS + "/python/examples/debit.py"};
         String[] node = {"node", GuardDriver.INTEGRATIONS + "/node/target/tests/examples/debit.js"};
 
@@ -232,11 +236,30 @@ class GuardScenariosIT extends GuardScenarios {
         }
     }
 
+    private void createAccountOfRecipes(int balance) {
+        servers.execute(Server.POSTGRESQL, "DELETE FROM accounts WHERE id = 1");
+        servers.execute(Server.POSTGRESQL, "INSERT INTO accounts (id, balance) VALUES (1, " + balance + ")");
+    }
+
     @Test
     void the_forms_that_only_node_has_work_with_mariadb() throws Exception {
         String tests = GuardDriver.INTEGRATIONS + "/node/target/tests/test/guards-mysql.js";
 
         assertThat(servers.runWithServers("node", tests)).contains("fail 0").doesNotContain("pass 0");
+    }
+
+    @Test
+    void the_recipe_for_go_and_the_forms_that_only_go_has_work() throws Exception {
+        createAccountOfRecipes(40);
+
+        for (String expected : List.of("debited", "declined")) {
+            assertThat(servers.runWithServers(GuardDriver.GO_PROGRAMS + "/debit")).isEqualTo(expected);
+        }
+
+        assertThat(servers.number(Server.POSTGRESQL, "SELECT balance FROM accounts WHERE id = 1"))
+                .isEqualTo(10);
+        assertThat(servers.runWithServers(GuardDriver.GO_PROGRAMS + "/tests.test", "-test.run=^TestGuards"))
+                .isEqualTo("PASS");
     }
 
     @Test

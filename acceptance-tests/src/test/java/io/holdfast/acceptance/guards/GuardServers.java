@@ -50,6 +50,9 @@ final class GuardServers implements AutoCloseable {
         if (Combination.chosen().stream().anyMatch(it -> it.language() == Language.NODE)) {
             var unused = run("npm", "run", "--silent", "--prefix", GuardDriver.INTEGRATIONS + "/node", "build");
         }
+        if (Combination.chosen().stream().anyMatch(it -> it.language() == Language.GO)) {
+            var unused = run(GuardDriver.INTEGRATIONS + "/go/tests/build");
+        }
         cluster =
                 RealCluster.start(folder.resolve("node"), nodes, ClassArchive.quickJava(), RealCluster.WITH_HTTP_PORT);
 

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Each client keeps I10 and I11 while a crowd of virtual threads, threads, tasks or promises calls it.
+ * Each client keeps I10 and I11 while a crowd of virtual threads, threads, tasks, promises or goroutines calls it.
  *
  * <p>A {@link Driver} has these commands for it. {@code rush} starts callers, each of which tries its own free lock and
  * keeps it. {@code rush-end} waits for them, and answers how many got their lock, and how many of these have lost it.
@@ -44,7 +44,7 @@ class ClientCrowdIT {
 
     @BeforeAll
     static void start(@TempDir Path folder) throws Exception {
-        Driver.buildForNode();
+        Driver.build();
         cluster = RealCluster.start(folder, 1, ClassArchive.quickJava(), RealCluster.WITH_HTTP_PORT);
     }
 

@@ -48,8 +48,8 @@ import org.junit.jupiter.api.function.ThrowingConsumer;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The clients for Java, for Python with threads and with asyncio, and for Node.js run the same scenarios on three real
- * nodes. A test whose name begins with {@code all_clients} is a safety rule that each of the four must keep.
+ * The clients for Java, for Python with threads and with asyncio, for Node.js and for Go run the same scenarios on three
+ * real nodes. A test whose name begins with {@code all_clients} is a safety rule that each of the five must keep.
  *
  * <p>A {@link Driver} has these commands, whose first argument is a lock name: {@code lock}, {@code try},
  * {@code release}, {@code elect}, {@code leader}, {@code check}, {@code held}, {@code await-loss}; {@code queue} starts
@@ -78,11 +78,11 @@ class ClientScenariosIT {
 
     @BeforeAll
     static void start() throws Exception {
-        Driver.buildForNode();
+        Driver.build();
         otherCluster = startOneNode();
         database = new TestDatabase();
         execute("CREATE TABLE orders (id int PRIMARY KEY, state text)");
-        execute("INSERT INTO orders (id) VALUES (0), (1), (2), (3), (42)");
+        execute("INSERT INTO orders (id) VALUES (0), (1), (2), (3), (4), (42)");
         execute(Files.readAllLines(Path.of("../docs/developers/guards.md")).stream()
                 .filter(line -> line.startsWith("ALTER TABLE tickets ADD COLUMN"))
                 .findFirst()
@@ -164,7 +164,7 @@ class ClientScenariosIT {
     }
 
     private List<Driver> httpClients() {
-        return Stream.of(Kind.THREADS, Kind.ASYNCIO, Kind.NODE)
+        return Stream.of(Kind.THREADS, Kind.ASYNCIO, Kind.NODE, Kind.GO)
                 .map(kind -> driver(kind, settings()))
                 .toList();
     }
@@ -240,9 +240,9 @@ class ClientScenariosIT {
         all(all, "lock readers shared=true", TOKEN);
         all(all, "try readers", "none");
         all(all, "lock readers wait=0.2", "NotAcquired false: readers was not granted in time(; it is locked by .*)?");
-        assertThat(all(all, "try gpus capacity=5 permits=2", TOKEN + "|none")).containsOnlyOnce("none");
-        all(all, "lock gpus", "HoldfastError false: gpus is in use as a semaphore with capacity 5");
-        all(all, "lock x ttl=0.01", "InvalidArgument false: ttl(Ms)? is .*; it must be a number of .* from .*");
+        assertThat(all(all, "try gpus capacity=7 permits=2", TOKEN + "|none")).containsOnlyOnce("none");
+        all(all, "lock gpus", "HoldfastError false: gpus is in use as a semaphore with capacity 7");
+        all(all, "lock x ttl=0.01", "InvalidArgument false: (ttl|ttlMs|TTL) is .*; it must be a (number of .*|duration) from .*");
         all(all, "lock " + "x".repeat(513), "InvalidArgument false: .*name.*512.*");
         for (Driver driver : all) {
             String name = "a&b=c+d/%20#?é" + driver.kind;
@@ -552,7 +552,7 @@ class ClientScenariosIT {
 
     @Test
     void a_request_whose_reply_was_lost_has_one_effect() throws IOException {
-        for (Kind kind : List.of(Kind.THREADS, Kind.ASYNCIO, Kind.NODE)) {
+        for (Kind kind : List.of(Kind.THREADS, Kind.ASYNCIO, Kind.NODE, Kind.GO)) {
             try (ReplyDropper proxy = new ReplyDropper(
                     URI.create("//" + cluster.leader().httpAddress()).getPort())) {
                 Driver driver = driver(kind, Map.of("HOLDFAST_HTTP_ENDPOINTS", proxy.address()));
@@ -633,8 +633,8 @@ class ClientScenariosIT {
         List<Driver> withoutJava = all.subList(1, all.size());
         all(withoutJava, "lock blocked* ttl=4", TOKEN);
 
-        // Python renews in a thread. Node.js cannot, and knows it before any timer has run.
-        assertThat(all(withoutJava, "block blocked* 5", ".*")).containsExactly("true", "true", "false");
+        // Python and Go renew in the background. Node.js cannot, and knows it before any timer has run.
+        assertThat(all(withoutJava, "block blocked* 5", ".*")).containsExactly("true", "true", "false", "true");
 
         all(all, "await-loss hung*", "ok");
         all(all, "release hung*", "LockLost false: .* no progress.*");
@@ -719,7 +719,7 @@ class ClientScenariosIT {
         leader.kill();
 
         answers(all, "count", "ok");
-        assertThat(counter).hasContent("200");
+        assertThat(counter).hasContent(Integer.toString(50 * all.size()));
         all(all, "held kept*", "true");
         List<Driver> impatient = allClients(settings(from(cluster.leader()), 1));
 

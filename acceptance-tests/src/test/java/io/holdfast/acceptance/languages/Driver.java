@@ -25,13 +25,16 @@ final class Driver implements AutoCloseable {
     /** Debian's, for which psycopg2 and the build tools are installed. */
     static final String PYTHON = System.getProperty("python", "/usr/bin/python3");
 
+    static final Path GO_PROGRAMS = INTEGRATIONS.resolveSibling("target/go-programs");
+
     private static boolean isBuilt;
 
     enum Kind {
         JAVA,
         THREADS,
         ASYNCIO,
-        NODE
+        NODE,
+        GO
     }
 
     final Kind kind;
@@ -47,6 +50,7 @@ final class Driver implements AutoCloseable {
                     case THREADS -> List.of(PYTHON, "-B", driver);
                     case ASYNCIO -> List.of(PYTHON, "-B", driver, "asyncio");
                     case NODE -> List.of("node", INTEGRATIONS + "/node/target/tests/test/driver.js");
+                    case GO -> List.of(GO_PROGRAMS + "/driver");
                 });
         builder.environment().keySet().removeIf(name -> name.startsWith("HOLDFAST_"));
         builder.environment().putAll(variables);
@@ -66,10 +70,11 @@ final class Driver implements AutoCloseable {
         });
     }
 
-    /** Compiles the client and the driver for Node.js, once for all test classes. */
-    static synchronized void buildForNode() throws Exception {
+    /** Compiles the clients and the drivers for Node.js and Go, once for all test classes. */
+    static synchronized void build() throws Exception {
         if (!isBuilt) {
             shell(INTEGRATIONS.resolve("node"), "npm run --silent build");
+            shell(INTEGRATIONS.resolve("go"), "tests/build");
             isBuilt = true;
         }
     }

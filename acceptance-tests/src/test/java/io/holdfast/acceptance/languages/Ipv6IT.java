@@ -65,7 +65,7 @@ class Ipv6IT {
 
     private RealCluster start(String tls) throws Exception {
         assumeTrue(Ports.tryToBind("::1", 0).isEmpty(), "this machine has no IPv6");
-        Driver.buildForNode();
+        Driver.build();
         return RealCluster.start(
                 folder.resolve("cluster"), 2, ClassArchive.quickJava(), SETTINGS + tls, new OpenNetwork("[::1]"));
     }

@@ -1,0 +1,107 @@
+package holdfast
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"net/http"
+	"sync"
+
+	"holdfast/internal/hook"
+)
+
+// Client takes locks in one cluster. Use one client for the whole program.
+type Client struct {
+	nodes        *nodes
+	holds        holds
+	tasks        tasks
+	life         context.Context // ends with ErrClosed
+	endLife      context.CancelCauseFunc
+	closing      sync.Once
+	earlyRelease sync.Once
+}
+
+// New checks the configuration and returns a client. It contacts no node yet.
+func New(config Config) (*Client, error) {
+	config, err := config.complete()
+	if err != nil {
+		return nil, err
+	}
+	return newClient(config, func(connections int) http.RoundTripper { return newTransport(config.TLS, connections) }), nil
+}
+
+func newClient(config Config, transport transportMaker) *Client {
+	c := &Client{nodes: newNodes(config, transport)}
+	c.holds = holds{client: c, transport: transport, all: map[*Held]*renewer{}, renewers: map[int]*renewer{}}
+	c.life, c.endLife = context.WithCancelCause(context.Background())
+	return c
+}
+
+func init() {
+	hook.NewClient = func(transport http.RoundTripper) (any, func()) {
+		config := Config{Endpoints: []string{"memory:"}, Timeout: defaultTimeout}
+		c := newClient(config, func(int) http.RoundTripper { return transport })
+		return c, c.holds.renewAll
+	}
+	hook.NoteTransaction = func(held any, transaction hook.Transaction) {
+		if h, ok := held.(*Held); ok {
+			h.noteTransaction(transaction)
+		}
+	}
+}
+
+// Close ends all waits, reports all locks as lost, releases them, and stops the goroutines of the client. It does not
+// wait for work under WithLock or Lead: such a lock stays taken until the work returns, but at most for its TTL. The
+// result is always nil.
+func (c *Client) Close() error {
+	c.closing.Do(func() {
+		all := c.holds.close()
+		for _, h := range all {
+			h.loseByClose()
+		}
+		c.endLife(ErrClosed)
+		for _, h := range all {
+			if !h.hasWork {
+				c.tasks.start(func() { h.Release() })
+			}
+		}
+		c.tasks.wait()
+		c.nodes.calls.closeIdleConnections()
+		c.nodes.events.closeIdleConnections()
+		c.holds.closeIdleConnections()
+	})
+	return nil
+}
+
+// begin registers a call. The context also ends when the client is closed, and Close waits until end is called.
+func (c *Client) begin(ctx context.Context) (_ context.Context, end func()) {
+	c.tasks.begin()
+	ctx, cancel := context.WithCancelCause(ctx)
+	stop := context.AfterFunc(c.life, func() { cancel(ErrClosed) })
+	if c.life.Err() != nil {
+		cancel(ErrClosed)
+	}
+	return ctx, func() {
+		stop()
+		cancel(nil)
+		c.tasks.end()
+	}
+}
+
+// warn logs in another goroutine, so that a blocked log delays no renewal (I11).
+func (c *Client) warn(message string, attributes ...any) {
+	log := func() { cmp.Or(c.nodes.config.Logger, slog.Default()).Warn("holdfast: "+message, attributes...) }
+	if c.life.Err() != nil {
+		log()
+	} else {
+		c.tasks.start(log)
+	}
+}
+
+// warnOfEarlyRelease warns of a form in the program, which would otherwise repeat its warning at each call.
+func (c *Client) warnOfEarlyRelease(lock string) {
+	c.earlyRelease.Do(func() {
+		c.warn("lock was released while the transaction of its guard is open, so the next holder can read old values;"+
+			" commit inside the lock", "lock", lock)
+	})
+}

@@ -1,0 +1,126 @@
+// Package guard lets PostgreSQL, MariaDB and MySQL refuse the late write of a holder that has lost its lock.
+//
+// A guard stores the fencing token beside the data, and refuses older tokens. It never commits or rolls back. To read,
+// decide and write, do all this inside the lock: begin a transaction, claim the row, read it, update it, and commit.
+// Roll back after any error. The guards of Holdfast's other clients can protect the same table.
+//
+// A [Table] keeps the token in a column of each row. [Present] keeps it in a table of its own. Do not use both for one
+// row, because neither sees the tokens of the other.
+//
+// If the lock has ended, a guard sends nothing and returns the error of Held.Err. A wrong argument gives a
+// holdfast.ErrInvalid. Errors of the database are wrapped; after those, only the driver knows whether it has written.
+package guard
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+
+	"holdfast"
+	"holdfast/internal/hook"
+)
+
+// After these errors, nothing was written.
+var (
+	ErrStale = errors.New("stale token")     // the lock has a newer holder; stop the work
+	ErrNoRow = errors.New("no row to guard") // no row matches the Where
+)
+
+// StaleError has the details of an [ErrStale].
+type StaleError struct {
+	Resource string // the table, or the resource of Present
+	Token    int64  // the token that was refused
+	Newest   int64  // the token that the database has; it equals Token if UpdateOnce has refused a second write
+}
+
+func (e *StaleError) Error() string {
+	cause := fmt.Sprintf("is stale, and the newest one is %d", e.Newest)
+	if e.Newest == e.Token {
+		cause = "has claimed it or has written already"
+	}
+	return fmt.Sprintf("holdfast: the write to %s was refused: token %d %s", e.Resource, e.Token, cause)
+}
+
+func (e *StaleError) Unwrap() error { return ErrStale }
+
+// Handle is a *sql.Tx, *sql.Conn or *sql.DB.
+type Handle interface {
+	ExecContext(ctx context.Context, query string, args ...any) (sql.Result, error)
+	QueryContext(ctx context.Context, query string, args ...any) (*sql.Rows, error)
+}
+
+// Fence is a *holdfast.Held, or a [Token].
+type Fence interface {
+	Token() int64
+	Err() error
+}
+
+// Token returns a fence for a bare token, for example from another process. Only the database can refuse it.
+func Token(token int64) Fence { return bareToken(token) }
+
+type bareToken int64
+
+func (t bareToken) Token() int64 { return int64(t) }
+
+func (bareToken) Err() error { return nil }
+
+// begin checks the arguments of each guard, and that the lock is held.
+func begin(db Handle, fence Fence) error {
+	if db == nil || fence == nil {
+		return invalid("the database or the fence is nil; pass a *sql.Tx, *sql.Conn or *sql.DB, and the held lock")
+	}
+	if fence.Token() < 1 {
+		return invalid("the token is %d; it must be 1 or greater", fence.Token())
+	}
+	if err := fence.Err(); err != nil {
+		return err
+	}
+	if tx, ok := db.(*sql.Tx); ok {
+		hook.NoteTransaction(fence, transaction{tx})
+	}
+	return nil
+}
+
+// transaction lets a lock warn if it is released before the commit.
+type transaction struct{ tx *sql.Tx }
+
+// IsOpen sends nothing. A statement of no database is always refused, but with ErrTxDone only after the transaction.
+func (t transaction) IsOpen() bool {
+	return !errors.Is(t.tx.Stmt(new(sql.Stmt)).Close(), sql.ErrTxDone)
+}
+
+func invalid(format string, values ...any) error {
+	return &holdfast.Error{Err: holdfast.ErrInvalid, Reason: "INVALID_ARGUMENT", Message: fmt.Sprintf(format, values...)}
+}
+
+// misuse reports a fault of the program or the schema that only the database can show.
+func misuse(wasWritten bool, format string, values ...any) error {
+	message := fmt.Sprintf(format, values...)
+	return &holdfast.Error{Err: holdfast.ErrInvalid, Reason: "USAGE", Message: message, MayHaveHappened: wasWritten}
+}
+
+func failed(resource string, err error) error {
+	return fmt.Errorf("holdfast: the guard for %s failed: %w", resource, err)
+}
+
+// queryNumbers returns the only column of each row, with 0 for NULL.
+func queryNumbers(ctx context.Context, db Handle, resource, query string, values ...any) ([]int64, error) {
+	rows, err := db.QueryContext(ctx, query, values...)
+	if err != nil {
+		return nil, failed(resource, err)
+	}
+	defer rows.Close()
+	var numbers []int64
+	for rows.Next() {
+		var number sql.NullInt64
+		if err := rows.Scan(&number); err != nil {
+			return nil, failed(resource, err)
+		}
+		numbers = append(numbers, number.Int64)
+	}
+	if err := rows.Err(); err != nil {
+		return nil, failed(resource, err)
+	}
+	return numbers, nil
+}

@@ -1,0 +1,60 @@
+// Package holdfasttest has a cluster in memory, for the unit tests of programs that take locks.
+//
+// Its clients are real ones, but use no network and ignore the environment. They also work in testing/synctest, where
+// leases and waits take no real time.
+package holdfasttest
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"holdfast"
+	"holdfast/internal/hook"
+	"holdfast/internal/memory"
+)
+
+// Cluster has locks, queues and leases like a real cluster, but no permissions. It is safe for concurrent use.
+type Cluster struct {
+	table    *memory.Table
+	mu       sync.Mutex
+	renewers []func()
+}
+
+// NewCluster returns a cluster without locks. It needs no cleanup.
+func NewCluster() *Cluster { return &Cluster{table: memory.NewTable()} }
+
+// NewClient returns a new client of this cluster, which the test must close.
+func (c *Cluster) NewClient() *holdfast.Client {
+	client, renewAll := hook.NewClient(c.table)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.renewers = append(c.renewers, renewAll)
+	return client.(*holdfast.Client)
+}
+
+// Expire ends all holds of a lock, and reports whether there were any. When it returns, their contexts are cancelled
+// with holdfast.ErrLost.
+func (c *Cluster) Expire(name string) bool { return c.table.End(name, c.tellHolders) }
+
+// Revoke revokes all holds of a lock as an operator does, and reports whether there were any. When it returns, their
+// channels Held.Revoking are closed. They are lost after the grace period; without one, Revoke is the same as Expire.
+func (c *Cluster) Revoke(name string, grace time.Duration, reason string) bool {
+	if grace <= 0 {
+		return c.Expire(name)
+	}
+	defer c.tellHolders()
+	return c.table.Revoke(name, grace, reason)
+}
+
+// Count returns how many calls hold a lock, and how many wait in its queue. A client sends at most 16 waiting calls.
+func (c *Cluster) Count(name string) (holders, waiters int) { return c.table.Count(name) }
+
+func (c *Cluster) tellHolders() {
+	c.mu.Lock()
+	renewers := slices.Clone(c.renewers)
+	c.mu.Unlock()
+	for _, renewAll := range renewers {
+		renewAll()
+	}
+}

@@ -1,0 +1,91 @@
+package holdfast
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/base64"
+	"slices"
+	"strings"
+	"time"
+
+	"holdfast/internal/wire"
+)
+
+// request asks for one lock or several. It has an owner of its own, so its release never affects another request.
+type request struct {
+	options
+	client *Client
+	names  []string
+	title  string
+	owner  string
+}
+
+func (c *Client) newRequest(names []string, o options) (*request, *Error) {
+	if len(names) == 0 {
+		return nil, invalid("names is empty; it must contain at least one name")
+	}
+	for _, name := range names {
+		if err := checkText("name", name); err != nil {
+			return nil, err
+		}
+	}
+	names = slices.Compact(slices.Sorted(slices.Values(names)))
+	return &request{options: o, client: c, names: names, title: strings.Join(names, ", "), owner: newID()}, nil
+}
+
+func newID() string {
+	var id [16]byte
+	rand.Read(id[:]) // it never fails
+	return base64.StdEncoding.EncodeToString(id[:])
+}
+
+func (r *request) path(verb string) string {
+	if len(r.names) == 1 {
+		return "lock/" + verb
+	}
+	return "locks/" + verb
+}
+
+func (r *request) acquireBody() *wire.Request {
+	body := &wire.Request{Owner: r.owner, OwnerLabel: cmp.Or(r.label, processName()), TTLMillis: r.ttl.Milliseconds()}
+	if len(r.names) == 1 {
+		body.Name, body.Terms = r.names[0], &r.terms
+		return body
+	}
+	for _, name := range r.names {
+		body.Wants = append(body.Wants, wire.Want{Name: name, Terms: r.terms})
+	}
+	return body
+}
+
+// release returns nil if no node has answered.
+func (r *request) release(token int64) *answer {
+	issuedAt, _ := r.client.nodes.leaseTime.recent()
+	return r.end("release", &wire.Request{Token: token, Tag: &wire.Tag{ID: newID(), IssuedAt: issuedAt}})
+}
+
+// abandon leaves the queue, and releases the lock if it was granted. It reports whether the cluster has confirmed that.
+func (r *request) abandon(tag *wire.Tag) bool {
+	result := r.end("give-up", &wire.Request{Tag: tag})
+	return result != nil && (result.Granted == nil || r.release(result.Granted.Token) != nil)
+}
+
+// end sends a request that ends a hold or a wait. No context cancels it. If it fails, the lease ends a little later.
+func (r *request) end(verb string, body *wire.Request) *answer {
+	if body.Owner = r.owner; len(r.names) == 1 {
+		body.Name = r.names[0]
+	} else {
+		body.Names = r.names
+	}
+	c := r.client
+	timeout := min(c.nodes.config.Timeout, max(r.ttl, time.Second)) // after the TTL, the lease has expired anyway
+	result, err := c.nodes.sendInTurn(context.Background(), r.path(verb), body, turn{timeout, r.ttl, true})
+	if err != nil {
+		c.warn("lock can stay taken until its lease expires", "lock", r.title, "error", err)
+	}
+	if c.life.Err() != nil {
+		c.nodes.calls.closeIdleConnections() // work can return after Close
+	}
+	return result
+}

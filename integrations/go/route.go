@@ -1,0 +1,125 @@
+package holdfast
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptrace"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"holdfast/internal/wire"
+)
+
+const (
+	maxAnswerBytes = 32 << 20
+	maxIdleTime    = time.Minute // a node closes a connection after 75 s
+)
+
+// route has the connections and the preferred node for one kind of requests.
+type route struct {
+	transport http.RoundTripper
+	node      atomic.Int32
+}
+
+// newTransport opens at most this many connections to each node; 0 sets no limit. If a request gives up during the TLS
+// handshake, net/http completes the handshake for the next request.
+func newTransport(config *tls.Config, connections int) http.RoundTripper {
+	return &http.Transport{
+		DialContext:         (&net.Dialer{Timeout: maxAttempt}).DialContext,
+		TLSClientConfig:     config,
+		TLSHandshakeTimeout: maxHandshake,
+		MaxConnsPerHost:     connections,
+		MaxIdleConnsPerHost: connections,
+		IdleConnTimeout:     maxIdleTime,
+		DisableCompression:  true,
+	}
+}
+
+func (r *route) closeIdleConnections() {
+	if transport, ok := r.transport.(*http.Transport); ok {
+		transport.CloseIdleConnections()
+	}
+}
+
+// response is what one node has sent for one request.
+type response struct {
+	status    int
+	answer    wire.Answer  // with status 200
+	problem   wire.Problem // with any other status
+	roundTrip time.Duration
+}
+
+// exchange sends a request once. Each of its errors is an ErrUnavailable.
+func (r *route) exchange(request *http.Request, limit time.Duration) (*response, *Error) {
+	ctx, cancel := context.WithTimeout(request.Context(), limit)
+	defer cancel()
+	var connectedAt atomic.Pointer[time.Time]
+	trace := &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) {
+		t := time.Now()
+		connectedAt.Store(&t)
+	}}
+	received, err := r.transport.RoundTrip(request.WithContext(httptrace.WithClientTrace(ctx, trace)))
+	if err != nil {
+		return nil, nodeFailure(explain(err), connectedAt.Load() != nil)
+	}
+	defer received.Body.Close()
+	result := &response{status: received.StatusCode}
+	if t := connectedAt.Load(); t != nil {
+		result.roundTrip = time.Since(*t)
+	}
+	text, err := io.ReadAll(io.LimitReader(received.Body, maxAnswerBytes))
+	if err != nil {
+		return nil, nodeFailure(explain(err), true)
+	}
+	var body any = &result.answer
+	if result.status != http.StatusOK {
+		body = &result.problem
+	}
+	if json.Unmarshal(text, body) != nil {
+		return nil, nodeFailure(fmt.Sprintf("the answer with HTTP status %d is not from Holdfast", result.status), true)
+	}
+	return result, nil
+}
+
+// nodeFailure says that one node has failed, and that another one can succeed.
+func nodeFailure(problem string, mayHaveHappened bool) *Error {
+	return &Error{Err: ErrUnavailable, Reason: "UNAVAILABLE", Message: problem, MayHaveHappened: mayHaveHappened}
+}
+
+func explain(err error) string {
+	var untrusted *tls.CertificateVerificationError
+	switch {
+	case errors.Is(err, context.DeadlineExceeded):
+		return "timed out"
+	case errors.As(err, &untrusted):
+		return fmt.Sprintf("its certificate is not trusted: %v; check HOLDFAST_TLS_CA or Config.TLS, and the host name",
+			untrusted.Err)
+	case strings.Contains(err.Error(), "malformed HTTP"):
+		return "this port does not speak plain HTTP/1; use the HTTP port of the node, such as 7431, and https:// for TLS"
+	}
+	return err.Error()
+}
+
+// newRequest makes a GET if there is no body, and otherwise a POST.
+func newRequest(ctx context.Context, address string, body *wire.Request) (*http.Request, error) {
+	if body == nil {
+		return http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
+	}
+	text, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, address, bytes.NewReader(text))
+	if err == nil {
+		request.Header.Set("Content-Type", "application/json")
+	}
+	return request, err
+}

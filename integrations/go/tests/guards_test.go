@@ -1,0 +1,85 @@
+package tests
+
+import (
+	"database/sql"
+	"errors"
+	"os"
+	"testing"
+
+	"holdfast"
+	"holdfast/guard"
+	"tests/database"
+)
+
+// The rules that all languages share are in GuardScenariosIT, which also runs these tests.
+
+const largeToken = 1<<60 + 5
+
+func open(t *testing.T, variable string) (*sql.DB, guard.Dialect) {
+	db, dialect, err := database.Open(os.Getenv(variable))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { db.Close() })
+	return db, dialect
+}
+
+// onBothDatabases gives a test a connection with a table that has the row 1. The names need quotes.
+func onBothDatabases(t *testing.T, tokenType string, test func(*testing.T, *sql.Conn, guard.Table)) {
+	for _, variable := range []string{"DATABASE_URL", "MYSQL_URL"} {
+		t.Run(variable, func(t *testing.T) {
+			db, dialect := open(t, variable)
+			conn := must(db.Conn(t.Context()))
+			defer conn.Close()
+			if dialect == guard.MySQL {
+				must(conn.ExecContext(t.Context(), "SET sql_mode = 'ANSI_QUOTES'"))
+			}
+			must(conn.ExecContext(t.Context(), `CREATE TABLE "go ""or`+"`"+`der" (id int, "select" text, fence `+tokenType+")"))
+			defer conn.ExecContext(t.Context(), `DROP TABLE "go ""or`+"`"+`der"`)
+			must(conn.ExecContext(t.Context(), `INSERT INTO "go ""or`+"`"+`der" (id) VALUES (1)`))
+			test(t, conn, guard.Table{Dialect: dialect, Name: "go \"or`der", TokenColumn: "fence"})
+		})
+	}
+}
+
+func TestGuardsQuoteNamesMatchNullAndChangeTheKey(t *testing.T) {
+	onBothDatabases(t, "bigint", func(t *testing.T, conn *sql.Conn, table guard.Table) {
+		ctx, token := t.Context(), guard.Token(largeToken)
+		isNew := guard.Where{"id": 1, "select": nil}
+		expect(t, table.Update(ctx, conn, token, isNew, guard.Set{"select": "it's", "id": guard.Add(1)}), nil, "")
+		expect(t, table.Claim(ctx, conn, token, isNew), guard.ErrNoRow, "no row with the given id, select")
+		expect(t, table.Claim(ctx, conn, token, guard.Where{"id": 2, "select": "it's"}), nil, "")
+		expect(t, table.Claim(ctx, conn, guard.Token(largeToken-1), guard.Where{"id": 2}), guard.ErrStale, "is stale")
+	})
+}
+
+func TestGuardsCompareTokensInATextColumnAsNumbers(t *testing.T) {
+	onBothDatabases(t, "varchar(30)", func(t *testing.T, conn *sql.Conn, table guard.Table) {
+		row := guard.Where{"id": 1}
+		expect(t, table.Claim(t.Context(), conn, guard.Token(9), row), nil, "")
+		expect(t, table.Claim(t.Context(), conn, guard.Token(10), row), nil, "")
+		expect(t, table.Claim(t.Context(), conn, guard.Token(9), row), guard.ErrStale, "the newest one is 10")
+	})
+}
+
+func TestGuardsReportAColumnThatCannotStoreTheToken(t *testing.T) {
+	onBothDatabases(t, "float4", func(t *testing.T, conn *sql.Conn, table guard.Table) {
+		err := table.Claim(t.Context(), conn, guard.Token(largeToken), guard.Where{"id": 1})
+		expect(t, err, holdfast.ErrInvalid, "change its type to BIGINT")
+		if details := new(holdfast.Error); !errors.As(err, &details) || !details.MayHaveHappened {
+			t.Error("the error does not say that the row was written")
+		}
+	})
+}
+
+func TestGuardsPresentOnlyToATransaction(t *testing.T) {
+	db, _ := open(t, "DATABASE_URL")
+	ctx, conn := t.Context(), must(db.Conn(t.Context()))
+	defer conn.Close()
+	expect(t, guard.Present(ctx, db, guard.Token(7), "go/present"), holdfast.ErrInvalid, "*sql.DB")
+	expect(t, guard.Present(ctx, conn, guard.Token(7), "go/present"), holdfast.ErrInvalid, "in no transaction")
+	must(conn.ExecContext(ctx, "BEGIN"))
+	expect(t, guard.Present(ctx, conn, guard.Token(8), "go/present"), nil, "")
+	must(conn.ExecContext(ctx, "COMMIT"))
+	expect(t, guard.Present(ctx, conn, guard.Token(7), "go/present"), guard.ErrStale, "the newest one is 8")
+}
