@@ -65,6 +65,18 @@ def describe_pom(file: str, url: str, maintainers: Maintainers) -> None:
     )
 
 
+def name_go_module(url: str) -> None:
+    """Replaces the name that the module has in a checkout with the path at which `go get` finds it, which has no port."""
+    path = re.sub(r":\d+", "", url.removeprefix("https://")) + "/integrations/go"
+    folder = Path("integrations/go")
+    replace(f"{folder}/go.mod", "module holdfast\n", f"module {path}\n")
+    for place in (" v", " =>"):
+        replace(f"{folder}/tests/go.mod", f"\tholdfast{place}", f"\t{path}{place}")
+    for file in folder.glob("**/*.go"):
+        text = re.sub(r'^(\t|import )"holdfast(/[\w/]+)?"$', rf'\1"{path}\2"', file.read_text("utf-8"), flags=re.MULTILINE)
+        file.write_text(text, "utf-8")
+
+
 def main(url: str, names: str) -> None:
     if not re.fullmatch(r"https://[\w.:-]+(/[\w.-]+)+", url) or url.endswith(".git"):
         fail(f"HOLDFAST_PROJECT_URL must look like https://HOST/OWNER/REPOSITORY, without '.git', but is '{url}'")
@@ -84,6 +96,7 @@ def main(url: str, names: str) -> None:
         '"license": "Apache-2.0",\n',
         "".join(f'  "{key}": {quoted(value)},\n' for key, value in fields.items()),
     )
+    name_go_module(url)
     insert_after(
         "config/helm/holdfast/Chart.yaml", "type: application\n", f"home: {url}\nmaintainers: {quoted(maintainers)}\n"
     )

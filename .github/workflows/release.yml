@@ -38,7 +38,7 @@ jobs:
             install_kubernetes
             install_for_release
             build-tools/release-files target/files
-            distribution/src/test/release/check target/files checksums central maven wheel sdist npm archive debian image chart'
+            distribution/src/test/release/check target/files checksums central maven wheel sdist npm go archive debian image chart'
           sudo chown -R "$USER" target/files
       - uses: actions/upload-artifact@v4
         with:
@@ -142,6 +142,18 @@ jobs:
           node-version: 24 # trusted publishing needs npm 11.5.1 or newer
           registry-url: https://registry.npmjs.org
       - run: npm publish ./npm/*.tgz
+
+  # Go finds a module in a folder of a repository by a tag that begins with this folder.
+  go:
+    needs: maven-central
+    runs-on: ubuntu-24.04
+    environment: release
+    permissions:
+      contents: write
+    steps:
+      - env:
+          GH_TOKEN: ${{ github.token }}
+        run: gh api "repos/$GITHUB_REPOSITORY/git/refs" -f "ref=refs/tags/integrations/go/$GITHUB_REF_NAME" -f "sha=$GITHUB_SHA"
 
   image-and-chart:
     needs: maven-central

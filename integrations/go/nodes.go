@@ -37,6 +37,7 @@ type nodes struct {
 	limit     *callLimit
 	cluster   clusterIdentity
 	leaseTime leaseTime
+	shortcut  shortcut
 	roundTrip atomic.Int64 // the shortest time in which a node has answered
 }
 
@@ -46,6 +47,7 @@ func newNodes(config Config, transport transportMaker) *nodes {
 	n := &nodes{config: config, limit: newCallLimit()}
 	n.calls.transport, n.events.transport = transport(maxRequests), transport(0)
 	n.cluster.ofNode = make([]string, len(config.Endpoints))
+	n.shortcut.nodeIDs, n.shortcut.failedAt = make([]string, len(config.Endpoints)), make([]time.Time, len(config.Endpoints))
 	n.cluster.comparing, n.leaseTime.asking = make(chan struct{}, 1), make(chan struct{}, 1)
 	return n
 }
@@ -148,6 +150,7 @@ func (n *nodes) attempt(ctx context.Context, c call, node int) (*answer, *Error)
 	}
 	if result.Header != nil {
 		n.leaseTime.set(result.Header.LeaseTime, sent)
+		n.shortcut.follow(c.route, node, result.Header.LeaderID)
 	}
 	if c.route == &n.calls {
 		n.limit.noteAnswer()
@@ -160,7 +163,11 @@ func (n *nodes) exchange(ctx context.Context, c call, node int) (*response, *Err
 	if err != nil {
 		return nil, err
 	}
-	return c.route.exchange(request, c.attempt)
+	received, err := c.route.exchange(request, c.attempt)
+	if err == nil && c.path == statusPath {
+		n.shortcut.noteNode(node, received.answer.NodeID)
+	}
+	return received, err
 }
 
 func (n *nodes) request(ctx context.Context, node int, path string, body *wire.Request) (*http.Request, *Error) {
@@ -210,6 +217,7 @@ func (n *nodes) refusal(r *route, node int, received *response) *Error {
 
 // avoid moves a route to the next node, unless another call has moved it already.
 func (n *nodes) avoid(r *route, node int) {
+	n.shortcut.noteFailure(node)
 	r.node.CompareAndSwap(int32(node), int32((node+1)%len(n.config.Endpoints)))
 }
 

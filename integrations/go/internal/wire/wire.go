@@ -75,6 +75,7 @@ type Header struct {
 	AppliedIndex int64  `json:"appliedIndex,string"`
 	LeaseTime    int64  `json:"leaseTime,string"`
 	ClusterID    string `json:"clusterId"`
+	LeaderID     string `json:"nodeId"`
 }
 
 // Hold is one grant. The grant of several locks has only Token and Holds.

@@ -90,6 +90,7 @@ func number(text string) int {
 	return value
 }
 
+// options appends those of a command to its defaults.
 func options(words []string, more ...holdfast.Option) []holdfast.Option {
 	permits, capacity := 1, 0
 	for _, word := range words {

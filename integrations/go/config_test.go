@@ -1,0 +1,147 @@
+package holdfast
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
+	"io"
+	"log"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"holdfast/internal/memory"
+)
+
+// setVariables replaces all variables of Holdfast. Each is written as NAME=VALUE, without the prefix.
+func setVariables(t *testing.T, variables ...string) {
+	for _, it := range os.Environ() {
+		if name, _, _ := strings.Cut(it, "="); strings.HasPrefix(name, "HOLDFAST_") {
+			t.Setenv(name, "")
+		}
+	}
+	for _, it := range variables {
+		name, value, _ := strings.Cut(it, "=")
+		t.Setenv("HOLDFAST_"+name, value)
+	}
+}
+
+func writeFile(t *testing.T, text string) string {
+	file := filepath.Join(t.TempDir(), "file")
+	expect(t, os.WriteFile(file, []byte(text), 0o600), nil, "")
+	return file
+}
+
+func TestEndpointsComeFromTheConfigurationOrTheEnvironment(t *testing.T) {
+	for _, it := range []struct {
+		config          Config
+		variables, want string
+	}{
+		{Config{}, "", "http://127.0.0.1:7431 http://127.0.0.1:7432 http://127.0.0.1:7433"},
+		{Config{}, "ENDPOINTS=a,[::1]:8000 TLS_CA=system", "https://a:7431 https://[::1]:8030"},
+		{Config{}, "ENDPOINTS=a HTTP_ENDPOINTS=b:80,https://c/locks/", "http://b:80 https://c/locks"},
+		{Config{Endpoints: []string{"d:1"}, TLS: &tls.Config{}}, "HTTP_ENDPOINTS=b", "https://d:1"},
+	} {
+		setVariables(t, strings.Fields(it.variables)...)
+		config, err := it.config.complete()
+		expect(t, asError(err), nil, "")
+		equal(t, strings.Join(config.Endpoints, " "), it.want)
+	}
+}
+
+func TestWrongSettingsAreRefusedWithoutShowingSecrets(t *testing.T) {
+	empty := writeFile(t, "# no token")
+	for _, it := range []struct {
+		config         Config
+		variable, want string
+	}{
+		{Config{Timeout: 5}, "X=", "Config.Timeout is 5ns; it must be a duration from 100ms to 24h"},
+		{Config{Endpoints: []string{""}}, "X=", `endpoint is ""`},
+		{Config{AccessToken: "secret", AccessTokenFile: empty}, "X=", "set only one"},
+		{Config{}, "HTTP_ENDPOINTS=http://me:secret@a", `endpoint is "http://...@a"`},
+		{Config{}, "HTTP_ENDPOINTS=a?token=secret", `endpoint is "a"`},
+		{Config{}, "HTTP_ENDPOINTS=ftp://a", "it must be like http://lock-1:7431"},
+		{Config{}, "ENDPOINTS=a:65535", "is 65565; it must be from 1 to 65535"},
+		{Config{Endpoints: []string{"http://a"}}, "TLS_CA=system", "it must begin with https://"},
+		{Config{}, "ACCESS_TOKEN=secret word", "one word"},
+		{Config{}, "ACCESS_TOKEN_FILE=" + empty, empty},
+		{Config{}, "TLS_CA=" + empty, "contains no certificate"},
+		{Config{}, "TLS_CA=" + empty + "-missing", "cannot read HOLDFAST_TLS_CA"},
+		{Config{}, "TLS_CERTIFICATE=" + empty, "cannot use the certificate"},
+		{Config{}, "TLS_KEY=" + empty, "set both"},
+	} {
+		setVariables(t, it.variable)
+		_, err := New(it.config)
+		expect(t, err, ErrInvalid, it.want)
+		equal(t, strings.Contains(err.Error(), "secret"), false)
+	}
+}
+
+func TestAFileOfTokensIsReadAsANodeReadsIt(t *testing.T) {
+	for _, text := range []string{"a#b", "# old\n\n a#b # new\r\nc\n", "\ufeffa#b", "\xff\xfea\x00#\x00b\x00", "\xfe\xff\x00a\x00#\x00b"} {
+		token, _ := (&Config{AccessTokenFile: writeFile(t, text)}).accessToken()
+		equal(t, token, "a#b")
+	}
+}
+
+// startNode serves a cluster in memory with TLS, and requires a client certificate. The file has the certificate and
+// the key of both sides.
+func startNode(t *testing.T, authorization *atomic.Value) (address, file string) {
+	table := memory.NewTable()
+	node := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, request *http.Request) {
+		authorization.Store(request.Header.Get("Authorization"))
+		if request.Method == http.MethodGet {
+			request.Body = nil
+		}
+		if response, err := table.RoundTrip(request); err == nil {
+			io.Copy(w, response.Body)
+		}
+	}))
+	node.TLS = &tls.Config{ClientAuth: tls.RequireAnyClientCert}
+	node.Config.ErrorLog = log.New(io.Discard, "", 0)
+	node.StartTLS()
+	t.Cleanup(node.Close)
+	key, _ := x509.MarshalPKCS8PrivateKey(node.TLS.Certificates[0].PrivateKey)
+	return node.Listener.Addr().String(), writeFile(t,
+		string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}))+
+			string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: node.Certificate().Raw})))
+}
+
+func TestAClientWithCertificateAndChangingTokenLeavesNoGoroutine(t *testing.T) {
+	var authorization atomic.Value
+	address, certificate := startNode(t, &authorization)
+	tokens := writeFile(t, "old")
+	setVariables(t, "HTTP_ENDPOINTS="+address, "TLS_CA="+certificate, "TLS_CERTIFICATE="+certificate, "ACCESS_TOKEN_FILE="+tokens)
+	before := runtime.NumGoroutine()
+	locks, err := New(Config{})
+	expect(t, err, nil, "")
+
+	expect(t, failure(locks.Lock(t.Context(), "a", TTL(time.Hour))), nil, "")
+	equal(t, authorization.Load(), "Bearer old")
+	expect(t, os.WriteFile(tokens, []byte("new"), 0o600), nil, "")
+	locks.holds.renewAll()
+	equal(t, authorization.Load(), "Bearer new")
+	locks.Close()
+
+	// The goroutines of net/http end just after their connections, on both sides.
+	for end := time.Now().Add(20 * time.Second); runtime.NumGoroutine() > before; time.Sleep(time.Millisecond) {
+		if time.Now().After(end) {
+			t.Fatalf("%d goroutines, but %d before", runtime.NumGoroutine(), before)
+		}
+	}
+}
+
+func TestAnUntrustedCertificateIsExplained(t *testing.T) {
+	address, _ := startNode(t, new(atomic.Value))
+	r := route{transport: newTransport(&tls.Config{RootCAs: x509.NewCertPool()}, 1)}
+	request, _ := newRequest(t.Context(), "https://"+address, nil)
+	_, err := r.exchange(request, time.Minute)
+	expect(t, err, ErrUnavailable, "its certificate is not trusted")
+	equal(t, err.MayHaveHappened, false)
+}

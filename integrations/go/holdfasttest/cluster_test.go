@@ -1,0 +1,58 @@
+package holdfasttest_test
+
+import (
+	"errors"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"holdfast"
+	"holdfast/holdfasttest"
+)
+
+func TestAnExpiredHolderKnowsItBeforeTheNextOneHasTheLock(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cluster := holdfasttest.NewCluster()
+		locks, other := cluster.NewClient(), cluster.NewClient()
+		defer locks.Close()
+		defer other.Close()
+		held, _ := locks.LockAll(t.Context(), []string{"a", "b"})
+		atNextGrant := make(chan error)
+		go func() {
+			other.Lock(t.Context(), "b")
+			atNextGrant <- held.Err()
+		}()
+		synctest.Wait()
+		if holders, waiters := cluster.Count("b"); holders != 1 || waiters != 1 {
+			t.Errorf("%d holders and %d waiters", holders, waiters)
+		}
+
+		if !cluster.Expire("b") || cluster.Expire("free") {
+			t.Error("Expire does not report which lock was held")
+		}
+
+		if err := <-atNextGrant; !errors.Is(err, holdfast.ErrLost) {
+			t.Error(err)
+		}
+	})
+}
+
+func TestARevokedLockIsAnnouncedAtOnceAndLostAfterItsGracePeriod(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cluster := holdfasttest.NewCluster()
+		locks := cluster.NewClient()
+		defer locks.Close()
+		held, _ := locks.Lock(t.Context(), "a")
+
+		cluster.Revoke("a", time.Minute, "repair")
+
+		if reason, _ := held.Revocation(); reason != "repair" {
+			t.Errorf("the reason is %q", reason)
+		}
+		start := time.Now()
+		<-held.Context().Done()
+		if passed := time.Since(start); passed < 59*time.Second || passed >= time.Minute {
+			t.Errorf("lost after %v", passed)
+		}
+	})
+}
