@@ -10,7 +10,8 @@ import (
 func uptime() time.Duration {
 	const clockBoottime = 7
 	var t syscall.Timespec
-	if _, _, errno := syscall.RawSyscall(syscall.SYS_CLOCK_GETTIME, clockBoottime, uintptr(unsafe.Pointer(&t)), 0); errno != 0 {
+	_, _, errno := syscall.RawSyscall(syscall.SYS_CLOCK_GETTIME, clockBoottime, uintptr(unsafe.Pointer(&t)), 0)
+	if errno != 0 {
 		return 0
 	}
 	return time.Duration(t.Nano())

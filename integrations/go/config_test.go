@@ -84,7 +84,8 @@ func TestWrongSettingsAreRefusedWithoutShowingSecrets(t *testing.T) {
 }
 
 func TestAFileOfTokensIsReadAsANodeReadsIt(t *testing.T) {
-	for _, text := range []string{"a#b", "# old\n\n a#b # new\r\nc\n", "\ufeffa#b", "\xff\xfea\x00#\x00b\x00", "\xfe\xff\x00a\x00#\x00b"} {
+	for _, text := range []string{"a#b", "# old\n\n a#b # new\r\nc\n", "\ufeffa#b",
+		"\xff\xfea\x00#\x00b\x00", "\xfe\xff\x00a\x00#\x00b"} {
 		token, _ := (&Config{AccessTokenFile: writeFile(t, text)}).accessToken()
 		equal(t, token, "a#b")
 	}
@@ -117,7 +118,8 @@ func TestAClientWithCertificateAndChangingTokenLeavesNoGoroutine(t *testing.T) {
 	var authorization atomic.Value
 	address, certificate := startNode(t, &authorization)
 	tokens := writeFile(t, "old")
-	setVariables(t, "HTTP_ENDPOINTS="+address, "TLS_CA="+certificate, "TLS_CERTIFICATE="+certificate, "ACCESS_TOKEN_FILE="+tokens)
+	setVariables(t, "HTTP_ENDPOINTS="+address, "TLS_CA="+certificate, "TLS_CERTIFICATE="+certificate,
+		"ACCESS_TOKEN_FILE="+tokens)
 	before := runtime.NumGoroutine()
 	locks, err := New(Config{})
 	expect(t, err, nil, "")

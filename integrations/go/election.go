@@ -24,8 +24,9 @@ type Leader struct {
 // whose holder publishes a value. Work must return when its context ends.
 //
 // If the leadership is lost or revoked, Lead waits until work has returned, logs its result, and campaigns again. It
-// also keeps campaigning while the cluster is unavailable. If work returns for any other reason, Lead resigns and returns
-// the result of work. It returns an [*Error] if ctx ends during a campaign, the client is closed, or the cluster refuses.
+// also keeps campaigning while the cluster is unavailable. If work returns for any other reason, Lead resigns and
+// returns the result of work. It returns an [*Error] if ctx ends during a campaign, the client is closed, or the
+// cluster refuses.
 func (c *Client) Lead(
 	ctx context.Context, name, value string, work func(context.Context, *Held) error, opts ...Option,
 ) error {

@@ -104,7 +104,8 @@ func TestALongLeaseDoesNotDelayTheRenewalOfAShortOne(t *testing.T) {
 func TestARefusedRenewalCostsNoOtherLock(t *testing.T) {
 	inBed(t, func(b *bed) {
 		refused, kept := b.lock("refused"), b.lock("kept")
-		b.injectIf(func(s sent) bool { return strings.Contains(s.body, `"refused"`) }, reply(403, `{"reason": "ACCESS_DENIED"}`))
+		b.injectIf(func(s sent) bool { return strings.Contains(s.body, `"refused"`) },
+			reply(403, `{"reason": "ACCESS_DENIED"}`))
 		time.Sleep(time.Minute)
 		expect(b, refused.Err(), ErrLost, "")
 		expect(b, kept.Err(), nil, "")

@@ -12,7 +12,8 @@ const (
 	maxLeaseTimeAge = 10 * time.Second
 )
 
-// leaseTime is the latest reading of the cluster's clock. With it, the cluster recognizes very late copies of a request.
+// leaseTime is the latest reading of the cluster's clock. With it, the cluster recognizes very late copies of a
+// request.
 type leaseTime struct {
 	latest atomic.Pointer[leaseTimeReading]
 	asking chan struct{} // held by the caller that asks a node

@@ -14,7 +14,9 @@ import (
 //
 // The result is that of work, or an [*Error] if work did not run. If the lock was lost, the result also matches
 // [ErrLost], even if work returned nil. That does not undo what work has done.
-func (c *Client) WithLock(ctx context.Context, name string, work func(context.Context, *Held) error, opts ...Option) error {
+func (c *Client) WithLock(
+	ctx context.Context, name string, work func(context.Context, *Held) error, opts ...Option,
+) error {
 	return c.WithLockAll(ctx, []string{name}, work, opts...)
 }
 
@@ -50,9 +52,9 @@ func (c *Client) LockAll(ctx context.Context, names []string, opts ...Option) (*
 	return held, asError(err)
 }
 
-// TryLease takes a lock for ttl, and returns its fencing token. The lock is neither renewed nor released, so it outlives
-// the program. If it is taken, the call does not wait, and fails with [ErrNotAcquired]. Of the options, only [Label],
-// [Shared] and [Semaphore] apply.
+// TryLease takes a lock for ttl, and returns its fencing token. The lock is neither renewed nor released, so it
+// outlives the program. If it is taken, the call does not wait, and fails with [ErrNotAcquired]. Of the options, only
+// [Label], [Shared] and [Semaphore] apply.
 func (c *Client) TryLease(ctx context.Context, name string, ttl time.Duration, opts ...Option) (token int64, _ error) {
 	o, err := parseOptions(opts, "TryLease", "TTL", "MaxWait", "MaxHold", "ProgressWithin")
 	if err == nil {

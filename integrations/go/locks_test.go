@@ -169,7 +169,9 @@ func TestACrowdWaitsInTheProcessAndDelaysNoRenewalOrRelease(t *testing.T) {
 		b.injectIf(is("acquire"), delayReply(time.Second))
 		var calls []func() error
 		for i := range 20 * maxCalls {
-			calls = append(calls, inBackground(func() error { return failure(b.locks.TryLease(b.Context(), fmt.Sprint(i), time.Hour)) }))
+			calls = append(calls, inBackground(func() error {
+				return failure(b.locks.TryLease(b.Context(), fmt.Sprint(i), time.Hour))
+			}))
 		}
 		synctest.Wait()
 		equal(b, len(b.requests("acquire")), 2+maxCalls)

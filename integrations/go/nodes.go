@@ -47,7 +47,8 @@ func newNodes(config Config, transport transportMaker) *nodes {
 	n := &nodes{config: config, limit: newCallLimit()}
 	n.calls.transport, n.events.transport = transport(maxRequests), transport(0)
 	n.cluster.ofNode = make([]string, len(config.Endpoints))
-	n.shortcut.nodeIDs, n.shortcut.failedAt = make([]string, len(config.Endpoints)), make([]time.Time, len(config.Endpoints))
+	n.shortcut.nodeIDs = make([]string, len(config.Endpoints))
+	n.shortcut.failedAt = make([]time.Time, len(config.Endpoints))
 	n.cluster.comparing, n.leaseTime.asking = make(chan struct{}, 1), make(chan struct{}, 1)
 	return n
 }

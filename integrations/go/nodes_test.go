@@ -46,7 +46,7 @@ func TestARequestThatIsTooLateIsSentAgainWithANewLeaseTime(t *testing.T) {
 			case isFirst(s):
 				return reply(400, `{"reason": "TOO_LATE"}`)(s, pass)
 			case s.operation == "node" && len(b.requests("acquire")) > 0:
-				return reply(200, `{"nodeId": "a", "leaseTime": "1", "serving": false}`)(s, pass)
+				return reply(200, `{"nodeId": "a", "leaseTime": "1", "serving": false, "waiting": "0"}`)(s, pass)
 			case s.operation == "members":
 				return reply(200, `{"header": {"leaseTime": "77"}}`)(s, pass)
 			}
@@ -60,7 +60,8 @@ func TestARequestThatIsTooLateIsSentAgainWithANewLeaseTime(t *testing.T) {
 func TestAddressesOfTwoClustersAreRefused(t *testing.T) {
 	inBed(t, func(b *bed) {
 		b.injectIf(func(s sent) bool { return s.node == "c" }, reply(200, `{"nodeId": "c", "clusterId": "other"}`))
-		expect(b, failure(b.locks.Lock(b.Context(), "a")), ErrInvalid, "http://c to other: name the nodes of one cluster only")
+		expect(b, failure(b.locks.Lock(b.Context(), "a")), ErrInvalid,
+			"http://c to other: name the nodes of one cluster only")
 		b.wantCount("a", 0, 0)
 	})
 }

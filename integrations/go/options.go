@@ -75,7 +75,8 @@ func Shared() Option {
 	return Option{"Shared", func(o *options) *Error { return o.setMode(wire.Shared) }}
 }
 
-// Semaphore takes some permits of a semaphore that has capacity permits in all. All clients must give the same capacity.
+// Semaphore takes some permits of a semaphore that has capacity permits in all. All clients must give the same
+// capacity.
 func Semaphore(permits, capacity int) Option {
 	return Option{"Semaphore", func(o *options) *Error {
 		if permits < 1 || permits > capacity || capacity > maxCapacity {

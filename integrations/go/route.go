@@ -37,7 +37,7 @@ func newTransport(config *tls.Config, connections int) http.RoundTripper {
 		TLSClientConfig:     config,
 		TLSHandshakeTimeout: maxHandshake,
 		MaxConnsPerHost:     connections,
-		MaxIdleConnsPerHost: connections,
+		MaxIdleConnsPerHost: maxCalls,
 		IdleConnTimeout:     maxIdleTime,
 		DisableCompression:  true,
 	}
@@ -82,6 +82,8 @@ func (r *route) exchange(request *http.Request, limit time.Duration) (*response,
 	var body any = &result.answer
 	if result.status != http.StatusOK {
 		body = &result.problem
+	} else if strings.HasSuffix(request.URL.Path, "/v1/"+statusPath) {
+		body = &result.answer.Status
 	}
 	if json.Unmarshal(text, body) != nil {
 		return nil, nodeFailure(fmt.Sprintf("the answer with HTTP status %d is not from Holdfast", result.status), true)

@@ -33,7 +33,10 @@ func (s *shortcut) noteFailure(node int) {
 func (s *shortcut) follow(r *route, node int, leaderID string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if leader := slices.Index(s.nodeIDs, leaderID); leaderID != "" && leader >= 0 && time.Since(s.failedAt[leader]) > avoidanceTime {
+	if leaderID == "" || leaderID == s.nodeIDs[node] {
+		return
+	}
+	if leader := slices.Index(s.nodeIDs, leaderID); leader >= 0 && time.Since(s.failedAt[leader]) > avoidanceTime {
 		r.node.CompareAndSwap(int32(node), int32(leader))
 	}
 }

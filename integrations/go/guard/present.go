@@ -10,7 +10,8 @@ import (
 // returns nil, plain statements of this transaction are safe: no other holder can present a token until it ends, and no
 // earlier one afterwards. It needs the schema of "holdfast guard postgres --install".
 //
-// tx is a *sql.Tx, or a *sql.Conn after BEGIN. A *sql.DB is refused, because each statement has its own transaction there.
+// tx is a *sql.Tx, or a *sql.Conn after BEGIN. A *sql.DB is refused, because each statement has its own transaction
+// there.
 func Present(ctx context.Context, tx Handle, fence Fence, resource string) error {
 	_, isTx := tx.(*sql.Tx)
 	if _, isConn := tx.(*sql.Conn); !isTx && !isConn {
@@ -35,7 +36,8 @@ func Present(ctx context.Context, tx Handle, fence Fence, resource string) error
 	// The function leaves a mark until the end of its transaction.
 	marks, err := queryNumbers(ctx, tx, resource, "SELECT 1 WHERE current_setting('holdfast.presented', true) <> ''")
 	if err == nil && !slices.Contains(marks, 1) {
-		return misuse(true, "the token for %s protects nothing, because the *sql.Conn is in no transaction; begin one", resource)
+		return misuse(true,
+			"the token for %s protects nothing, because the *sql.Conn is in no transaction; begin one", resource)
 	}
 	return err
 }

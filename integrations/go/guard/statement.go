@@ -8,8 +8,8 @@ import (
 )
 
 // limitWait limits how long the rest of the transaction waits for a frozen holder, unless the program has set a limit.
-const limitWait = "(SELECT set_config('lock_timeout', COALESCE(NULLIF(current_setting('lock_timeout'), '0'), '20s'), true))" +
-	" IS NOT NULL"
+const limitWait = "(SELECT set_config('lock_timeout'," +
+	" COALESCE(NULLIF(current_setting('lock_timeout'), '0'), '20s'), true)) IS NOT NULL"
 
 // statement is SQL with its parameters. Columns are sorted, so that the same call always gives the same text.
 type statement struct {

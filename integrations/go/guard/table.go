@@ -20,8 +20,8 @@ const (
 	MySQL              // also MariaDB
 )
 
-// Table is a table whose rows store their newest token in a BIGINT column, which can be NULL. Names are quoted, so their
-// case must be that of the database.
+// Table is a table whose rows store their newest token in a BIGINT column, which can be NULL. Names are quoted, so
+// their case must be that of the database.
 type Table struct {
 	Dialect     Dialect // required
 	Name        string  // such as "orders" or "shop.orders"
@@ -39,8 +39,9 @@ func Add(amount any) any { return addition{amount} }
 
 type addition struct{ amount any }
 
-// Claim stores the token in a row and changes nothing else. From then on, earlier holders cannot write the row, so claim
-// it before you read it. In a transaction, the row stays locked until the end, so plain statements for it are safe too.
+// Claim stores the token in a row and changes nothing else. From then on, earlier holders cannot write the row, so
+// claim it before you read it. In a transaction, the row stays locked until the end, so plain statements for it are
+// safe too.
 func (t Table) Claim(ctx context.Context, db Handle, fence Fence, where Where) error {
 	return (&update{Table: t, db: db, fence: fence, where: where}).run(ctx)
 }
@@ -184,7 +185,8 @@ func (u *update) checkRow(ctx context.Context) (int64, error) {
 		return 0, misuse(false, "Where selects several rows of %s, so none was written; use a unique key", u.Name)
 	case len(tokens) == 0:
 		columns := strings.Join(slices.Sorted(maps.Keys(u.where)), ", ")
-		return 0, &holdfast.Error{Err: ErrNoRow, Reason: "MISSING", Message: fmt.Sprintf("%s has no row with the given %s", u.Name, columns)}
+		return 0, &holdfast.Error{Err: ErrNoRow, Reason: "MISSING",
+			Message: fmt.Sprintf("%s has no row with the given %s", u.Name, columns)}
 	case tokens[0] > token || u.once && tokens[0] == token:
 		return 0, &StaleError{Resource: u.Name, Token: token, Newest: tokens[0]}
 	}

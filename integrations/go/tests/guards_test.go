@@ -64,7 +64,7 @@ func TestGuardsCompareTokensInATextColumnAsNumbers(t *testing.T) {
 
 func TestGuardsReportAColumnThatCannotStoreTheToken(t *testing.T) {
 	onBothDatabases(t, "float4", func(t *testing.T, conn *sql.Conn, table guard.Table) {
-		err := table.Claim(t.Context(), conn, guard.Token(largeToken), guard.Where{"id": 1})
+		err := table.Claim(t.Context(), conn, guard.Token(1<<40+5), guard.Where{"id": 1})
 		expect(t, err, holdfast.ErrInvalid, "change its type to BIGINT")
 		if details := new(holdfast.Error); !errors.As(err, &details) || !details.MayHaveHappened {
 			t.Error("the error does not say that the row was written")

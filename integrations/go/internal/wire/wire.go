@@ -52,13 +52,7 @@ type Renewal struct {
 // Answer is the body of each answer with status 200.
 type Answer struct {
 	Header *Header `json:"header,omitempty"`
-
-	// The status of a node.
-	NodeID    string `json:"nodeId,omitempty"`
-	ClusterID string `json:"clusterId,omitempty"`
-	LeaseTime int64  `json:"leaseTime,string,omitempty"`
-	Serving   *bool  `json:"serving,omitempty"`
-	Term      int64  `json:"term,string,omitempty"`
+	Status
 
 	Granted    *Hold      `json:"granted,omitempty"`
 	Waiting    *Refusal   `json:"waiting,omitempty"`
@@ -69,6 +63,15 @@ type Answer struct {
 	Revoking   []Revoking `json:"revoking,omitempty"`
 	Current    *Hold      `json:"current,omitempty"`
 	Lock       *Lock      `json:"lock,omitempty"`
+}
+
+// Status describes a node. Its answer must not be read as an Answer, because its field "waiting" has another type.
+type Status struct {
+	NodeID    string `json:"nodeId,omitempty"`
+	ClusterID string `json:"clusterId,omitempty"`
+	LeaseTime int64  `json:"leaseTime,string,omitempty"`
+	Serving   *bool  `json:"serving,omitempty"`
+	Term      int64  `json:"term,string,omitempty"`
 }
 
 type Header struct {

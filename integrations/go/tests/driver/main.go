@@ -235,7 +235,8 @@ func (d *driver) runMany(verb, prefix string, count int, words []string) (any, e
 	case "crowd":
 		together(count, func(i int) (*holdfast.Held, error) { return d.locks.Lock(ctx, name(i), holdfast.TTL(time.Minute)) })
 	case "burst":
-		return len(together(count, func(i int) (int64, error) { return d.locks.TryLease(ctx, name(i), 10*time.Minute) })()), nil
+		lease := func(i int) (int64, error) { return d.locks.TryLease(ctx, name(i), 10*time.Minute) }
+		return len(together(count, lease)()), nil
 	case "rush":
 		d.rushes[prefix] = together(count, func(i int) (*holdfast.Held, error) {
 			return d.locks.Lock(ctx, name(i), options(words, holdfast.NoWait())...)

@@ -210,6 +210,9 @@ func (p *program) forGuard(in scope) guard.Handle {
 
 // inTransaction runs work in a new transaction, or in a savepoint of the open one.
 func (p *program) inTransaction(ctx context.Context, in scope, work func(context.Context, scope) error) error {
+	if errors.Is(context.Cause(ctx), holdfast.ErrReleased) {
+		ctx = context.WithoutCancel(ctx) // so that the guard refuses, and not database/sql
+	}
 	if tx, ok := in.handle.(*sql.Tx); ok {
 		if _, err := tx.ExecContext(ctx, "SAVEPOINT nested"); err != nil {
 			return err
