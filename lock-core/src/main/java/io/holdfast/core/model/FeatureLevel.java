@@ -3,7 +3,7 @@ package io.holdfast.core.model;
 /** Feature levels. A cluster uses the commands of a level when all its nodes support that level. */
 public final class FeatureLevel {
     /** The highest feature level that this version supports. */
-    public static final int NEWEST = 10;
+    public static final int NEWEST = 11;
 
     /** The level at which a cluster starts: exclusive locks, sessions and queues. */
     public static final int FIRST = 1;
@@ -179,7 +179,7 @@ public final class FeatureLevel {
     /** From this feature level on, an etcd gate does not show a value that one of its contenders has too. */
     public static final int HIDDEN_CONTENDER_VALUES = 10;
 
-    /** From this feature level on, a Redis script sees at most a second as the TTL of another protocol's lock. */
+    /** Only at this feature level, a Redis script sees at most a second as the TTL of another protocol's lock. */
     public static final int SHORT_TTL_IN_SCRIPTS = 10;
 
     /** From this feature level on, a revocation can end the ZooKeeper session or the etcd lease of the holder. */
@@ -189,6 +189,15 @@ public final class FeatureLevel {
      * From this feature level on, a ZooKeeper client learns that its session has expired only when its nodes are gone.
      */
     public static final int EXPIRY_AFTER_NODES = 10;
+
+    /** From this feature level on, waiting Redis clients get a message when another protocol frees their lock. */
+    public static final int REDIS_RELEASE_MESSAGES = 11;
+
+    /** From this feature level on, Redis clients can set and delete a key depending on its value. */
+    public static final int REDIS_VALUE_CONDITIONS = 11;
+
+    /** From this feature level on, an etcd key keeps a token that its client has received before the grant. */
+    public static final int EARLY_ETCD_TOKENS = 11;
 
     private FeatureLevel() {}
 }

@@ -200,6 +200,11 @@ final class NodeProbe implements AutoCloseable {
                 lines.add("database 1 of " + part + " = " + redis(ADMIN_TOKEN, 1, "GET shop/" + part + "/string"));
             }
         }
+        if (level >= 10) {
+            for (String part : PARTS) {
+                lines.add("seen by a script in " + part + " = " + redis(SHOP_TOKEN, "GET shop/" + part + "/seen"));
+            }
+        }
         return lines;
     }
 

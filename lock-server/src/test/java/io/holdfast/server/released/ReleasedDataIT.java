@@ -39,7 +39,8 @@ class ReleasedDataIT {
                 arguments("569ade5", 3),
                 arguments("569ade5", 4),
                 arguments("a6bbe697", 8),
-                arguments("dac917ba", 9));
+                arguments("dac917ba", 9),
+                arguments("3b8c5cdb", 10));
     }
 
     @ParameterizedTest

@@ -172,6 +172,15 @@ public final class ReleasedDataWriter {
             String share = part.equals("log") ? "STORE_PERCENT_FOR_DATA" : "STORE_PERCENT_PER_PRINCIPAL";
             node.call(ClusterServiceGrpc.getSetLimitMethod(), "name: %s most: 77 %s", share, tag());
         }
+        if (level >= 10) {
+            hold("shop/" + part + "/awaited", "owner {id: 'ahead'} " + DAY);
+            // The script stores what it sees, so a replay with the rules of another level gives other values.
+            String script = "redis.call('set', KEYS[2], redis.call('pttl', KEYS[1]))"
+                    + " redis.call('append', KEYS[2], ' ' .. redis.pcall('delex', KEYS[2]).err)"
+                    + " return redis.call('append', KEYS[2], ' ' .. redis.pcall('set', KEYS[2], 1, 'ifne', 1).err)";
+            String keys = " 2 shop/" + part + "/awaited shop/" + part + "/seen";
+            assertThat(node.redis(SHOP_TOKEN, "EVAL \"" + script + "\"" + keys)).startsWith(":");
+        }
     }
 
     /** Acquires a lock, and returns its token. */
