@@ -454,11 +454,16 @@ final class GrantOperations {
     private void grantRequested(QueuedWaiter waiter) {
         if (waiter.isForSet()) {
             grantNow(waiter.requested, waiter.lease, waiter.requests);
+        } else if (waiter.lease instanceof LeaseState.OfKey key) {
+            RequestedLock requested = waiter.requested.get(0);
+            FencingToken token = Objects.requireNonNull(state.keyspaces.get(key.keyspace()))
+                    .earlyTokenOf(requested.name(), key.owner())
+                    .filter(it -> it.value() > state.restores.lastToken()) // a backup lacks later grants
+                    .orElseGet(state::nextToken);
+            grant(getOrCreateLock(requested), key, token, waiter.requests, requested.terms());
+            state.tellKeyspaces(key.keyspace(), new LockChange.Granted(requested.name(), key.owner(), token));
         } else {
-            Hold hold = grantNow(waiter.requested.get(0), waiter.lease, waiter.requests);
-            if (waiter.lease instanceof LeaseState.OfKey key) {
-                state.tellKeyspaces(key.keyspace(), new LockChange.Granted(hold.name(), key.owner(), hold.token()));
-            }
+            grantNow(waiter.requested.get(0), waiter.lease, waiter.requests);
         }
     }
 

@@ -2,6 +2,7 @@ package io.holdfast.core.keyspace;
 
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.Bytes;
+import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
 import java.util.Collection;
@@ -101,6 +102,18 @@ public interface HostedKeyspace {
      * @return its lease; empty if it has none
      */
     default Optional<RequestLease> leaseOf(LockName name, LeaseOwner.OneShot owner) {
+        return Optional.empty();
+    }
+
+    /**
+     * Returns the token for the grant of a waiting {@linkplain KeyspaceQueues request}, if its client has received one
+     * already. Changes nothing, and must not call {@link KeyspaceLocks}.
+     *
+     * @param name the lock
+     * @param owner the name of the request
+     * @return a token that is greater than those of all earlier holds of the lock; empty for a new token
+     */
+    default Optional<FencingToken> earlyTokenOf(LockName name, LeaseOwner.OneShot owner) {
         return Optional.empty();
     }
 

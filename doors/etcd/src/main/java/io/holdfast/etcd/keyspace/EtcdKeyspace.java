@@ -16,6 +16,7 @@ import io.holdfast.core.keyspace.StoreShare.Use;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
 import io.holdfast.etcd.v1.DeleteRangeRequest;
@@ -360,6 +361,13 @@ public final class EtcdKeyspace implements HostedKeyspace {
         return findLease(name, owner)
                 .map(it ->
                         new RequestLease(it.getTtlSeconds() * LeaseRequests.NANOS_PER_SECOND, it.getDeadlineNanos()));
+    }
+
+    @Override
+    public Optional<FencingToken> earlyTokenOf(LockName name, LeaseOwner.OneShot owner) {
+        return lockKeys.find(name, owner)
+                .filter(it -> it.getEarlyToken() != 0)
+                .map(it -> new FencingToken(it.getEarlyToken()));
     }
 
     private Optional<LeaseRecord> findLease(LockName name, LeaseOwner.OneShot owner) {

@@ -153,13 +153,13 @@ final class LockKeys {
                     .publish(
                             LockKeyNames.lockName(put.key(), after.getRole()),
                             new LeaseOwner.OneShot(after.getOwner()));
-        } else {
-            handOver(after, principal, new FencingToken(put.revision()), ofGates);
+        } else if (!handOver(after, principal, new FencingToken(put.revision()), ofGates)) {
+            dropEarlyToken(LockKeyNames.lockOf(put.key(), after.getRole()));
         }
     }
 
-    /** If a key holds its lock, gives the hold a new token and the name of its current lease. */
-    private void handOver(StoredKeyValue stored, String principal, FencingToken token, KeyWrites ofGates) {
+    /** If a key holds its lock, gives the hold a new token and the name of its current lease, and returns true. */
+    private boolean handOver(StoredKeyValue stored, String principal, FencingToken token, KeyWrites ofGates) {
         String key = KeyRange.latin1(stored.getKv().getKey());
         String owner = LockKeyNames.owner(key, stored.getRole(), stored.getKv().getLease());
         if (locks.queues()
@@ -170,16 +170,40 @@ final class LockKeys {
                         principal,
                         token)) {
             granted(stored.toBuilder().setOwner(owner).build(), token, ofGates);
+            return true;
         }
+        return false;
     }
 
-    /** {@return a new token for a key whose client starts to hold its lock now} */
+    /**
+     * {@return the token for a key whose client starts to hold its lock now} If the key still waits in the lock table,
+     * for example behind the single key of its name, its grant will have this token.
+     */
     long renewToken(StoredKeyValue stored, String principal) {
+        if (stored.getEarlyToken() != 0) {
+            return stored.getEarlyToken();
+        }
         FencingToken token = locks.nextToken();
         KeyWrites ofGates = new KeyWrites(state, locks);
-        handOver(stored, principal, token, ofGates);
+        if (!handOver(stored, principal, token, ofGates) && locks.featureLevel() >= FeatureLevel.EARLY_ETCD_TOKENS) {
+            state.setKey(
+                    KeyRange.latin1(stored.getKv().getKey()),
+                    stored.toBuilder().setEarlyToken(token.value()).build());
+        }
         ofGates.publish();
         return token.value();
+    }
+
+    /** After a takeover or another grant of its lock, an early token is too low for a grant (invariant I2). */
+    private void dropEarlyToken(String lock) {
+        if (locks.featureLevel() >= FeatureLevel.EARLY_ETCD_TOKENS
+                && !state.queue(lock).isEmpty()) {
+            String first = state.queue(lock).first().key();
+            StoredKeyValue stored = state.existing(first);
+            if (stored.getEarlyToken() != 0) {
+                state.setKey(first, stored.toBuilder().clearEarlyToken().build());
+            }
+        }
     }
 
     /** Ends the request of a key that no longer exists as such. */
@@ -230,6 +254,7 @@ final class LockKeys {
         state.setKey(
                 key,
                 stored.toBuilder().setToken(storedToken).clearIsInConflict().build());
+        dropEarlyToken(LockKeyNames.lockOf(key, stored.getRole()));
     }
 
     // ---- changes of the lock table

@@ -160,6 +160,43 @@ class LeasedKeysTest {
     }
 
     @Test
+    void a_call_beside_a_single_key_keeps_its_token_when_the_table_grants_its_lock() {
+        store.run(createIfMissing("job", 10));
+        long told = store.run(enqueue("job", 11, 1), Turn.parser()).getToken();
+        store.restart();
+        assertThat(store.run(enqueue("job", 11, 2), Turn.parser()).getToken()).isEqualTo(told);
+
+        store.run(delete("job"));
+
+        assertThat(holder().token().value()).isEqualTo(told);
+        assertThat(store.run(enqueue("job", 11, 3), Turn.parser()).getToken()).isEqualTo(told);
+    }
+
+    @Test
+    void a_call_beside_a_single_key_does_not_keep_a_token_below_that_of_a_takeover() {
+        store.run(createIfMissing("job", 10));
+        store.run(enqueue("job", 11, 1));
+        store.run(put("job", "", 12));
+        long ofTakeover = holder().token().value();
+
+        store.run(delete("job"));
+
+        assertThat(holder().token().value()).isGreaterThan(ofTakeover);
+    }
+
+    @Test
+    void at_level_10_a_call_beside_a_single_key_gets_another_token_with_the_grant() {
+        EtcdTable store = new EtcdTable(FeatureLevel.INDEPENDENT_ETCD_KEYS);
+        List.of(10L, 11L).forEach(id -> store.grant(id, 60));
+        store.run(createIfMissing("job", 10));
+        long told = store.run(enqueue("job", 11, 1), Turn.parser()).getToken();
+
+        store.run(delete("job"));
+
+        assertThat(store.holders("job").getFirst().token().value()).isGreaterThan(told);
+    }
+
+    @Test
     void at_level_9_a_single_key_and_a_queue_key_of_two_lock_clients_exclude_each_other() {
         EtcdTable store = new EtcdTable(FeatureLevel.LEASED_KEYS_ARE_LOCKS);
         List.of(10L, 11L).forEach(id -> store.grant(id, 60));
