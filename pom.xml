@@ -156,6 +156,12 @@
     <xchart.version>3.8.8</xchart.version>
     <batik.version>1.19</batik.version>
 
+    <!-- Further versions for the tests of the Redis port. .ci/install-tools reads these lines. -->
+    <current-redis.version>8.8.0</current-redis.version>
+    <current-valkey.version>9.1.0</current-valkey.version>
+    <!-- Its fair lock reads the TTL only once, and then waits for a message. -->
+    <older-redisson.version>3.27.2</older-redisson.version>
+
     <!-- The programs of docs/developers/programs.md. .ci/install-tools reads these lines. -->
     <!-- This Camel has two leaders (CAMEL-24457), except with the newer version of its ZooKeeper component. -->
     <camel.version>4.18.0</camel.version>

@@ -7,7 +7,7 @@
   <artifactId>jars-of-programs</artifactId>
   <version>0</version>
   <packaging>pom</packaging>
-  <description>Each profile lists the jars of one program that ProgramTableIT starts.</description>
+  <description>Each profile lists the jars of one program that ProgramTableIT starts, or of a library that PortContractIT loads.</description>
 
   <build>
     <directory>../../../target/jars-of-programs</directory>
@@ -60,6 +60,16 @@
         <dependency>
           <groupId>org.springframework.integration</groupId>
           <artifactId>spring-integration-redis</artifactId>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <id>redisson</id>
+      <dependencies>
+        <dependency>
+          <groupId>org.redisson</groupId>
+          <artifactId>redisson</artifactId>
+          <version>${program.version}</version>
         </dependency>
       </dependencies>
     </profile>

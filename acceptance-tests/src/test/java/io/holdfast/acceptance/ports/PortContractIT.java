@@ -6,6 +6,7 @@ import static io.holdfast.acceptance.ports.PortScenarios.atPort;
 import static io.holdfast.acceptance.ports.PortScenarios.await;
 import static io.holdfast.acceptance.ports.PortScenarios.eachPair;
 import static io.holdfast.acceptance.ports.PortScenarios.eachPort;
+import static io.holdfast.acceptance.ports.PortScenarios.eachPortBut;
 import static io.holdfast.acceptance.ports.PortScenarios.forEachPort;
 import static io.holdfast.acceptance.ports.PortScenarios.inBackground;
 import static io.holdfast.acceptance.ports.PortScenarios.result;
@@ -14,6 +15,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.junit.jupiter.api.Assertions.assertAll;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.grpc.StatusRuntimeException;
 import io.holdfast.acceptance.ports.PortAdapter.Login;
@@ -90,7 +92,12 @@ class PortContractIT {
 
     private static final int REQUESTS_PER_SECOND = 20;
     private static final String[] PERMISSIONS = {
-        "acquire=orders/", "watch=orders/", "acquire=redisson_unlock_latch:{orders/"
+        "acquire=orders/",
+        "watch=orders/",
+        "acquire=redisson_unlock_latch:{orders/",
+        "acquire=redisson_lock_queue:{orders/",
+        "acquire=redisson_lock_timeout:{orders/",
+        "acquire=redisson_lock_token:{orders/"
     };
     private static final AtomicInteger NUMBERS = new AtomicInteger();
 
@@ -255,15 +262,17 @@ class PortContractIT {
         };
         Map<PortAdapter, PortProgram> holders = forEachPort(connected);
         Map<PortAdapter, PortProgram> waiters = forEachPort(connected);
+        List<Library> redissonLocks = furtherRedissonLocks();
         return all(
-                // A busy machine can delay one attempt, but a waiter that sleeps for the lease is late in each.
                 eachPair(
                         PortRule.WAKE_UP,
                         PortRule.WAKE_UP,
-                        (from, to) -> await("a quick hand-over")
-                                .until(
-                                        () -> wakeUpTime(atPort(holders, from), atPort(waiters, to)),
-                                        it -> it.compareTo(MAX_WAKE_UP) < 0)),
+                        (from, to) -> assertWakesUp(atPort(holders, from), atPort(waiters, to)::lockWithLibrary)),
+                eachPortBut(RedisAdapter.class, PortRule.WAKE_UP + " of Redisson's other locks", from -> {
+                    for (Library waiter : redissonLocks) {
+                        assertWakesUp(atPort(holders, from), waiter);
+                    }
+                }),
                 eachPort(PortRule.RECONNECT, port -> {
                     Duration ttl = SHORT_TTL.plusSeconds(4);
                     List<NodeProcess> nodes = three.nodes().nodes();
@@ -284,10 +293,33 @@ class PortContractIT {
                 }));
     }
 
-    private static Duration wakeUpTime(PortProgram holder, PortProgram waiter) throws Exception {
+    /** Waits for a lock, and returns its release. */
+    private interface Library {
+        AutoCloseable lock(String name) throws Exception;
+    }
+
+    /** Redisson's locks wait in ways that differ between kinds and versions. */
+    private List<Library> furtherRedissonLocks() throws Exception {
+        assumeTrue(Files.isDirectory(RedissonVersion.OLDER_JARS), "needs an older Redisson (.ci/install-tools)");
+        PortAdapter port = new RedisAdapter();
+        RedissonVersion current = closedLater(RedissonVersion.current(withTls(port, login(three, port, LONG_TTL))));
+        RedissonVersion older = closedLater(RedissonVersion.older(withTls(port, login(three, port, LONG_TTL))));
+        return List.of(
+                name -> older.lock("getFairLock", name),
+                name -> older.lock("getLock", name),
+                name -> current.lock("getFairLock", name),
+                name -> current.lock("getFencedLock", name));
+    }
+
+    /** A busy machine can delay one attempt, but a waiter that sleeps for the lease is late in each. */
+    private static void assertWakesUp(PortProgram holder, Library waiter) {
+        await("a quick hand-over").until(() -> wakeUpTime(holder, waiter), it -> it.compareTo(MAX_WAKE_UP) < 0);
+    }
+
+    private static Duration wakeUpTime(PortProgram holder, Library waiter) throws Exception {
         String name = freshName();
         AutoCloseable held = holder.lockWithLibrary(name);
-        Future<AutoCloseable> next = inBackground(() -> waiter.lockWithLibrary(name));
+        Future<AutoCloseable> next = inBackground(() -> waiter.lock(name));
         assertThatThrownBy(() -> next.get(2, TimeUnit.SECONDS)).isInstanceOf(TimeoutException.class);
         held.close();
         long released = System.nanoTime();

@@ -62,6 +62,14 @@ final class PortScenarios {
                 .toList();
     }
 
+    /** Runs a scenario at the ports of all protocols but one. */
+    static List<DynamicTest> eachPortBut(Class<? extends PortAdapter> omitted, String title, Scenario scenario) {
+        return PortAdapter.ALL.stream()
+                .filter(port -> !omitted.isInstance(port))
+                .map(port -> started(title + " behind " + port.title(), () -> scenario.run(port)))
+                .toList();
+    }
+
     static List<DynamicTest> eachPair(
             PortRule ofFirst, PortRule ofSecond, PairScenario<PortAdapter, PortAdapter> scenario) {
         return keeping(ofFirst)

@@ -1,10 +1,13 @@
 package io.holdfast.redis;
 
+import io.holdfast.redis.value.Xxh3;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
 import java.util.Random;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -253,6 +256,17 @@ final class RandomCommands {
         return this;
     }
 
+    /** Adds the conditional commands of a server, so often that they meet strings. H is a digest. */
+    RandomCommands withConditionsOf(ComparedServer server) {
+        for (int added = 0;
+                !server.templates().isEmpty() && added < 100;
+                added += server.templates().size()) {
+            templates.addAll(server.templates());
+            templates.addAll(Collections.nCopies(server.templates().size() / 2, "set K V"));
+        }
+        return this;
+    }
+
     /** Reads the scripts of lock libraries that the tests come with. */
     static List<String> libraryScripts() throws IOException {
         try (InputStream file = RandomCommands.class.getResourceAsStream("/lock-scripts.txt")) {
@@ -294,10 +308,16 @@ final class RandomCommands {
                         case "S" -> pick(SIDES);
                         case "D" -> pick(DATABASES);
                         case "W" -> pick(TIMEOUTS);
+                        case "H" -> digest();
                         default -> word;
                     });
         }
         return command;
+    }
+
+    private String digest() {
+        String digest = Xxh3.digest(pick(VALUES));
+        return pick(new String[] {digest, digest, digest.toUpperCase(Locale.ROOT), "z".repeat(16), "abc"});
     }
 
     /** A script of a library with arguments that suit it most of the time, or one that calls a random command. */

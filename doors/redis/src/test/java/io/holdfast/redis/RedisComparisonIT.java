@@ -1,7 +1,6 @@
 package io.holdfast.redis;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.model.FeatureLevel;
@@ -27,15 +26,18 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Compares the keyspace with {@code redis-server}: random sequences of commands must get the same replies. The system
- * properties {@code redis.sequences} and {@code redis.seed} choose how many sequences run and which one is the first;
- * also for the generated programs.
+ * Compares the keyspace with each {@link ComparedServer}: random sequences of commands must get the same replies. The
+ * system properties {@code redis.sequences} and {@code redis.seed} choose how many sequences run and which one is the
+ * first; also for the generated programs.
  */
 class RedisComparisonIT {
     private static final int COMMANDS = 20;
@@ -58,25 +60,27 @@ class RedisComparisonIT {
     Path folder;
 
     /** Each sequence is one transaction in both servers, so that blocking commands do not wait and no key expires. */
-    @Test
-    void random_sequences_get_the_same_replies_and_notifications() throws Exception {
+    @ParameterizedTest
+    @EnumSource
+    void random_sequences_get_the_same_replies_and_notifications(ComparedServer server) throws Exception {
         List<String> scripts = RandomCommands.libraryScripts();
-        try (RedisServer redis = startRedis(folder);
+        try (RedisServer redis = server.start(folder);
                 RespConnection connection = new RespConnection(redis.port());
                 RespConnection listener = new RespConnection(redis.port())) {
             connection.call("CONFIG", "SET", "notify-keyspace-events", "KAn");
             listener.call("PSUBSCRIBE", "__keyspace@*");
             List<String> differences = new ArrayList<>();
             for (long seed = firstSeed; seed < firstSeed + sequences && differences.size() < 10; seed++) {
-                RandomCommands random = new RandomCommands(seed, scripts).withLaterCommands();
+                RandomCommands random =
+                        new RandomCommands(seed, scripts).withLaterCommands().withConditionsOf(server);
                 List<List<String>> commands = new ArrayList<>();
                 while (commands.size() < COMMANDS) {
                     List<String> command = random.next();
-                    if (isComparable(command)) {
+                    if (isComparable(command) && !server.hasChanged(command)) {
                         commands.add(command);
                     }
                 }
-                String difference = lasting(() -> compare(commands, connection, listener));
+                String difference = lasting(() -> compare(server, commands, connection, listener));
                 RedisTable store = new RedisTable(FeatureLevel.NEWEST);
                 store.apply(List.of(RedisTable.command(RedisTable.transaction(commands))));
                 store.restart();
@@ -100,7 +104,8 @@ class RedisComparisonIT {
         return difference;
     }
 
-    private static String compare(List<List<String>> commands, RespConnection connection, RespConnection listener)
+    private static String compare(
+            ComparedServer server, List<List<String>> commands, RespConnection connection, RespConnection listener)
             throws IOException {
         Keyspace keyspace = new Keyspace(LIMITS, new TokenCounter(0).withRealClock());
         keyspace.execute(0, List.of("holdfast.notifications", "KAn"), Budget.strict());
@@ -111,11 +116,13 @@ class RedisComparisonIT {
             return "";
         }
         String difference = firstDifference(
-                commands, runInRedis(connection, commands), ((RedisReply.Array) actual.reply()).items());
-        List<KeyspaceMessage> expected = notifications(listener);
+                server, commands, runInRedis(connection, commands), ((RedisReply.Array) actual.reply()).items());
+        List<KeyspaceMessage> expected =
+                notifications(listener).stream().map(server::comparable).toList();
         List<KeyspaceMessage> sent = actual.messages().stream()
                 .filter(it -> it instanceof KeyspaceMessage.Published published
                         && published.channel().startsWith("__key"))
+                .map(server::comparable)
                 .toList();
         if (difference.isEmpty() && !expected.equals(sent)) {
             difference = "notifications\n  Redis:    " + expected + "\n  Holdfast: " + sent;
@@ -169,14 +176,40 @@ class RedisComparisonIT {
     }
 
     private static String firstDifference(
-            List<List<String>> commands, List<? extends RedisReply> expected, List<? extends RedisReply> actual) {
+            ComparedServer server,
+            List<List<String>> commands,
+            List<? extends RedisReply> expected,
+            List<? extends RedisReply> actual) {
         for (int i = 0; i < commands.size(); i++) {
-            if (!same(sorted(commands.get(i), expected.get(i)), sorted(commands.get(i), actual.get(i)))) {
+            List<String> command = commands.get(i);
+            UnaryOperator<RedisReply> comparable =
+                    reply -> sorted(command, server.hasSameErrors(command) ? reply : withoutErrorTexts(reply));
+            if (!same(comparable.apply(expected.get(i)), comparable.apply(actual.get(i)))) {
                 return "command " + i + " " + commands.get(i) + "\n  Redis:    " + expected.get(i) + "\n  Holdfast: "
                         + actual.get(i);
             }
         }
         return "";
+    }
+
+    /** XXH3 has one algorithm for each range of lengths, and the last one has blocks of 1,024 bytes. */
+    @Test
+    void strings_of_each_length_have_the_same_digest() throws Exception {
+        Keyspace keyspace = new Keyspace(LIMITS, new TokenCounter(0));
+        Random random = new Random(firstSeed);
+        StringBuilder value = new StringBuilder();
+        try (RedisServer redis = ComparedServer.CURRENT_REDIS.start(folder);
+                RespConnection connection = new RespConnection(redis.port())) {
+            for (; value.length() < 2_200; value.append((char) random.nextInt(256))) {
+                connection.call("SET", "key", value.toString());
+                keyspace.execute(0, List.of("SET", "key", value.toString()), Budget.strict());
+
+                assertThat(keyspace.execute(0, List.of("DIGEST", "key"), Budget.strict())
+                                .reply())
+                        .as("%d bytes", value.length())
+                        .isEqualTo(connection.call("DIGEST", "key"));
+            }
+        }
     }
 
     @Test
@@ -224,7 +257,7 @@ class RedisComparisonIT {
         List<String> scripts = RandomCommands.libraryScripts();
         Subscriptions subscriptions = new Subscriptions();
         InMemoryCommands commands = new InMemoryCommands(subscriptions);
-        try (RedisServer redis = startRedis(folder);
+        try (RedisServer redis = ComparedServer.REDIS_7.start(folder);
                 TestServer door = new TestServer(1 << 20, commands, subscriptions)) {
             for (int seed = 0; seed < 150 && differences.size() < 10; seed++) {
                 int present = seed;
@@ -262,7 +295,10 @@ class RedisComparisonIT {
                     expected.send(List.of(command));
                     actual.send(List.of(command));
                     difference = firstDifference(
-                            List.of(command), List.of(expected.readReply()), List.of(actual.readReply()));
+                            ComparedServer.REDIS_7,
+                            List.of(command),
+                            List.of(expected.readReply()),
+                            List.of(actual.readReply()));
                 }
             }
             expected.call("RESET");
@@ -292,7 +328,7 @@ class RedisComparisonIT {
     private void assertSameResults(Stream<String> scripts) throws Exception {
 
         List<String> differences = new ArrayList<>();
-        try (RedisServer redis = startRedis(folder);
+        try (RedisServer redis = ComparedServer.REDIS_7.start(folder);
                 RespConnection connection = new RespConnection(redis.port())) {
             Keyspace keyspace = new Keyspace(LIMITS, new TokenCounter(0).withRealClock());
             int count = 0;
@@ -342,6 +378,18 @@ class RedisComparisonIT {
     private static boolean comparesTimes(List<String> command) {
         return (command.contains("expire") || command.contains("pexpire") || command.contains("pexpireat"))
                 && (command.contains("gt") || command.contains("LT"));
+    }
+
+    private static RedisReply withoutErrorTexts(RedisReply reply) {
+        return switch (reply) {
+            case RedisReply.ErrorReply error ->
+                new RedisReply.ErrorReply(error.text().split(" ", 2)[0]);
+            case RedisReply.Array array ->
+                new RedisReply.Array(array.items().stream()
+                        .map(RedisComparisonIT::withoutErrorTexts)
+                        .toList());
+            default -> reply;
+        };
     }
 
     /** Sorts a reply that Redis gives in any order. */
@@ -400,10 +448,5 @@ class RedisComparisonIT {
             }
             default -> actual.equals(expected);
         };
-    }
-
-    private static RedisServer startRedis(Path folder) throws IOException {
-        assumeTrue(RedisServer.isInstalled(), "needs " + RedisServer.NEEDS);
-        return new RedisServer(folder);
     }
 }

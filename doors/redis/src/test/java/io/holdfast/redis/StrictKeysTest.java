@@ -160,6 +160,9 @@ class StrictKeysTest {
                         "EVALSHA 00 1 job me",
                         "EVAL x 2 hash channel 30000 me",
                         "SET job me XX PX 1",
+                        "SET job me IFEQ me PX 1",
+                        "DELEX job IFEQ me",
+                        "DELIFEQ job me",
                         "HOLDFAST.LOCK job me PX 1",
                         "holdfast.exec 1 job 7 2 DEL job"))
                 .allMatch(isFromHolder);
@@ -183,6 +186,10 @@ class StrictKeysTest {
         assertThat(List.of("PEXPIRE job 1", "expire job 1 GT", "EXPIREAT job 1", "pExpireAt job 1"))
                 .allMatch(isRenewal);
         assertThat(List.of("DEL job", "GETEX job PX 1", "SET job me PX 1 XX", "EVALSHA 00 1 job me"))
+                .noneMatch(isRenewal);
+        assertThat(List.of("SET job me IFEQ me PX 1", "set job me ex 1 ifeq me"))
+                .allMatch(isRenewal);
+        assertThat(List.of("SET job you IFEQ me PX 1", "SET job me IFNE me PX 1", "SET job me IFEQ me GET KEEPTTL"))
                 .noneMatch(isRenewal);
     }
 

@@ -16,11 +16,22 @@ public final class RedisServer implements AutoCloseable {
 
     /** Starts the server with further options of its command line, and waits until it answers. */
     public RedisServer(Path folder, String... options) throws IOException {
-        if (!isInstalled()) {
-            throw new IllegalStateException(NEEDS + " is not installed");
-        }
-        List<String> command = new ArrayList<>(
-                List.of("redis-server", "--port", Integer.toString(port), "--bind", "127.0.0.1", "--save", ""));
+        this(
+                Servers.find("redis-server").orElseThrow(() -> new IllegalStateException(NEEDS + " is not installed")),
+                folder,
+                options);
+    }
+
+    /** Starts a program that has the command line of {@code redis-server}, such as another version or Valkey. */
+    public RedisServer(Path program, Path folder, String... options) throws IOException {
+        List<String> command = new ArrayList<>(List.of(
+                program.toAbsolutePath().toString(),
+                "--port",
+                Integer.toString(port),
+                "--bind",
+                "127.0.0.1",
+                "--save",
+                ""));
         command.addAll(List.of(options));
         servers = new Servers(folder);
         servers.start("redis", command);

@@ -13,6 +13,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** All commands on data, by name, and the names of the other commands of Redis 7.0. */
@@ -50,6 +51,9 @@ public final class CommandTable {
     /** The commands below {@link FeatureLevel#REDIS_LIBRARIES}. */
     private static final SortedMap<String, RedisCommand> BASIC = basicCommands();
 
+    /** The commands below {@link FeatureLevel#REDIS_VALUE_CONDITIONS}. */
+    private static final SortedMap<String, RedisCommand> FOR_LIBRARIES = commandsForLibraries();
+
     /** The commands of the newest feature level, by name. */
     public static final SortedMap<String, RedisCommand> COMMANDS = allCommands();
 
@@ -60,6 +64,12 @@ public final class CommandTable {
     }
 
     private static SortedMap<String, RedisCommand> allCommands() {
+        TreeMap<String, RedisCommand> commands = new TreeMap<>(FOR_LIBRARIES);
+        StringCommands.addConditionalTo(commands);
+        return Collections.unmodifiableSortedMap(commands);
+    }
+
+    private static SortedMap<String, RedisCommand> commandsForLibraries() {
         TreeMap<String, RedisCommand> commands = new TreeMap<>(BASIC);
         KeyCommands.addLaterTo(commands);
         StringCommands.addLaterTo(commands);
@@ -99,10 +109,29 @@ public final class CommandTable {
 
     /** {@return the command with a name in lower case; null if a feature level does not have it} */
     static @Nullable RedisCommand find(String name, int featureLevel) {
-        return (featureLevel >= FeatureLevel.REDIS_LIBRARIES ? COMMANDS : BASIC).get(name);
+        if (featureLevel >= FeatureLevel.REDIS_VALUE_CONDITIONS) {
+            return COMMANDS.get(name);
+        }
+        return (featureLevel >= FeatureLevel.REDIS_LIBRARIES ? FOR_LIBRARIES : BASIC).get(name);
     }
 
-    /** {@return whether a command exists only from {@link FeatureLevel#REDIS_LIBRARIES} on} */
+    /**
+     * Finds a command that a client has sent. Below {@link FeatureLevel#REDIS_VALUE_CONDITIONS}, the commands of that
+     * level are unknown, as in an older Redis. Libraries recognize that error, and use a script instead.
+     *
+     * @param name the name in lower case
+     * @param featureLevel returns the feature level of the cluster
+     * @return the command; null if the client cannot send it
+     */
+    public static @Nullable RedisCommand findForClient(String name, IntSupplier featureLevel) {
+        if (INTERNAL.contains(name) || !COMMANDS.containsKey(name)) {
+            return null;
+        }
+        RedisCommand found = FOR_LIBRARIES.get(name);
+        return found != null ? found : find(name, featureLevel.getAsInt());
+    }
+
+    /** {@return whether a command does not exist below {@link FeatureLevel#REDIS_LIBRARIES}} */
     public static boolean isLater(String name) {
         return COMMANDS.containsKey(name) && !BASIC.containsKey(name);
     }

@@ -21,6 +21,8 @@ public final class HolderCommands {
             "del",
             "unlink",
             "getdel",
+            "delex",
+            "delifeq",
             "hdel",
             "expireat",
             "pexpireat",
@@ -30,6 +32,11 @@ public final class HolderCommands {
 
     private static final List<String> RENEWALS = List.of("expire", "pexpire", "expireat", "pexpireat");
 
+    private static final List<String> EXPIRY_OPTIONS = List.of("ex", "px", "exat", "pxat");
+
+    /** The longest value of a {@code SET} that counts as a renewal. */
+    private static final int MAX_OWNER_BYTES = 256;
+
     private HolderCommands() {}
 
     /**
@@ -38,8 +45,20 @@ public final class HolderCommands {
      * @param request its name and arguments, after the {@link RequestOptions} if it has any
      */
     public static boolean isRenewal(List<String> request) {
-        return RENEWALS.contains(
-                CommandTable.lowerCase(RequestOptions.removeFrom(request).getFirst()));
+        List<String> command = RequestOptions.removeFrom(request);
+        String name = CommandTable.lowerCase(command.getFirst());
+        return RENEWALS.contains(name) || (name.equals("set") && keepsValue(command));
+    }
+
+    /** Recognizes {@code SET key owner IFEQ owner PX ms}, with any kind of expiry before or after the condition. */
+    private static boolean keepsValue(List<String> set) {
+        if (set.size() != 7 || set.get(2).length() > MAX_OWNER_BYTES) {
+            return false;
+        }
+        int condition = set.get(3).equalsIgnoreCase("ifeq") ? 3 : 5;
+        return set.get(condition).equalsIgnoreCase("ifeq")
+                && set.get(condition + 1).equals(set.get(2))
+                && EXPIRY_OPTIONS.contains(CommandTable.lowerCase(set.get(condition == 3 ? 5 : 3)));
     }
 
     /**

@@ -1,5 +1,7 @@
 package io.holdfast.redis.keyspace;
 
+import io.holdfast.redis.keyspace.library.RedissonChannels;
+import io.holdfast.redis.keyspace.library.SpringChannels;
 import io.holdfast.redis.keyspace.store.Databases;
 import io.holdfast.redis.keyspace.store.KeyStore;
 import io.holdfast.redis.keyspace.store.KeyspaceSettings;
@@ -17,6 +19,7 @@ final class KeyEvents {
     /** These messages have no budget. Above this size they are replaced by {@link KeyspaceMessage.Lost}. */
     private static final long MAX_BYTES = 4L << 20;
 
+    private final KeyStore store;
     private final KeyspaceSettings settings;
 
     /** Keys that ended without a command. The lock table ends them before the keyspace knows the new time. */
@@ -31,6 +34,7 @@ final class KeyEvents {
     private long bytes;
 
     KeyEvents(KeyStore store) {
+        this.store = store;
         this.settings = store.settings;
     }
 
@@ -87,6 +91,17 @@ final class KeyEvents {
         }
         if (isFree) {
             notifications('g', "del", name).forEach(message -> add(pending, message));
+        }
+    }
+
+    /** Publishes what the libraries of waiting clients publish when they release a lock. */
+    void wakeWaiters(String name, boolean includesSpring, long wallTimeMillis) {
+        for (String channel : RedissonChannels.of(name, store, wallTimeMillis)) {
+            add(pending, new KeyspaceMessage.Published(channel, RedissonChannels.MESSAGE));
+        }
+        if (includesSpring) {
+            String key = Databases.keyOf(name);
+            SpringChannels.of(key).forEach(channel -> add(pending, new KeyspaceMessage.Published(channel, key)));
         }
     }
 

@@ -8,6 +8,7 @@ import io.holdfast.redis.keyspace.store.StoredValue;
 import io.holdfast.redis.keyspace.store.StoredValue.Text;
 import io.holdfast.redis.keyspace.store.UndoLog;
 import io.holdfast.redis.value.RedisReply;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +33,9 @@ public final class Keyspace {
 
     /** The changes that the lock table does not know yet. Empty between two calls. */
     final UndoLog undoLog = new UndoLog();
+
+    /** Hashes whose holds the lock table has ended since {@link #takeMessages}. Redisson's locks are hashes. */
+    private final List<StoredKey> endedHashes = new ArrayList<>();
 
     private long nowMillis;
 
@@ -129,6 +133,12 @@ public final class Keyspace {
 
     /** {@return the messages since the last call that no command has caused directly} */
     public List<KeyspaceMessage> takeMessages() {
+        for (StoredKey key : endedHashes) {
+            if (key.deadlineMillis >= nowMillis) { // revoked, so its waiters still sleep
+                events.wakeWaiters(key.name, false, holds.wallTimeMillis());
+            }
+        }
+        endedHashes.clear();
         return events.take(nowMillis);
     }
 
@@ -164,6 +174,9 @@ public final class Keyspace {
         StoredKey key = store.get(name);
         if (key != null) {
             events.keyEnded(key);
+            if (key.value instanceof StoredValue.Hash && rules().hasReleaseMessages()) {
+                endedHashes.add(key);
+            }
         }
         store.drop(name);
         undoLog.forget(name); // the lock table need not be told, and an undone script must not bring the key back
@@ -171,11 +184,16 @@ public final class Keyspace {
 
     /** {@return whether anything depends on {@link #otherHoldChanged}} */
     boolean observesOtherHolds() {
-        return !store.watches.isEmpty() || events.isWanted();
+        return !store.watches.isEmpty() || events.isWanted() || !store.awaited.isEmpty();
     }
 
     /** Notes that a client of another protocol has taken or queued for a lock, or that a lock has become free. */
     void otherHoldChanged(String name, boolean isFree) {
+        if (isFree) {
+            store.awaited
+                    .remove(name)
+                    .ifPresent(isOfSpring -> events.wakeWaiters(name, isOfSpring, holds.wallTimeMillis()));
+        }
         if (store.get(name) == null) {
             store.watches.keyChanged(name);
             events.otherHoldChanged(name, isFree);

@@ -36,7 +36,17 @@ record LevelRules(int featureLevel) {
 
     /** {@return whether a script sees only a short TTL for the lock of another protocol} */
     boolean shortensTtlInScripts() {
-        return featureLevel >= FeatureLevel.SHORT_TTL_IN_SCRIPTS;
+        return featureLevel == FeatureLevel.SHORT_TTL_IN_SCRIPTS;
+    }
+
+    /** {@return whether waiting clients get a message when another protocol frees their lock} */
+    boolean hasReleaseMessages() {
+        return featureLevel >= FeatureLevel.REDIS_RELEASE_MESSAGES;
+    }
+
+    /** {@return whether {@code SET} can compare the value of its key} */
+    boolean hasValueConditions() {
+        return featureLevel >= FeatureLevel.REDIS_VALUE_CONDITIONS;
     }
 
     LuaDialect dialect() {

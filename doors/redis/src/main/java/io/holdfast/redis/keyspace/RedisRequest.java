@@ -4,6 +4,7 @@ import io.holdfast.core.history.Digest;
 import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.keyspace.OverBudgetException;
 import io.holdfast.core.keyspace.StoreShare;
+import io.holdfast.redis.keyspace.library.SpringChannels;
 import io.holdfast.redis.keyspace.store.Databases;
 import io.holdfast.redis.keyspace.store.KeyStore;
 import io.holdfast.redis.keyspace.store.ListWaiters;
@@ -18,11 +19,13 @@ import io.holdfast.redis.value.CommandException;
 import io.holdfast.redis.value.RedisReply;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.Spliterator;
 import java.util.Spliterators;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Supplier;
 import java.util.stream.StreamSupport;
@@ -53,10 +56,7 @@ final class RedisRequest {
     /** A command that changes a value without a copy cannot be undone. It has one key, and fewer messages than this. */
     private static final int MESSAGES_OF_ONE_KEY = 16;
 
-    /**
-     * The longest TTL that a script sees for the lock of another protocol. Libraries such as Redisson sleep for the TTL
-     * unless their own release script wakes them.
-     */
+    /** The longest TTL that a script sees for the lock of another protocol at feature level 10. */
     private static final long MAX_OTHER_TTL_MILLIS = 1_000;
 
     private static final String NO_PERMISSION = "NOPERM this user has no permissions to ";
@@ -89,9 +89,13 @@ final class RedisRequest {
 
     private final List<KeyspaceMessage> messages = new ArrayList<>();
 
+    /** The locks of other protocols that scripts have found, and whether a script of Spring Integration has. */
+    private final Map<String, Boolean> awaited = new TreeMap<>();
+
     private int database;
     private long randomDraws;
     private boolean inScript;
+    private boolean isSpringScript;
     private boolean inTransaction;
 
     /** Whether this request cannot be refused after its first change, so that values need no copy. */
@@ -123,6 +127,7 @@ final class RedisRequest {
     /** Runs the command of the client. Call it once. */
     Keyspace.Result execute(List<String> command) {
         RedisReply reply = runWithinLimits(command);
+        awaited.forEach((name, isOfSpring) -> store.awaited.mark(name, isOfSpring, holds.freeBytes()));
         return new Keyspace.Result(reply, List.copyOf(messages));
     }
 
@@ -240,6 +245,7 @@ final class RedisRequest {
         int outerDatabase = database;
         undoLog.beginScript();
         inScript = true;
+        isSpringScript = SpringChannels.isOwnScript(script.source());
         try {
             return script.run(
                     rules.dialect(),
@@ -380,7 +386,7 @@ final class RedisRequest {
         if (stored != null) {
             return stored.value.type();
         }
-        return holds.otherHold(name).isPresent() ? "string" : "none";
+        return findOtherHold(name).isPresent() ? "string" : "none";
     }
 
     /** {@return the value of a key, or null if the key does not exist; a lock of another client looks like a string} */
@@ -388,7 +394,7 @@ final class RedisRequest {
         String name = nameOf(key);
         StoredKey stored = find(name);
         if (stored == null) {
-            Optional<KeyHolds.OtherHold> other = holds.otherHold(name);
+            Optional<KeyHolds.OtherHold> other = findOtherHold(name);
             return other.isPresent() && type == Text.class
                     ? type.cast(new Text("holdfast:" + shownOwner(name, other.get())))
                     : null;
@@ -536,7 +542,7 @@ final class RedisRequest {
         if (stored != null) {
             return OptionalLong.of(stored.deadlineMillis);
         }
-        Optional<KeyHolds.OtherHold> other = holds.otherHold(name);
+        Optional<KeyHolds.OtherHold> other = findOtherHold(name);
         long longest = inScript && rules.shortensTtlInScripts() ? MAX_OTHER_TTL_MILLIS : Long.MAX_VALUE;
         return other.isPresent()
                 ? OptionalLong.of(nowMillis + Math.min(longest, other.get().remainingMillis()))
@@ -693,6 +699,16 @@ final class RedisRequest {
             }
         }
         return key;
+    }
+
+    /** Finds the lock of another protocol. Libraries acquire with a script, and can then wait for a message. */
+    private Optional<KeyHolds.OtherHold> findOtherHold(String name) {
+        Optional<KeyHolds.OtherHold> other = holds.otherHold(name);
+        if (other.isPresent() && inScript && rules.hasReleaseMessages()) {
+            budget.chargeWork(awaited.containsKey(name) ? 0 : WORK_PER_CHANGE);
+            awaited.merge(name, isSpringScript, Boolean::logicalOr);
+        }
+        return other;
     }
 
     private void markChanged(String name) {

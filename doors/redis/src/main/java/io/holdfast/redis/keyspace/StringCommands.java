@@ -8,6 +8,7 @@ import io.holdfast.redis.keyspace.store.StoredValue.Text;
 import io.holdfast.redis.value.CommandException;
 import io.holdfast.redis.value.RedisNumbers;
 import io.holdfast.redis.value.RedisReply;
+import io.holdfast.redis.value.Xxh3;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -19,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * with a new token ({@link RedisRequest#overwrite}), while {@code APPEND} and {@code INCR} keep the token.
  */
 final class StringCommands {
+    /** The options that compare the value of a key, or its digest, with their argument. */
+    private static final List<String> COMPARISONS = List.of("ifeq", "ifne", "ifdeq", "ifdne");
+
     private StringCommands() {}
 
     static void addTo(Map<String, RedisCommand> commands) {
@@ -92,6 +96,64 @@ final class StringCommands {
         CommandTable.add(commands, "getex", -2, Kind.WRITE, StringCommands::getAndExpire);
     }
 
+    /**
+     * Adds the commands of feature level 11: {@code DELEX} and {@code DIGEST} of Redis, and Valkey's {@code DELIFEQ}.
+     */
+    static void addConditionalTo(Map<String, RedisCommand> commands) {
+        CommandTable.add(commands, "delex", -2, Kind.WRITE, StringCommands::deleteIf);
+        CommandTable.add(commands, "delifeq", 3, Kind.WRITE, (request, arguments) -> {
+            String name = arguments.get(1);
+            return RedisReply.of(isMet(request, name, "ifeq", arguments.get(2)) && request.delete(name));
+        });
+        CommandTable.add(commands, "digest", 2, Kind.READ, (request, arguments) -> {
+            Text text = request.read(arguments.get(1), Text.class);
+            return text == null ? RedisReply.NULL : new RedisReply.Bulk(digest(request, text));
+        });
+    }
+
+    private static RedisReply deleteIf(RedisRequest request, List<String> arguments) {
+        String name = arguments.get(1);
+        if (arguments.size() == 2) {
+            return RedisReply.of(request.delete(name));
+        }
+        if (arguments.size() != 4) {
+            throw new CommandException("ERR wrong number of arguments for 'delex' command");
+        }
+        String type = request.type(name);
+        if (type.equals("none")) {
+            return RedisReply.of(false);
+        }
+        if (!type.equals("string")) {
+            throw new CommandException("ERR Key should be of string type if conditions are specified");
+        }
+        String comparison = CommandTable.lowerCase(arguments.get(2));
+        if (!COMPARISONS.contains(comparison)) {
+            throw new CommandException("ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE");
+        }
+        return RedisReply.of(isMet(request, name, comparison, arguments.get(3)) && request.delete(name));
+    }
+
+    /** Evaluates one of the {@link #COMPARISONS}. A missing key differs from each value. */
+    private static boolean isMet(RedisRequest request, String name, String comparison, String operand) {
+        boolean wantsEqual = comparison.endsWith("eq");
+        Text text = request.read(name, Text.class);
+        if (text == null) {
+            return !wantsEqual;
+        }
+        if (!comparison.startsWith("ifd")) {
+            return text.value().equals(operand) == wantsEqual;
+        }
+        if (operand.length() != Xxh3.HEX_DIGITS) {
+            throw new CommandException("ERR must be exactly " + Xxh3.HEX_DIGITS + " hexadecimal characters");
+        }
+        return digest(request, text).equals(CommandTable.lowerCase(operand)) == wantsEqual;
+    }
+
+    private static String digest(RedisRequest request, Text text) {
+        request.budget().chargeWork(text.value().length() / 8);
+        return Xxh3.digest(text.value());
+    }
+
     private static RedisReply get(RedisRequest request, String name) {
         Text text = request.read(name, Text.class);
         return text == null ? RedisReply.NULL : new RedisReply.Bulk(text.value());
@@ -108,6 +170,7 @@ final class StringCommands {
 
     private static RedisReply set(RedisRequest request, List<String> arguments) {
         String condition = "";
+        @Nullable String operand = null;
         boolean get = false;
         String expiry = "";
         @Nullable String time = null;
@@ -117,6 +180,12 @@ final class StringCommands {
                 case "nx", "xx" -> {
                     checkSyntax(condition.isEmpty() || condition.equals(option));
                     condition = option;
+                }
+                case "ifeq", "ifne", "ifdeq", "ifdne" -> {
+                    checkSyntax(request.rules.hasValueConditions());
+                    checkSyntax((condition.isEmpty() || condition.equals(option)) && i + 1 < arguments.size());
+                    condition = option;
+                    operand = arguments.get(++i);
                 }
                 case "get" -> get = true;
                 case "keepttl" -> {
@@ -146,6 +215,9 @@ final class StringCommands {
         RedisReply old = get ? get(request, name) : RedisReply.NULL;
         boolean exists = request.exists(name);
         if ((condition.equals("nx") && exists) || (condition.equals("xx") && !exists)) {
+            return old;
+        }
+        if (operand != null && !isMet(request, name, condition, operand)) {
             return old;
         }
         if (expiry.equals("keepttl")) {

@@ -2,7 +2,6 @@ package io.holdfast.redis.server;
 
 import static io.holdfast.redis.server.ServerCommands.bulk;
 
-import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.door.ConnectionLimits;
 import io.holdfast.door.ListedClient;
@@ -15,7 +14,6 @@ import io.holdfast.redis.keyspace.RequestOptions;
 import io.holdfast.redis.keyspace.store.Databases;
 import io.holdfast.redis.server.ReplyQueue.PendingReply;
 import io.holdfast.redis.value.CommandException;
-import io.holdfast.redis.value.GlobPattern;
 import io.holdfast.redis.value.RedisNumbers;
 import io.holdfast.redis.value.RedisReply;
 import io.netty.channel.ChannelHandlerContext;
@@ -446,7 +444,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
 
     /** Refuses an unknown command and a wrong number of words. In a transaction, that makes all of it fail. */
     private void checkWords(String command, List<String> words) {
-        RedisCommand found = CommandTable.isInternal(command) ? null : CommandTable.COMMANDS.get(command);
+        RedisCommand found = CommandTable.findForClient(command, commands::featureLevel);
         Integer arity = found != null
                 ? (Integer) found.arity()
                 : ServerCommands.contains(command)
@@ -557,19 +555,15 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
                 .toList();
         if (subcommand.equals("set") && names.size() == 2 && names.getFirst().equals(NOTIFICATIONS)) {
             submit(List.of("holdfast.notifications", words.get(3)));
-        } else if (subcommand.equals("get") && names.stream().anyMatch(ClientConnection::matchesNotifications)) {
+        } else if (subcommand.equals("get") && ServerCommands.asksFor(NOTIFICATIONS, words)) {
             submitAndBlock(
                     List.of("holdfast.notifications"),
                     flags -> flags instanceof RedisReply.Bulk
-                            ? new RedisReply.Mapping(List.of(bulk(NOTIFICATIONS), flags))
+                            ? ServerCommands.settings(words, List.of(bulk(NOTIFICATIONS), flags))
                             : answer("config", words));
         } else {
             reply(answer("config", words));
         }
-    }
-
-    private static boolean matchesNotifications(String pattern) {
-        return pattern.length() <= NAME_BYTES && GlobPattern.matches(pattern, NOTIFICATIONS, Budget.strict());
     }
 
     private void checkPassword(String user, String password) {

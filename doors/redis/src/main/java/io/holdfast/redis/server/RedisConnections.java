@@ -53,7 +53,11 @@ final class RedisConnections implements OpenDoor {
                 channel,
                 maxRequestBytes,
                 client.limits(),
-                new RedisClient(client, password, new NodeReplication(node.cluster(), node.timer(), sentinel)),
+                new RedisClient(
+                        client,
+                        password,
+                        new NodeReplication(node.cluster(), node.timer(), sentinel),
+                        node::featureLevel),
                 subscriptions);
     }
 

@@ -1,9 +1,12 @@
 package io.holdfast.redis.server;
 
+import io.holdfast.core.keyspace.Budget;
 import io.holdfast.redis.failover.Replication;
 import io.holdfast.redis.keyspace.CommandTable;
 import io.holdfast.redis.keyspace.RedisCommand;
+import io.holdfast.redis.keyspace.store.Databases;
 import io.holdfast.redis.value.CommandException;
+import io.holdfast.redis.value.GlobPattern;
 import io.holdfast.redis.value.RedisReply;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,6 +17,8 @@ import java.util.Objects;
 final class ServerCommands {
     /** The version whose replies and errors this server gives. */
     static final String REDIS_VERSION = "7.0.15";
+
+    private static final int MAX_PATTERN_BYTES = 256;
 
     /** Commands that need no keys, with the number of words; negative if it is the least number. */
     private static final Map<String, Integer> WORDS = Map.ofEntries(
@@ -61,7 +66,7 @@ final class ServerCommands {
                     throw new CommandException(
                             "ERR Holdfast is not configured by CONFIG, except notify-keyspace-events outside MULTI");
                 }
-                yield new RedisReply.Mapping(List.of());
+                yield settings(command, List.of());
             }
             case "role" -> role(replication.isServing());
             case "sentinel" -> replication.sentinel(command).orElseGet(() -> CommandTable.unknownCommand(command));
@@ -77,6 +82,25 @@ final class ServerCommands {
                         .orElse(new RedisReply.ErrorReply("ERR This instance has cluster support disabled"));
             default -> throw new IllegalArgumentException(name);
         };
+    }
+
+    /**
+     * {@return the reply to {@code CONFIG GET}: these names and values, and the number of databases if it is wanted}
+     */
+    static RedisReply settings(List<String> command, List<RedisReply> others) {
+        List<RedisReply> all = new ArrayList<>(others);
+        if (asksFor("databases", command)) {
+            all.addAll(List.of(bulk("databases"), bulk(Integer.toString(Databases.COUNT))));
+        }
+        return new RedisReply.Mapping(all);
+    }
+
+    /** {@return whether a pattern of a {@code CONFIG GET} matches a setting} */
+    static boolean asksFor(String setting, List<String> command) {
+        return command.stream()
+                .skip(2)
+                .anyMatch(pattern -> pattern.length() <= MAX_PATTERN_BYTES
+                        && GlobPattern.matches(CommandTable.lowerCase(pattern), setting, Budget.strict()));
     }
 
     /** Refuses a health check at a node that cannot serve commands. */

@@ -140,12 +140,20 @@ class WaitingClientsTest {
                 older.execute(0, command, Budget.strict()).reply()));
 
         assertThat(client.call("MULTI", "SELECT 0", "SET lock a", "EXEC")).endsWith("*2 +OK +OK");
-        assertThat(client.call("CONFIG GET *")).isEqualTo("*0");
+        assertThat(client.call("CONFIG GET *")).isEqualTo("*2 databases 16");
         for (String lines :
                 List.of("MULTI;DEL lock;SADD set a;EXEC", "BLPOP list 1", "CLIENT TRACKING ON", "SELECT 1;DEL lock")) {
             assertThat(client.call(lines.split(";", -1))).as(lines).contains("needs feature level 6");
         }
         assertThat(client.call("SELECT 0", "GET lock")).isEqualTo("+OK a");
+    }
+
+    @Test
+    void config_get_has_the_number_of_databases() {
+        assertThat(writer.call("CONFIG GET Databases")).isEqualTo("*2 databases 16");
+        assertThat(writer.call("CONFIG GET maxmemory")).isEqualTo("*0");
+        assertThat(writer.call("CONFIG SET notify-keyspace-events K$", "CONFIG GET *"))
+                .isEqualTo("+OK *4 notify-keyspace-events $K databases 16");
     }
 
     @Test

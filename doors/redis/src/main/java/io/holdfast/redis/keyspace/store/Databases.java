@@ -12,7 +12,7 @@ import java.util.stream.IntStream;
  * which depend on the beginning of a name, are the same in all databases.
  */
 public final class Databases {
-    static final int COUNT = 16;
+    public static final int COUNT = 16;
 
     private static final String MARK = "@redis-db";
     private static final List<String> SUFFIXES = IntStream.range(0, COUNT)

@@ -31,7 +31,9 @@ public final class KeyStore {
     private final TreeSet<StoredKey> byDeadline = new TreeSet<>();
     private final int[] sizes = new int[Databases.COUNT];
 
-    /** Ids of the records that have changed since {@link #takeChanges}, except those of keys and waiters. */
+    /**
+     * Ids of the records that have changed since {@link #takeChanges}, except those of keys, waiters and awaited locks.
+     */
     private final Set<String> dirty = new LinkedHashSet<>();
 
     private final UnsavedRecords<String> dirtyKeys = new UnsavedRecords<>(String::length);
@@ -39,6 +41,7 @@ public final class KeyStore {
     public final LoadedScripts scripts = new LoadedScripts(dirty::add);
     public final MissingKeyWatches watches = new MissingKeyWatches(dirty::add);
     public final ListWaiters waiters = new ListWaiters();
+    public final AwaitedLocks awaited = new AwaitedLocks(this::nextRevision);
     public final KeyspaceSettings settings = new KeyspaceSettings(() -> {
         nextRevision();
         dirty.add(KeyspaceSettings.RECORD);
@@ -152,7 +155,7 @@ public final class KeyStore {
 
     /** {@return an upper estimate of the heap of everything here, without the holds of keys. The same on every node} */
     public long heapBytes() {
-        return keyHeapBytes + scripts.heapBytes() + watches.heapBytes() + waiters.heapBytes();
+        return keyHeapBytes + scripts.heapBytes() + watches.heapBytes() + waiters.heapBytes() + awaited.heapBytes();
     }
 
     // ---- snapshots ----
@@ -167,18 +170,19 @@ public final class KeyStore {
         dirty.forEach(id -> changes.put(id, record(id)));
         dirtyKeys.drain(name -> changes.put(KEY_RECORD + name, record(KEY_RECORD + name)));
         waiters.drainChanges(id -> changes.put(id, record(id)));
+        awaited.drainChanges(id -> changes.put(id, record(id)));
         dirty.clear();
         return changes;
     }
 
     /** {@return the number of records that {@link #takeChanges} would return} */
     public int changeCount() {
-        return dirty.size() + dirtyKeys.size() + waiters.changeCount();
+        return dirty.size() + dirtyKeys.size() + waiters.changeCount() + awaited.changeCount();
     }
 
-    /** {@return the bytes of the names of deleted keys, which stay until {@link #takeChanges}} */
+    /** {@return the bytes of the names of deleted records, which stay until {@link #takeChanges}} */
     public long deletedBytes() {
-        return dirtyKeys.deletedBytes();
+        return dirtyKeys.deletedBytes() + awaited.deletedBytes();
     }
 
     /**
@@ -200,6 +204,8 @@ public final class KeyStore {
             watches.restore(id, Long.parseLong(content));
         } else if (id.startsWith(ListWaiters.RECORD)) {
             waiters.restore(id, content);
+        } else if (id.startsWith(AwaitedLocks.RECORD)) {
+            awaited.restore(id, content);
         } else if (id.equals(KeyspaceSettings.RECORD)) {
             settings.restore(content);
         } else if (id.equals(REVISION_RECORD)) {
@@ -220,7 +226,7 @@ public final class KeyStore {
                             waiters.recordIds(),
                             watches.recordIds())
                     .reduce(Stream.empty(), Stream::concat);
-            return Stream.concat(ofKeys, others)
+            return Stream.concat(Stream.concat(awaited.recordIds(), ofKeys), others)
                     .map(id -> Map.entry(id, record(id).orElseThrow()))
                     .iterator();
         };
@@ -236,7 +242,8 @@ public final class KeyStore {
         scripts.addTo(digest);
         watches.addTo(digest);
         settings.record().ifPresent(digest::add);
-        waiters.recordIds().forEach(id -> digest.add(id).add(record(id).orElseThrow()));
+        Stream.concat(waiters.recordIds(), awaited.recordIds())
+                .forEach(id -> digest.add(id).add(record(id).orElseThrow()));
         return digest.value();
     }
 
@@ -253,6 +260,9 @@ public final class KeyStore {
         }
         if (id.startsWith(ListWaiters.RECORD)) {
             return waiters.record(id);
+        }
+        if (id.startsWith(AwaitedLocks.RECORD)) {
+            return awaited.record(id);
         }
         return id.startsWith(LoadedScripts.RECORD) ? scripts.record(id) : watches.record(id);
     }
