@@ -49,7 +49,7 @@ class ReleasedDataIT {
         try (StoredData data = new StoredData(release, level)) {
             unzip(data.files.resolve("data.zip"), folder.resolve("data"));
 
-            data.assertOpensCompletely(data.config());
+            data.assertOpensCompletely(data.config(), true);
         }
     }
 
@@ -64,7 +64,7 @@ class ReleasedDataIT {
                     .isEqualTo(level);
             var unused = BackupRestorer.run(data.files.resolve("backup.zip"), config, OptionalLong.empty());
 
-            data.assertOpensCompletely(config);
+            data.assertOpensCompletely(config, level < FeatureLevel.NO_WAITERS_FROM_BACKUP);
         }
     }
 
@@ -93,8 +93,11 @@ class ReleasedDataIT {
             return ConfigFile.load(Files.writeString(folder.resolve("n1.yaml"), probe.configuration() + settings));
         }
 
-        private void assertOpensCompletely(ServerConfig config) throws Exception {
+        private void assertOpensCompletely(ServerConfig config, boolean keepsWaiters) throws Exception {
             List<String> written = Files.readAllLines(files.resolve("content.txt"));
+            if (!keepsWaiters) {
+                written = withoutWaiters(written);
+            }
             probe.zooKeeper.useSessionsOf(written);
             if (level >= FeatureLevel.ETCD && level < FeatureLevel.LEASED_KEYS_ARE_LOCKS) {
                 try (Node node = Node.start(config("upgrade: {max-feature-level: " + level + "}\n"), reason -> {})) {
@@ -122,7 +125,7 @@ class ReleasedDataIT {
                 assertThat(missing(written))
                         .as("after a restart from today's snapshot")
                         .isEmpty();
-                assertWaitersGetNewTokens(written);
+                assertNextHoldersGetNewTokens(written, keepsWaiters);
                 if (level >= FeatureLevel.ETCD) {
                     probe.etcd.renewLeases();
                     assertThat(probe.call(LockServiceGrpc.getListLocksMethod(), "prefix: '%s'", EtcdProbe.LEASED_KEYS)
@@ -131,6 +134,17 @@ class ReleasedDataIT {
                             .hasSameSizeAs(NodeProbe.PARTS);
                 }
             }
+        }
+
+        /** Leaves out the queues of gRPC clients. Those of etcd and ZooKeeper stay after a restore. */
+        private static List<String> withoutWaiters(List<String> written) {
+            List<String> queues = written.stream()
+                    .filter(line -> line.endsWith(".waiters[0].owner.id = waiter"))
+                    .map(line -> line.substring(0, line.indexOf(".waiters")) + ".waiter")
+                    .toList();
+            return written.stream()
+                    .filter(line -> queues.stream().noneMatch(line::startsWith))
+                    .toList();
         }
 
         /** Today's node may report further fields. The lines with the sizes of lists exclude further records. */
@@ -147,7 +161,7 @@ class ReleasedDataIT {
             probe.authenticate(NodeProbe.ADMIN_TOKEN);
         }
 
-        private void assertWaitersGetNewTokens(List<String> written) throws IOException {
+        private void assertNextHoldersGetNewTokens(List<String> written, boolean hasWaiters) throws IOException {
             long greatest = written.stream()
                     .filter(line -> line.contains(".token = ") || line.startsWith("HOLDFAST.TOKEN"))
                     .mapToLong(line -> Long.parseLong(line.replaceFirst(".*\\D", "")))
@@ -159,10 +173,17 @@ class ReleasedDataIT {
                         "name: '%s/plain' owner {id: 'holder'} tag {id: '%-16s'}",
                         part,
                         part);
+                if (!hasWaiters) {
+                    probe.call(
+                            LockServiceGrpc.getAcquireMethod(),
+                            "name: '%s/plain' owner {id: 'next'} ttl_ms: 60000 tag {id: 'next-%-11s'}",
+                            part,
+                            part);
+                }
                 Hold next = probe.call(LockServiceGrpc.getGetLockMethod(), "name: '%s/plain'", part)
                         .getLock()
                         .getHolders(0);
-                assertThat(next.getOwner().getId()).isEqualTo("waiter");
+                assertThat(next.getOwner().getId()).isEqualTo(hasWaiters ? "waiter" : "next");
                 assertThat(next.getToken()).isGreaterThan(greatest);
             }
         }
