@@ -262,8 +262,9 @@ redis:
   # Maximum number of connections of Redis clients; more are closed at once.
   # Default: 10000. Allowed: 1 to 1000000.
   max-connections: 10000
-  # Maximum memory for the requests, replies and watches of all Redis clients; above it, the connection that holds most
-  # is closed. If you raise it, raise the heap by as much.
+  # Maximum memory for the requests and replies of all Redis clients; above it, the connection that holds most is
+  # closed. Their waiting requests and watches can use as much again; more are refused. If you raise it, raise the heap
+  # by as much.
   # Default: 32MiB. Allowed: 32MiB to 4GiB.
   max-buffer-bytes: 32MiB
   # Maximum size of a command or transaction of a Redis client, and at most proposer.max-entry-bytes. Each one is
@@ -288,8 +289,9 @@ etcd:
   # Maximum number of connections of etcd clients; more are closed at once.
   # Default: 10000. Allowed: 1 to 1000000.
   max-connections: 10000
-  # Maximum memory for the requests, replies and watches of all etcd clients; above it, the connection that holds most
-  # is closed. If you raise it, raise the heap by as much.
+  # Maximum memory for the requests and replies of all etcd clients; above it, the connection that holds most is closed.
+  # Their waiting requests and watches can use as much again; more are refused. If you raise it, raise the heap by as
+  # much.
   # Default: 32MiB. Allowed: 32MiB to 4GiB.
   max-buffer-bytes: 32MiB
 
@@ -298,8 +300,9 @@ zookeeper:
   # Maximum number of connections of ZooKeeper clients; more are closed at once.
   # Default: 10000. Allowed: 1 to 1000000.
   max-connections: 10000
-  # Maximum memory for the requests, replies and watches of all ZooKeeper clients; above it, the connection that holds
-  # most is closed. If you raise it, raise the heap by as much.
+  # Maximum memory for the requests and replies of all ZooKeeper clients; above it, the connection that holds most is
+  # closed. Their waiting requests and watches can use as much again; more are refused. If you raise it, raise the heap
+  # by as much.
   # Default: 32MiB. Allowed: 32MiB to 4GiB.
   max-buffer-bytes: 32MiB
   # Maximum size of a request or multi of a ZooKeeper client, and at most proposer.max-entry-bytes. Each one is written

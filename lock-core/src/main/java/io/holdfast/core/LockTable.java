@@ -17,6 +17,7 @@ import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.KeyspaceType;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
+import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.Limit;
 import io.holdfast.core.model.Limits;
@@ -266,6 +267,26 @@ public final class LockTable {
      */
     public Outcome currentOutcome(Command.AcquireAll all) {
         return requests.currentOutcome(all);
+    }
+
+    /**
+     * Tells whether an acquire would have to wait in the present state. Changes nothing.
+     *
+     * @param acquire an acquire of one or several locks
+     * @return whether one of its locks is neither open to it nor held by its owner
+     */
+    public boolean wouldWait(Command.Once acquire) {
+        return switch (acquire) {
+            case Command.Acquire it -> wouldWait(it.owner(), it.name(), it.terms());
+            case Command.AcquireAll it ->
+                it.locks().stream().anyMatch(one -> wouldWait(it.owner(), one.name(), one.terms()));
+            default -> false;
+        };
+    }
+
+    private boolean wouldWait(LeaseOwner owner, LockName name, HoldTerms terms) {
+        Lock lock = state.lock(name);
+        return lock != null && !lock.isOpenTo(terms.mode()) && lock.holders.of(owner) == null;
     }
 
     /** {@return the index of the last applied entry; 0 for a new table} */

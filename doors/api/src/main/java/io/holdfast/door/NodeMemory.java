@@ -16,6 +16,10 @@ import org.jspecify.annotations.Nullable;
  * that holds most is closed, so a client that does not read cannot push out the others. A port can have a lower limit
  * for its {@linkplain #part part}.
  *
+ * <p>These rules apply only to <em>passing</em> memory: requests, answers and events, which are free again soon.
+ * Waiters, watches and open streams are <em>lasting</em> memory. That has a {@link Ceiling}, so that it can neither use
+ * up the passing memory nor look like load.
+ *
  * <p>An answer or event that passes from one thread to another travels as a {@link Counted}. It counts from the thread
  * that produces it. If its connection is closed, it is dropped at once, in whichever queue it waits.
  */
@@ -33,29 +37,59 @@ public final class NodeMemory {
      */
     public static final int LARGE_BYTES = 32 << 10;
 
+    /** The name of the node's {@link Ceiling} in messages and in the manual. */
+    private static final String NODE_CEILING = "waiting-memory";
+
+    /** A client with at most this much lasting memory can exceed a ceiling by an eighth. */
+    private static final int FEW_LASTING_BYTES = 8 << 10;
+
     private final long maxBytes;
+    private final Ceiling ceiling;
 
     /** The limits that apply: this one, and the node's if this is a part. The last one is the lock for all fields. */
     private final List<NodeMemory> limits;
 
     private final Set<Account> open = new LinkedHashSet<>();
     private volatile int openCount;
-    private volatile long bytes;
+    private volatile long passingBytes;
+    private volatile long lastingBytes;
 
-    /** Creates an empty account with this limit. */
+    /**
+     * A limit for lasting memory.
+     *
+     * @param name the name of the limit
+     * @param bytes its value
+     */
+    public record Ceiling(String name, long bytes) {
+        /** {@return the error for a waiter or watch that does not fit} */
+        public String refusal() {
+            return "limit reached: waiting requests and watches can use at most " + (bytes >> 20)
+                    + " MiB at this node (" + name + "); try again later, or raise "
+                    + (name.equals(NODE_CEILING) ? "the heap" : "that limit");
+        }
+    }
+
+    /** Creates an empty account with this limit. Two thirds of it are the ceiling for lasting memory. */
     public NodeMemory(long maxBytes) {
         this.maxBytes = maxBytes;
+        this.ceiling = new Ceiling(NODE_CEILING, maxBytes / 3 * 2);
         this.limits = List.of(this);
     }
 
-    private NodeMemory(long maxBytes, NodeMemory node) {
-        this.maxBytes = maxBytes;
+    private NodeMemory(Ceiling limit, NodeMemory node) {
+        this.maxBytes = limit.bytes;
+        this.ceiling = limit;
         this.limits = List.of(this, node);
     }
 
-    /** {@return a part with a limit of its own} Its bytes count here too. */
-    public NodeMemory part(long maxPartBytes) {
-        return new NodeMemory(maxPartBytes, this);
+    /**
+     * {@return a part with a limit of its own} Its bytes count here too.
+     *
+     * @param name the name of the limit
+     * @param maxPartBytes the limit for its passing memory, and also the ceiling for its lasting memory
+     */
+    public NodeMemory part(String name, long maxPartBytes) {
+        return new NodeMemory(new Ceiling(name, maxPartBytes), this);
     }
 
     /** {@return an account of its own without a limit, for content that has no connection} */
@@ -86,22 +120,83 @@ public final class NodeMemory {
 
     /** {@return the bytes in use} */
     public long bytes() {
-        return bytes;
+        synchronized (lock()) {
+            return passingBytes + lastingBytes;
+        }
+    }
+
+    /** {@return the passing memory in use} */
+    public long passingBytes() {
+        return passingBytes;
+    }
+
+    /** {@return the limit for passing memory} That of the node is what its lasting memory leaves. */
+    public long maxPassingBytes() {
+        return limits.size() == 1 ? maxBytes - lastingBytes : maxBytes;
+    }
+
+    /** {@return the lasting memory in use, as a part of its ceiling} */
+    public double lastingRatio() {
+        return (double) lastingBytes / ceiling.bytes;
     }
 
     /**
-     * Returns one client's share of the bytes that are free below a ceiling. The shares shrink as the memory fills, so
+     * Returns the ceiling that further lasting memory would exceed. The first few waiters or watches of a client fit
+     * also when other clients have reached it.
+     *
+     * @param added the further bytes
+     * @param ofClient the bytes that the client would then have
+     */
+    private Optional<Ceiling> exceededCeiling(long added, long ofClient) {
+        for (NodeMemory limit : limits) {
+            long reserve = ofClient <= FEW_LASTING_BYTES ? limit.ceiling.bytes / 8 : 0;
+            if (limit.lastingBytes + added > limit.ceiling.bytes + reserve) {
+                return Optional.of(limit.ceiling);
+            }
+        }
+        return Optional.empty();
+    }
+
+    /**
+     * Turns bytes that {@link #add} has counted into lasting memory, until {@link #freeLasting}.
+     *
+     * @param moved the bytes
+     * @param ofClient the bytes of the client, including these
+     * @return the ceiling that prevents it, if any
+     */
+    public Optional<Ceiling> makeLasting(long moved, long ofClient) {
+        synchronized (lock()) {
+            Optional<Ceiling> exceeded = exceededCeiling(moved, ofClient);
+            if (exceeded.isEmpty()) {
+                change(-moved, moved);
+            }
+            return exceeded;
+        }
+    }
+
+    /** Frees bytes of {@link #makeLasting}. */
+    public void freeLasting(long freed) {
+        change(0, -freed);
+    }
+
+    /**
+     * Returns one client's share of the passing bytes that are free below a watermark. The shares shrink as the memory fills, so
      * room remains for a further client.
      */
-    public long fairShare(int clients, long ceilingBytes) {
-        return (ceilingBytes - bytes) / (4L * Math.max(1, clients));
+    public long fairShare(int clients, long watermarkBytes) {
+        return (watermarkBytes - passingBytes) / (4L * Math.max(1, clients));
     }
 
     /** Counts bytes that the closing of a connection would not free, or frees them if the number is negative. */
     public void add(long added) {
+        change(added, 0);
+    }
+
+    private void change(long passing, long lasting) {
         synchronized (lock()) {
             for (NodeMemory limit : limits) {
-                limit.bytes += added;
+                limit.passingBytes += passing;
+                limit.lastingBytes += lasting;
             }
         }
     }
@@ -120,7 +215,7 @@ public final class NodeMemory {
     private List<Account> evictLargest() {
         List<Account> evicted = new ArrayList<>(0);
         for (NodeMemory limit : limits) {
-            while (limit.bytes > limit.maxBytes && !limit.open.isEmpty()) {
+            while (limit.passingBytes > limit.maxPassingBytes() && !limit.open.isEmpty()) {
                 evicted.add(limit.largest());
                 evicted.getLast().close();
             }
@@ -151,6 +246,11 @@ public final class NodeMemory {
         private final Runnable evict;
         private volatile long own;
         private volatile long ofShared;
+
+        /** The sum of {@link #addLasting}. What exceeds {@link #lasting} is part of {@link #own}. */
+        private volatile long wantedLasting;
+
+        private volatile long lasting;
         private @Nullable Counted<?> newest;
         private volatile boolean isClosed;
 
@@ -166,6 +266,44 @@ public final class NodeMemory {
             List<Account> evicted;
             synchronized (lock()) {
                 addOwn(isClosed ? 0 : added);
+                evicted = evictLargest();
+            }
+            closeConnections(evicted);
+        }
+
+        /** {@return the ceiling that a further waiter or watch of this size would exceed} It must then be refused. */
+        public Optional<Ceiling> exceededCeiling(long added) {
+            long wanted = wantedLasting + added;
+            return NodeMemory.this.exceededCeiling(wanted - lasting, wanted);
+        }
+
+        /**
+         * Adds bytes that stay as long as the client likes, or frees them if the number is negative. What cannot be
+         * refused can exceed a ceiling. The excess counts as passing memory, so it can close the connection.
+         */
+        public void addLasting(long added) {
+            if (added == 0) {
+                return;
+            }
+            List<Account> evicted;
+            synchronized (lock()) {
+                if (isClosed) {
+                    return;
+                }
+                wantedLasting += added;
+                addOwn(added);
+                long moved = wantedLasting - lasting;
+                // A node that is nearly full would close other connections for it.
+                NodeMemory node = limits.getLast();
+                if (moved < 0
+                        || (node.bytes() <= node.maxBytes / 12 * 11
+                                && NodeMemory.this
+                                        .exceededCeiling(moved, wantedLasting)
+                                        .isEmpty())) {
+                    lasting += moved;
+                    own -= moved;
+                    change(-moved, moved);
+                }
                 evicted = evictLargest();
             }
             closeConnections(evicted);
@@ -209,17 +347,17 @@ public final class NodeMemory {
             return counted;
         }
 
-        /** {@return the bytes that count for the connection} */
+        /** {@return the passing memory of the connection} */
         public long held() {
             return own + ofShared;
         }
 
         private boolean lacksRoomForAnswer(long added) {
             for (NodeMemory limit : limits) {
-                long used = limit.bytes + added;
-                if ((used > limit.maxBytes / 2 && held() > limit.maxBytes / OUTPUT_SHARE_DIVISOR)
-                        || (used > limit.maxBytes
-                                && held() + added >= limit.largest().held())) {
+                long used = limit.passingBytes + added;
+                long max = limit.maxPassingBytes();
+                if ((used > max / 2 && held() > max / OUTPUT_SHARE_DIVISOR)
+                        || (used > max && held() + added >= limit.largest().held())) {
                     return true;
                 }
             }
@@ -230,10 +368,11 @@ public final class NodeMemory {
         public int roomForEvents() {
             int room = LARGE_BYTES;
             for (NodeMemory limit : limits) {
-                if (limit.bytes > limit.maxBytes / 2 && held() > limit.maxBytes / OUTPUT_SHARE_DIVISOR) {
+                long max = limit.maxPassingBytes();
+                if (limit.passingBytes > max / 2 && held() > max / OUTPUT_SHARE_DIVISOR) {
                     return 0;
                 }
-                room = limit.bytes > limit.maxBytes / 4 ? SMALL_BYTES : room;
+                room = limit.passingBytes > max / 4 ? SMALL_BYTES : room;
             }
             return room;
         }
@@ -241,7 +380,8 @@ public final class NodeMemory {
         /** {@return whether more than half of a limit is used, and this connection holds more than its fair share} */
         public boolean exceedsFairShare() {
             for (NodeMemory limit : limits) {
-                if (limit.bytes > limit.maxBytes / 2 && held() > limit.fairShare(limit.openCount, limit.maxBytes)) {
+                long max = limit.maxPassingBytes();
+                if (limit.passingBytes > max / 2 && held() > limit.fairShare(limit.openCount, max)) {
                     return true;
                 }
             }
@@ -266,6 +406,8 @@ public final class NodeMemory {
                     newest.unlink();
                 }
                 addOwn(-own);
+                freeLasting(lasting);
+                lasting = 0;
             }
         }
     }

@@ -12,12 +12,15 @@ import io.holdfast.core.model.LockName;
 import io.holdfast.core.view.HoldView;
 import io.holdfast.core.view.LockView;
 import io.holdfast.core.view.TokenStatus;
+import io.holdfast.door.NodeMemory.Ceiling;
 import io.holdfast.server.api.convert.CommandMapper;
 import io.holdfast.server.api.convert.RequestValidator;
 import io.holdfast.server.api.convert.ResponseMapper;
 import io.holdfast.server.api.convert.ViewMapper;
+import io.holdfast.server.error.ApiException;
 import io.holdfast.server.net.CallClassification;
 import io.holdfast.server.overload.Classification;
+import io.holdfast.server.overload.Reservation;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import io.holdfast.server.routing.LeaderRouter;
@@ -31,6 +34,7 @@ import io.holdfast.v1.CheckTokenRequest;
 import io.holdfast.v1.CheckTokenResponse;
 import io.holdfast.v1.ConvertRequest;
 import io.holdfast.v1.ConvertResponse;
+import io.holdfast.v1.ErrorReason;
 import io.holdfast.v1.GetLockRequest;
 import io.holdfast.v1.GetLockResponse;
 import io.holdfast.v1.GiveUpAllRequest;
@@ -55,6 +59,7 @@ import io.holdfast.v1.RevokeRequest;
 import io.holdfast.v1.RevokeResponse;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -135,11 +140,30 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
         Duration wait = blockMillis == 0 || most.toMillis() < blockMillis ? most : Duration.ofMillis(blockMillis);
         UnaryOperator<Command> fromCaller = router.fromCaller();
         Classification classification = CallClassification.current();
+        if (!wait.isZero()) {
+            admitWaiter(acquire, classification.memory());
+        }
         return new Operation<>(
                 false,
                 wait,
                 limit -> store.acquire(fromCaller.apply(acquire), limit, classification)
                         .thenApply(toResponse));
+    }
+
+    /**
+     * Counts an acquire that can wait as lasting memory. At the ceiling, it is refused unless it finds its lock free,
+     * as most do. The error is not {@code LIMIT_REACHED}, because clients must repeat the request.
+     */
+    private void admitWaiter(Command.Once acquire, Reservation memory) {
+        Optional<Ceiling> exceeded = memory.makeLasting();
+        if (exceeded.isPresent()
+                && store.readStale(table -> table.wouldWait(acquire)).value()) {
+            Ceiling limit = exceeded.get();
+            throw ApiException.because(
+                    ErrorReason.OVERLOADED,
+                    limit.refusal(),
+                    Map.of("limit", limit.name(), "value", Long.toString(limit.bytes())));
+        }
     }
 
     /**

@@ -312,9 +312,10 @@ public final class ConfigKeys {
                 "32MiB",
                 "32MiB",
                 "4GiB",
-                "Maximum memory for the requests, replies and watches of all " + door.protocol()
-                        + " clients; above it, the connection that holds most is closed. If you raise it, raise the"
-                        + " heap by as much.");
+                "Maximum memory for the requests and replies of all " + door.protocol()
+                        + " clients; above it, the connection that holds most is closed. Their waiting requests and"
+                        + " watches can use as much again; more are refused. If you raise it, raise the heap by as"
+                        + " much.");
     }
 
     /** {@return the key for a setting of a door} */

@@ -14,6 +14,7 @@ import io.holdfast.door.NodeMemory;
 import io.holdfast.door.OpenDoor;
 import io.holdfast.server.access.AccessControl;
 import io.holdfast.server.access.DoorSecurity;
+import io.holdfast.server.config.ConfigKey;
 import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.config.ServerConfig;
@@ -91,7 +92,8 @@ public final class DoorPort implements AutoCloseable {
         AccessControl access = security.access();
         ClientLimits.Port port = ClientLimits.Port.of(door);
         PortCounts counts = access.limits().counts(port);
-        NodeMemory buffers = access.limits().memory().part(config.get(ConfigKeys.maxBufferBytes(door)));
+        ConfigKey<Long> maxBufferBytes = ConfigKeys.maxBufferBytes(door);
+        NodeMemory buffers = access.limits().memory().part(maxBufferBytes.name(), config.get(maxBufferBytes));
         Optional<SslContext> tls = security.certificates().map(NodeCertificates::serverContext);
         int maxConnections = config.get(ConfigKeys.maxConnections(door));
         ChannelFactory<ServerChannel> limited =

@@ -221,6 +221,10 @@ final class CallMemory implements ServerInterceptor {
         // What counts for the connection.
         private long ofIncompleteRequest;
         private long idleCallBytes;
+
+        /** The part of {@link #idleCallBytes} that is lasting memory: the fixed cost of an open stream. */
+        private long lastingBytes;
+
         private @Nullable Counted<?> response;
         private long ofStreamedResponses;
 
@@ -359,8 +363,13 @@ final class CallMemory implements ServerInterceptor {
         }
 
         private void setIdleCallBytes(long bytes) {
-            connection.buffers().add(isCounting ? bytes - idleCallBytes : 0);
+            long lasting = type == MethodType.UNARY ? 0 : Math.min(bytes, CALL_BYTES);
+            if (isCounting) {
+                connection.buffers().add((bytes - lasting) - (idleCallBytes - lastingBytes));
+                connection.buffers().addLasting(lasting - lastingBytes);
+            }
             idleCallBytes = bytes;
+            lastingBytes = lasting;
         }
 
         @Override

@@ -3,6 +3,7 @@ package io.holdfast.server.node;
 import io.holdfast.core.LockTable;
 import io.holdfast.core.model.Limit;
 import io.holdfast.door.FrontDoor;
+import io.holdfast.door.NodeMemory;
 import io.holdfast.door.UnlessStopped;
 import io.holdfast.server.access.AuditLog;
 import io.holdfast.server.access.DoorSecurity;
@@ -320,6 +321,11 @@ public final class Node implements AutoCloseable {
                 it -> it.memory().usedPartOf(Limit.STORE_PERCENT_PER_PRINCIPAL));
         metrics.gauge(
                 "holdfast.calls.bytes", "Memory of the requests and responses under way", door, GrpcDoor::callBytes);
+        metrics.gauge(
+                "holdfast.waiting.memory.ratio",
+                "The used part of the limit waiting-memory, for waiting requests and watches",
+                security.access().limits().memory(),
+                NodeMemory::lastingRatio);
         metrics.counter(
                 "holdfast.renewals",
                 "Renewals that this node has executed as the leader",

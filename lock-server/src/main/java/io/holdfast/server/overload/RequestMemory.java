@@ -1,8 +1,10 @@
 package io.holdfast.server.overload;
 
 import io.holdfast.door.NodeMemory;
+import io.holdfast.door.NodeMemory.Ceiling;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Up to the high watermark, two thirds of the limit, each request is admitted. Above it, a client gets only its fair
  * share for each method, so its waiting acquires do not keep out its release. Renewals have memory of their own, with
- * the same rule (invariant I11).
+ * the same rule (invariant I11). A request that waits for a lock {@linkplain Reservation#makeLasting leaves} this
+ * passing memory.
  */
 public final class RequestMemory {
     /** A request that needs at most this much is small. */
@@ -42,6 +45,8 @@ public final class RequestMemory {
 
         // This object's lock guards the two.
         private final Map<Share, Long> reservedByShare = new HashMap<>();
+
+        /** Without the lasting reservations. */
         private long reservedBytes;
 
         Pool(NodeMemory memory) {
@@ -51,22 +56,59 @@ public final class RequestMemory {
         synchronized @Nullable Reservation reserve(Share share, long bytes) {
             long held = reservedByShare.getOrDefault(share, 0L);
             boolean isSparse = held == 0 && bytes <= SMALL_BYTES;
-            long twelfth = memory.maxBytes() / 12;
+            long twelfth = memory.maxPassingBytes() / 12;
             // A few small requests are admitted even if unread output fills the memory. The largest connection is
             // closed.
-            if (memory.bytes() + bytes <= 8 * twelfth
+            if (memory.passingBytes() + bytes <= 8 * twelfth
                     || held + bytes <= memory.fairShare(reservedByShare.size(), 10 * twelfth)
                     || (held + bytes <= SMALL_BYTES && reservedBytes + bytes <= (isSparse ? 11 : 10) * twelfth)) {
-                add(share, bytes);
-                return new Reservation(bytes, isSparse, added -> add(share, added));
+                Entry entry = new Entry(share);
+                entry.add(bytes);
+                return new Reservation(bytes, isSparse, entry);
             }
             return null;
         }
 
-        private synchronized void add(Share share, long bytes) {
-            reservedByShare.merge(share, bytes, (held, added) -> held + added == 0 ? null : held + added);
-            reservedBytes += bytes;
-            memory.add(bytes);
+        /** The bytes of one reservation. The lock of the pool guards its fields. */
+        private final class Entry implements Reservation.Counter {
+            private final Share share;
+            private long passing;
+            private long lasting;
+
+            Entry(Share share) {
+                this.share = share;
+            }
+
+            @Override
+            public void add(long bytes) {
+                synchronized (Pool.this) {
+                    reservedByShare.merge(share, bytes, (held, added) -> held + added == 0 ? null : held + added);
+                    if (bytes < 0 && lasting > 0) {
+                        memory.freeLasting(lasting);
+                        lasting = 0;
+                    } else {
+                        passing += bytes;
+                        reservedBytes += bytes;
+                        memory.add(bytes);
+                    }
+                }
+            }
+
+            @Override
+            public Optional<Ceiling> makeLasting(long bytes) {
+                synchronized (Pool.this) {
+                    if (lasting > 0 || passing < bytes) {
+                        return Optional.empty(); // it is lasting already, or released
+                    }
+                    Optional<Ceiling> exceeded = memory.makeLasting(bytes, reservedByShare.getOrDefault(share, 0L));
+                    if (exceeded.isEmpty()) {
+                        passing -= bytes;
+                        reservedBytes -= bytes;
+                        lasting = bytes;
+                    }
+                    return exceeded;
+                }
+            }
         }
     }
 }

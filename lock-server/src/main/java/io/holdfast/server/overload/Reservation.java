@@ -1,7 +1,8 @@
 package io.holdfast.server.overload;
 
+import io.holdfast.door.NodeMemory.Ceiling;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.LongConsumer;
 
 /**
  * The memory for one request and its answer. It counts until the port and each queue that holds the request have
@@ -13,12 +14,23 @@ public final class Reservation {
 
     private final long bytes;
     private final boolean isSparse;
-    private final LongConsumer account;
+    private final Counter account;
     private final AtomicInteger holders = new AtomicInteger(1);
     private volatile boolean isAbandoned;
     private volatile Runnable onAbandoned = () -> {};
 
-    Reservation(long bytes, boolean isSparse, LongConsumer account) {
+    /** Counts the bytes of a reservation. */
+    interface Counter {
+        /** Counts all its bytes, or frees them if the number is negative. */
+        void add(long bytes);
+
+        /** See {@link Reservation#makeLasting}. */
+        default Optional<Ceiling> makeLasting(long bytes) {
+            return Optional.empty();
+        }
+    }
+
+    Reservation(long bytes, boolean isSparse, Counter account) {
         this.bytes = bytes;
         this.isSparse = isSparse;
         this.account = account;
@@ -33,16 +45,25 @@ public final class Reservation {
         return isSparse;
     }
 
+    /**
+     * Counts the request as lasting memory from now on, because it can wait for a lock.
+     *
+     * @return the ceiling that prevents it, if any
+     */
+    public Optional<Ceiling> makeLasting() {
+        return account.makeLasting(bytes);
+    }
+
     /** Keeps the memory reserved until a further {@link #release}. */
     public void retain() {
         if (holders.getAndIncrement() == 0) {
-            account.accept(bytes);
+            account.add(bytes);
         }
     }
 
     public void release() {
         if (holders.decrementAndGet() == 0) {
-            account.accept(-bytes);
+            account.add(-bytes);
         }
     }
 

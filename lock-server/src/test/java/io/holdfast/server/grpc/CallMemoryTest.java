@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.ListValue;
 import com.google.protobuf.UnknownFieldSet;
+import com.google.rpc.ErrorInfo;
 import io.grpc.Attributes;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -70,6 +71,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The memory of calls under way is limited, and is free again when they end (invariant I8). */
 @Tag("slow")
@@ -203,12 +206,12 @@ class CallMemoryTest {
     }
 
     @Test
-    void waiting_acquires_stop_new_calls_of_their_connection_but_no_renewal_and_no_other_client() {
+    void unanswered_acquires_stop_new_calls_of_their_connection_but_no_renewal_and_no_other_client() {
         var unused = door.locks().acquire(large("job"));
         await().until(() -> door.door.callBytes() == 0);
         nearlyFill();
 
-        assertThat(acquireUntilRefused(door.channel)).hasMessageContaining("fill the memory");
+        assertThat(acquireUntilRefused(door.channel, 0)).hasMessageContaining("fill the memory");
 
         assertThat(listOrError()).as("another method").startsWith("locks: ");
         RenewRequest renew =
@@ -219,13 +222,43 @@ class CallMemoryTest {
                 .isTrue();
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void at_the_ceiling_for_waiters_only_an_acquire_that_would_wait_is_refused(boolean isForwarded) {
+        try (TestDoor follower = new TestDoor("n2")) {
+            follower.cluster.add(door.member());
+            follower.cluster.isLedBy("n1");
+            ManagedChannel channel = isForwarded ? follower.channel : door.channel;
+            var locks = LockServiceGrpc.newBlockingStub(channel);
+            var unused = locks.acquire(Requests.acquire("other", "holder").build());
+            security.access().limits().memory().open(() -> {}).addLasting(MAX_BYTES / 3 * 2 - ROOM);
+
+            ErrorInfo refusal = TestDoor.infoOf((StatusRuntimeException) acquireUntilRefused(channel, 60_000));
+
+            assertThat(refusal.getReason()).isEqualTo("OVERLOADED");
+            assertThat(refusal.getMetadataMap()).containsEntry("limit", "waiting-memory");
+            assertThat(locks.acquire(large("free").toBuilder().setWaitMs(60_000).build())
+                            .hasGranted())
+                    .isTrue();
+        }
+    }
+
+    @Test
+    void an_open_stream_is_lasting_memory() {
+        var unused = HealthGrpc.newBlockingStub(door.channel)
+                .watch(HealthCheckRequest.getDefaultInstance())
+                .next();
+
+        assertThat(security.access().limits().memory().lastingRatio()).isPositive();
+    }
+
     /** {@return the error of the first acquire that does not reach the store} The earlier ones get no answer. */
-    private Throwable acquireUntilRefused(ManagedChannel channel) {
+    private Throwable acquireUntilRefused(ManagedChannel channel, long waitMillis) {
         door.store.answerAfter(new CompletableFuture<>());
         while (true) {
             int before = door.store.commandCount();
             Future<?> call = LockServiceGrpc.newFutureStub(channel)
-                    .acquire(large("other").toBuilder().setWaitMs(60_000).build());
+                    .acquire(large("other").toBuilder().setWaitMs(waitMillis).build());
             await().pollInterval(Duration.ofMillis(1))
                     .atMost(Duration.ofSeconds(60))
                     .until(() -> door.store.commandCount() > before || call.isDone());
@@ -481,7 +514,7 @@ class CallMemoryTest {
             follower.cluster.add(door.member());
             follower.cluster.isLedBy("n1");
             nearlyFill();
-            assertThat(acquireUntilRefused(follower.channel)).hasMessageContaining("fill the memory");
+            assertThat(acquireUntilRefused(follower.channel, 0)).hasMessageContaining("fill the memory");
 
             others.add(NettyChannelBuilder.forAddress("127.0.0.1", follower.door.port())
                     .usePlaintext()

@@ -8,6 +8,8 @@ import io.holdfast.door.NodeMemory.SharedBytes;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class NodeMemoryTest {
     private final NodeMemory buffers = new NodeMemory(100);
@@ -31,6 +33,77 @@ class NodeMemoryTest {
 
         assertThat(closed).containsExactly("large");
         assertThat(small.exceedsFairShare()).isFalse();
+    }
+
+    private static final int MIB = 1 << 20;
+
+    private static void fill(NodeMemory.Account watcher) {
+        while (watcher.exceededCeiling(512).isEmpty()) {
+            watcher.addLasting(512);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void watches_at_their_ceiling_do_not_look_like_load(boolean isPart) {
+        NodeMemory node = new NodeMemory(96 * MIB);
+        NodeMemory port = isPart ? node.part("etcd.max-buffer-bytes", 32 * MIB) : node;
+        NodeMemory.Account watcher = port.open(() -> closed.add("watcher"));
+
+        fill(watcher);
+
+        assertThat(watcher.exceededCeiling(512).orElseThrow().refusal())
+                .contains(isPart ? "32 MiB at this node (etcd.max-buffer-bytes)" : "64 MiB at this node (waiting-memory)");
+        assertThat(watcher.offer("answer", 4 * MIB).get()).isPresent();
+        assertThat(watcher.exceedsFairShare()).isFalse();
+        assertThat(watcher.roomForEvents()).isEqualTo(NodeMemory.LARGE_BYTES);
+        assertThat(closed).isEmpty();
+        watcher.close();
+        assertThat(node.bytes()).isZero();
+    }
+
+    @Test
+    void further_clients_get_a_few_watches_until_the_reserve_is_used_up() {
+        NodeMemory node = new NodeMemory(96 * MIB);
+        fill(node.open(() -> {}));
+
+        for (int i = 0; i < 2_000; i++) {
+            fill(node.open(() -> {}));
+        }
+
+        assertThat(node.bytes()).isEqualTo(72 * MIB);
+        assertThat(node.passingBytes()).isZero();
+    }
+
+    @Test
+    void lasting_and_passing_memory_together_keep_the_limit_of_the_node() {
+        NodeMemory node = new NodeMemory(96 * MIB);
+        fill(node.open(() -> closed.add("watcher")));
+        NodeMemory.Account slow = node.open(() -> closed.add("slow"));
+
+        slow.add(32 * MIB);
+        assertThat(closed).isEmpty();
+        slow.add(1);
+
+        assertThat(closed).containsExactly("slow");
+    }
+
+    @Test
+    void watches_that_cannot_be_refused_count_as_passing_memory_above_the_ceiling() {
+        NodeMemory node = new NodeMemory(96 * MIB);
+        NodeMemory.Account restored = node.open(() -> closed.add("restored"));
+        restored.addLasting(60 * MIB);
+
+        restored.addLasting(10 * MIB);
+        assertThat(restored.held()).isEqualTo(10 * MIB);
+        assertThat(restored.exceededCeiling(512)).isPresent();
+
+        restored.addLasting(-8 * MIB);
+        assertThat(restored.held()).isZero();
+
+        restored.addLasting(40 * MIB);
+        assertThat(closed).containsExactly("restored");
+        assertThat(node.bytes()).isZero();
     }
 
     @Test
@@ -98,8 +171,8 @@ class NodeMemoryTest {
 
     @Test
     void a_port_has_its_own_limit_and_counts_for_the_node() {
-        NodeMemory redis = buffers.part(50);
-        NodeMemory etcd = buffers.part(50);
+        NodeMemory redis = buffers.part("redis", 50);
+        NodeMemory etcd = buffers.part("etcd", 50);
         NodeMemory.Account grpc = open("grpc");
         grpc.add(45);
 

@@ -3,6 +3,8 @@ package io.holdfast.server.overload;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.door.NodeMemory;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -49,6 +51,25 @@ class RequestMemoryTest {
         assertThat(memory.reserve("quiet", "acquire", false, 1 << 20)).isNull();
         assertThat(admits("quiet", "acquire", false)).isTrue();
         assertThat(admits("quiet", "acquire", false)).as("a short pipeline").isTrue();
+    }
+
+    @Test
+    void waiters_stop_at_their_ceiling_and_leave_room_for_a_long_pipeline() {
+        List<Reservation> waiters = new ArrayList<>();
+        do {
+            waiters.add(Objects.requireNonNull(memory.reserve("busy", "acquire", false, CALL)));
+        } while (waiters.getLast().makeLasting().isEmpty());
+
+        assertThat(waiters).hasSize(LIMIT / 3 * 2 / CALL + 1);
+        assertThat(waiters.get(1).isSparse()).isFalse();
+        assertThat(memory.reserve("other", "list", false, 16 << 20)).isNotNull();
+        assertThat(Objects.requireNonNull(memory.reserve("quiet", "acquire", false, CALL))
+                        .makeLasting())
+                .isEmpty();
+
+        waiters.forEach(Reservation::release);
+        assertThat(node.passingBytes()).isEqualTo(16 << 20);
+        assertThat(node.bytes()).isEqualTo((16 << 20) + CALL);
     }
 
     @Test

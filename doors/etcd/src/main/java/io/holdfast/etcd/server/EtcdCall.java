@@ -46,6 +46,11 @@ final class EtcdCall {
 
         /** {@return whether the client has read most of the responses} */
         boolean isWritable();
+
+        /** {@return the memory of the stream that carries the call, which the connection has counted} */
+        default int streamBytes() {
+            return 0;
+        }
     }
 
     /** Serves one call. It can end the call by throwing {@link EtcdError.Thrown}. */
@@ -90,6 +95,8 @@ final class EtcdCall {
     private final List<Runnable> afterClose = new ArrayList<>(0);
 
     private long countedBytes;
+    private long lastingBytes;
+    private boolean isLasting;
     private int bufferedBytes;
     private @Nullable Future<?> timeout;
     private boolean hasRequest;
@@ -132,6 +139,7 @@ final class EtcdCall {
                 caller();
             }
             if (method.streamsResponses()) {
+                makeLasting();
                 endIfNodeCannotServe();
             }
         });
@@ -195,6 +203,7 @@ final class EtcdCall {
     /** Frees what the call holds, because it has ended or its client has gone. */
     void close() {
         if (!isClosed) {
+            countLasting(-lastingBytes);
             count(-countedBytes);
             isClosed = true;
             stopTimeout();
@@ -242,6 +251,35 @@ final class EtcdCall {
             countedBytes += bytes;
             connection.limits().add(bytes);
         }
+    }
+
+    /** Like {@link #count}, for memory that stays while the call waits. */
+    void countLasting(long bytes) {
+        if (!isClosed) {
+            lastingBytes += bytes;
+            connection.limits().buffers().addLasting(bytes);
+        }
+    }
+
+    /** Counts the call and its stream as lasting memory from now on, because it stays open. */
+    void makeLasting() {
+        long bytes = ownPassingBytes();
+        isLasting = true;
+        count(-bytes);
+        countLasting(bytes);
+    }
+
+    private long ownPassingBytes() {
+        return isLasting ? 0 : CALL_BYTES + token.length() + transport.streamBytes();
+    }
+
+    /** {@return the error for the client, if the call cannot wait with this much further memory} */
+    Optional<EtcdError> refusalToWait(long bytes) {
+        return connection
+                .limits()
+                .buffers()
+                .exceededCeiling(ownPassingBytes() + bytes)
+                .map(limit -> EtcdError.own(EtcdCode.RESOURCE_EXHAUSTED, limit.refusal()));
     }
 
     /** Runs a step later, unless the call is closed by then. */

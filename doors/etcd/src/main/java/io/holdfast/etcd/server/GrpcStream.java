@@ -260,5 +260,10 @@ final class GrpcStream extends ChannelInboundHandlerAdapter {
         public boolean isWritable() {
             return stream.isWritable();
         }
+
+        @Override
+        public int streamBytes() {
+            return ProtocolDetector.STREAM_BYTES;
+        }
     }
 }

@@ -56,11 +56,12 @@ final class KeyWatch {
         this.next = from;
         this.onEvents = onEvents;
         this.onCompacted = onCompacted;
-        call.count(bytes());
+        call.countLasting(bytes(range));
         watches.add(this);
     }
 
-    private long bytes() {
+    /** {@return the memory of a watch of this range} */
+    static long bytes(KeyRange range) {
         String end = range.end();
         return BYTES + range.start().length() + (end == null ? 0 : end.length());
     }
@@ -184,7 +185,7 @@ final class KeyWatch {
     void close() {
         if (!isClosed) {
             isClosed = true;
-            call.count(-bytes());
+            call.countLasting(-bytes(range));
             watches.remove(this);
         }
     }

@@ -21,6 +21,7 @@ import io.holdfast.etcd.v1.Turn;
 import io.holdfast.etcd.v1.UnlockRequest;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -94,7 +95,7 @@ final class LockCall {
 
     private static void start(EtcdCall call, Enqueue.Builder enqueue, Function<Turn, Message> response) {
         LockCall lock = new LockCall(call, enqueue.setCall(randomId()), response);
-        call.count(8L * enqueue.getName().size());
+        call.count(lock.bytes());
         call.whenClosed(lock::onClosed);
         EtcdCommand.Builder command = EtcdCommand.newBuilder().setEnqueue(enqueue);
         long sentNanos = call.connection().nanoTime();
@@ -102,6 +103,10 @@ final class LockCall {
                 enqueue.getLease() == 0 ? command.setRandom(randomId()) : command,
                 reply -> lock.onEnqueued(reply, sentNanos),
                 lock::onRefused);
+    }
+
+    private long bytes() {
+        return 8L * queued.getName().size();
     }
 
     private void onEnqueued(EtcdReply reply, long sentNanos) {
@@ -113,10 +118,25 @@ final class LockCall {
             onClosed();
             return;
         }
-        if (turn.getToken() == 0) {
-            call.endIfNodeCannotServe();
+        call.runIfOpen(() -> {
+            if (turn.getToken() == 0) {
+                startWaiting(turn);
+            }
+            onAnswer(reply);
+        });
+    }
+
+    /** Only now is it known that the call waits. If it is refused, it leaves the queue like a cancelled one. */
+    private void startWaiting(Turn turn) {
+        long ofWatches = 2 * KeyWatch.bytes(KeyRange.of(turn.getKey(), ByteString.EMPTY));
+        Optional<EtcdError> refusal = call.refusalToWait(bytes() + ofWatches);
+        if (refusal.isPresent()) {
+            throw refusal.get().exception();
         }
-        call.runIfOpen(() -> onAnswer(reply));
+        call.makeLasting();
+        call.count(-bytes());
+        call.countLasting(bytes());
+        call.endIfNodeCannotServe();
     }
 
     /** Only the reply to a log entry will do. A read has the lease time of the last entry, which can be much older. */

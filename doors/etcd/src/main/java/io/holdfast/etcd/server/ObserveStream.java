@@ -7,6 +7,7 @@ import io.holdfast.etcd.v1.KeyEvent;
 import io.holdfast.etcd.v1.KeyValue;
 import io.holdfast.etcd.v1.LeaderRequest;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Serves {@code Observe}: sends the oldest key of an election, each new value of it, and then the next oldest key. */
@@ -28,7 +29,12 @@ final class ObserveStream implements EtcdCall.Handler {
     @Override
     public void onRequest(Message request) {
         name = ((LeaderRequest) request).getName();
-        call.count(2L * name.size());
+        Optional<EtcdError> refusal =
+                call.refusalToWait(2L * name.size() + KeyWatch.bytes(ElectionCalls.candidates(name)));
+        if (refusal.isPresent()) {
+            throw refusal.get().exception();
+        }
+        call.countLasting(2L * name.size());
         findLeader();
     }
 

@@ -41,7 +41,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
     private static final int MAX_STREAMS = 10_000;
 
     /** A client can keep a stream open after its call has ended. */
-    private static final int STREAM_BYTES = 1024;
+    static final int STREAM_BYTES = 1024;
 
     private static final int MAX_UNFLUSHED = 256;
 

@@ -127,7 +127,10 @@ final class WatchStream implements EtcdCall.Handler {
         if (range.isEmpty()) {
             return "mvcc: watcher range is empty";
         }
-        return id != 0 && watches.containsKey(id) ? "mvcc: duplicate watch ID provided on the WatchStream" : "";
+        if (id != 0 && watches.containsKey(id)) {
+            return "mvcc: duplicate watch ID provided on the WatchStream";
+        }
+        return call.refusalToWait(KeyWatch.bytes(range)).map(EtcdError::text).orElse("");
     }
 
     private long unusedId() {

@@ -10,6 +10,7 @@ import com.google.gson.JsonObject;
 import io.holdfast.door.ClientActivity;
 import io.holdfast.door.DoorCaller;
 import io.holdfast.door.FrontDoor.Refusal;
+import io.holdfast.door.NodeMemory;
 import io.holdfast.etcd.keyspace.EtcdError;
 import io.holdfast.etcd.keyspace.EtcdTable;
 import io.holdfast.etcd.server.EtcdTestClient.Protocol;
@@ -269,6 +270,44 @@ class EtcdPortTest {
                             .strip())
                     .isEqualTo("" + i);
         }
+    }
+
+    @Test
+    void at_the_ceiling_the_next_watch_or_waiter_is_refused_and_other_requests_are_served() {
+        node.buffers = new NodeMemory(Long.MAX_VALUE).part("etcd.max-buffer-bytes", 1 << 20);
+        grant(10);
+        node.apply(node.store.acquireCommand("job", "java"));
+        putDirectly("large", "x".repeat(4_000));
+        String limit = "at most 1 MiB at this node (etcd.max-buffer-bytes)";
+
+        Responses watches = client.open("watch", watch("k".repeat(1_000), 0));
+        int accepted = 0;
+        JsonObject created = watches.next();
+        while (!created.has("canceled") && ++accepted < 1_000) {
+            created = client.open("watch", watch("k".repeat(1_000), 0)).next();
+        }
+
+        assertThat(accepted).isBetween(280, 300);
+        assertThat(created.get("cancel_reason").getAsString()).contains(limit);
+        assertThat(client.call("lock/lock", lock(10)).toString()).contains(limit);
+        until(() -> node.waiters() == 0);
+        LeaderRequest election = LeaderRequest.newBuilder().setName(bytes("job")).build();
+        assertThat(client.call("election/observe", election).toString()).contains(limit);
+
+        RangeRequest read = RangeRequest.newBuilder().setKey(bytes("large")).build();
+        assertThat(client.call("kv/range", read).keySet()).contains("kvs");
+        LockRequest free = lock(10).toBuilder().setName(bytes("free")).build();
+        assertThat(client.call("lock/lock", free).keySet()).contains("key");
+        putDirectly("k".repeat(1_000), "changed");
+        assertThat(value(event(watches.next()))).isEqualTo("changed");
+    }
+
+    @Test
+    void a_waiting_lock_call_is_lasting_memory() {
+        waitingLock();
+
+        until(() -> node.buffers.passingBytes() == 0);
+        assertThat(node.buffers.bytes()).isGreaterThan(3_000);
     }
 
     @Test

@@ -136,7 +136,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
         this.commands = commands;
         this.subscriptions = subscriptions;
         this.transaction = new ClientTransaction(this, replies, limits, maxRequestBytes);
-        this.channels = new ClientSubscriptions(this, replies, commands, subscriptions);
+        this.channels = new ClientSubscriptions(this, replies, commands, subscriptions, limits.buffers());
         this.tracking = new ClientTracking(this, commands, subscriptions.tracking, limits);
         authenticated = commands.isAuthenticated();
     }
@@ -208,7 +208,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
             replies.send(context(), version);
         } while (canRun());
         // Reported once for each round, because the count is shared with other connections.
-        long heldBytes = commandBytes + transaction.bytes() + channels.bytes() + name.length();
+        long heldBytes = commandBytes + transaction.bytes() + name.length();
         limits.add(heldBytes - reportedBytes);
         reportedBytes = heldBytes;
         // A client that sends faster than it reads is slowed down by TCP instead of filling the heap.

@@ -2,12 +2,15 @@ package io.holdfast.redis.server;
 
 import static io.holdfast.redis.server.ServerCommands.bulk;
 
+import io.holdfast.door.NodeMemory;
+import io.holdfast.door.NodeMemory.Ceiling;
 import io.holdfast.door.NodeMemory.SharedBytes;
 import io.holdfast.redis.keyspace.store.Databases;
 import io.holdfast.redis.server.ClientConnection.Delivery;
 import io.holdfast.redis.value.CommandException;
 import io.holdfast.redis.value.RedisReply;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
@@ -30,14 +33,15 @@ final class ClientSubscriptions implements Subscriptions.Subscriber {
     private final ReplyQueue replies;
     private final CommandSubmitter commands;
     private final Subscriptions subscriptions;
+    private final NodeMemory.Account memory;
 
     // Only the thread of the connection uses these.
     private final Set<String> channels = new TreeSet<>();
     private final Set<String> patterns = new TreeSet<>();
-    private long bytes;
 
     ClientSubscriptions(
-            ClientConnection connection, ReplyQueue replies, CommandSubmitter commands, Subscriptions subscriptions) {
+            ClientConnection connection, ReplyQueue replies, CommandSubmitter commands, Subscriptions subscriptions, NodeMemory.Account memory) {
+        this.memory = memory;
         this.connection = connection;
         this.replies = replies;
         this.commands = commands;
@@ -48,20 +52,22 @@ final class ClientSubscriptions implements Subscriptions.Subscriber {
         return channels.isEmpty() && patterns.isEmpty();
     }
 
-    long bytes() {
-        return bytes;
-    }
-
-    /** Refuses a subscription that exceeds the limit or lacks a permission. */
+    /** Refuses a subscription that exceeds a limit or lacks a permission. */
     void checkSubscription(List<String> words, boolean isPattern) {
         if (channels.size() + patterns.size() + words.size() > MAX_SUBSCRIPTIONS) {
             throw new CommandException("ERR too many subscriptions: at most " + MAX_SUBSCRIPTIONS + " per connection");
         }
+        long added = 0;
         for (String name : words.subList(1, words.size())) {
+            added += (isPattern ? patterns : channels).contains(name) ? 0 : bytesOf(name, isPattern);
             if (!(isPattern ? canUsePattern(name) : canUseChannel(name))) {
                 throw new CommandException(
                         "NOPERM this user has no permissions to access one of the channels used as arguments");
             }
+        }
+        Optional<Ceiling> exceeded = added == 0 ? Optional.empty() : memory.exceededCeiling(added);
+        if (exceeded.isPresent()) {
+            throw new CommandException("ERR " + exceeded.get().refusal());
         }
     }
 
@@ -96,7 +102,7 @@ final class ClientSubscriptions implements Subscriptions.Subscriber {
 
     void subscribe(String command, List<String> words, boolean isPattern) {
         for (String name : words.subList(1, words.size())) {
-            bytes += (isPattern ? patterns : channels).add(name) ? bytesOf(name, isPattern) : 0;
+            memory.addLasting((isPattern ? patterns : channels).add(name) ? bytesOf(name, isPattern) : 0);
             subscriptions.add(isPattern, name, this);
             confirm(command, bulk(name));
         }
@@ -106,7 +112,7 @@ final class ClientSubscriptions implements Subscriptions.Subscriber {
         Set<String> names = isPattern ? patterns : channels;
         List<String> left = words.size() > 1 ? words.subList(1, words.size()) : List.copyOf(names);
         for (String name : left) {
-            bytes -= names.remove(name) ? bytesOf(name, isPattern) : 0;
+            memory.addLasting(names.remove(name) ? -bytesOf(name, isPattern) : 0);
             subscriptions.remove(isPattern, name, this);
             confirm(command, bulk(name));
         }
@@ -126,11 +132,16 @@ final class ClientSubscriptions implements Subscriptions.Subscriber {
     }
 
     void leaveAll() {
-        channels.forEach(channel -> subscriptions.remove(false, channel, this));
-        patterns.forEach(pattern -> subscriptions.remove(true, pattern, this));
-        channels.clear();
-        patterns.clear();
-        bytes = 0;
+        leaveAll(channels, false);
+        leaveAll(patterns, true);
+    }
+
+    private void leaveAll(Set<String> names, boolean isPattern) {
+        for (String name : names) {
+            subscriptions.remove(isPattern, name, this);
+            memory.addLasting(-bytesOf(name, isPattern));
+        }
+        names.clear();
     }
 
     /** A client that has unsubscribed meanwhile would take the message for the reply to its next command. */

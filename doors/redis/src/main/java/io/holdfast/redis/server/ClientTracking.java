@@ -235,7 +235,12 @@ final class ClientTracking {
 
     /** Counts the memory of tracked keys for this connection. */
     void account(long bytes) {
-        limits.add(bytes);
+        limits.buffers().addLasting(bytes);
+    }
+
+    /** {@return whether there is memory to track a further key of this size} */
+    boolean hasRoomFor(long bytes) {
+        return limits.buffers().exceededCeiling(bytes).isEmpty();
     }
 
     /** Sends the invalidation of a key, if the options and the permissions of the client ask for it. */

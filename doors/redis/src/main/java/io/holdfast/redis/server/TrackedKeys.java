@@ -13,7 +13,10 @@ import java.util.concurrent.ConcurrentHashMap;
  * a read is missed, also at a node that is behind. Safe for use by many threads.
  */
 final class TrackedKeys {
-    /** The most keys of one client. Above that, the oldest one is invalidated, as in Redis when its table is full. */
+    /**
+     * The most keys of one client. Above that, or without memory for a further one, the oldest one is invalidated, as
+     * in Redis when its table is full.
+     */
     static final int MAX_KEYS = 10_000;
 
     /** All connections by their ids, to which invalidations can be redirected. */
@@ -66,12 +69,14 @@ final class TrackedKeys {
 
     synchronized void keyRead(String name, String client) {
         Reader reader = readers.get(client);
-        if (reader == null || !reader.names.add(name)) {
+        if (reader == null || reader.names.contains(name)) {
             return;
         }
+        boolean isFull = reader.names.size() >= MAX_KEYS || !reader.client.hasRoomFor(bytes(name));
+        reader.names.add(name);
         byName.computeIfAbsent(name, ignored -> new LinkedHashSet<>()).add(reader);
         reader.client.account(bytes(name));
-        if (reader.names.size() > MAX_KEYS) {
+        if (isFull) {
             String oldest = reader.names.iterator().next();
             forget(reader, oldest);
             reader.client.keyChanged(oldest, false);

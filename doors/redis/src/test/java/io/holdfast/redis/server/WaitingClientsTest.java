@@ -31,7 +31,7 @@ class WaitingClientsTest {
 
     private final class Client {
         final EmbeddedChannel channel = new EmbeddedChannel();
-        final NodeMemory buffers = new NodeMemory(Long.MAX_VALUE);
+        final NodeMemory buffers = new NodeMemory(Long.MAX_VALUE).part("redis.max-buffer-bytes", 32 << 20);
         final NodeMemory.Account account = buffers.open(() -> {});
 
         Client(CommandSubmitter commands) {
@@ -224,6 +224,30 @@ class WaitingClientsTest {
         assertThat(client.buffers.bytes() - before).isGreaterThan(2_000_000);
         client.call("CLIENT TRACKING OFF");
         assertThat(client.buffers.bytes() - before).isLessThan(10_000);
+    }
+
+    @Test
+    void at_the_ceiling_the_next_subscription_is_refused_and_earlier_ones_continue() {
+        Client client = new Client(keys);
+        client.call("SUBSCRIBE news");
+        client.account.addLasting((32 << 20) - client.buffers.bytes());
+
+        assertThat(client.call("SUBSCRIBE more")).contains("at most 32 MiB at this node (redis.max-buffer-bytes)");
+        assertThat(client.call("SUBSCRIBE news")).isEqualTo("*3 subscribe news :1");
+        writer.call("PUBLISH news hello");
+        assertThat(client.call()).isEqualTo("*3 message news hello");
+
+        client.call("RESET");
+        assertThat(client.call("SUBSCRIBE more")).isEqualTo("*3 subscribe more :1");
+    }
+
+    @Test
+    void at_the_ceiling_a_further_tracked_key_replaces_the_oldest() {
+        Client client = tracking(new Client(keys), "");
+        client.call("GET first");
+        client.account.addLasting((32 << 20) - client.buffers.bytes() + client.buffers.passingBytes());
+
+        assertThat(client.call("GET other")).contains(">2 invalidate *1 first");
     }
 
     @Test

@@ -8,6 +8,7 @@ import static io.holdfast.zookeeper.server.WatchTable.RECURSIVE;
 
 import io.holdfast.door.ConnectionLimits;
 import io.holdfast.door.DoorContext;
+import io.holdfast.door.NodeMemory.Ceiling;
 import io.holdfast.door.NodeMemory.SharedBytes;
 import io.holdfast.zookeeper.protocol.KeeperError;
 import io.holdfast.zookeeper.protocol.KeeperRequest;
@@ -49,12 +50,33 @@ final class ConnectionWatches {
         this.limits = limits;
     }
 
-    /** Sets the watch of a read that had this result. Only {@code exists} watches a missing node. */
-    void afterRead(KeeperRequest.Read read, int error) {
+    /**
+     * Sets the watch of a read that had this result. Only {@code exists} watches a missing node.
+     *
+     * @return the error for the reply
+     */
+    int afterRead(KeeperRequest.Read read, int error) {
         boolean isExists = read.opCode() == OpCode.EXISTS;
         if (read.setsWatch() && (error == KeeperError.OK || (isExists && error == KeeperError.NO_NODE))) {
+            if (!admits(read.path())) {
+                return KeeperError.SYSTEM_ERROR;
+            }
             add(read.path(), isExists || read.opCode() == OpCode.GET_DATA ? DATA : CHILDREN);
         }
+        return error;
+    }
+
+    /** {@return whether there is memory to watch a path} A reply has no text, so the log names the limit. */
+    private boolean admits(String path) {
+        Optional<Ceiling> exceeded = kindsByPath.containsKey(path)
+                ? Optional.empty()
+                : limits.buffers().exceededCeiling(bytes(path));
+        exceeded.ifPresent(limit -> limits.activity().recordUnsupported("a watch above " + limit.name()));
+        return exceeded.isEmpty();
+    }
+
+    private static long bytes(String path) {
+        return (long) WATCH_BYTES + path.length();
     }
 
     /** {@return the error for the reply} */
@@ -64,6 +86,9 @@ final class ConnectionWatches {
         }
         if (!access.canList(request.path())) {
             return KeeperError.NO_AUTH;
+        }
+        if (!admits(request.path())) {
+            return KeeperError.SYSTEM_ERROR;
         }
         add(request.path(), request.isRecursive() ? RECURSIVE : PERSISTENT);
         return KeeperError.OK;
@@ -88,7 +113,7 @@ final class ConnectionWatches {
      * Sets the watches that the client had on its last connection, and fires those whose node has changed since.
      *
      * <p>The tree of this node can be ahead of the changes that have arrived. A notification is then early, but none is
-     * lost: a watch that is set now gets all later changes.
+     * lost: a watch that is set now gets all later changes. None is refused, because clients ignore the reply.
      */
     void restore(KeeperRequest.SetWatches request, PathAccess access, DoorContext node) {
         long seen = request.seenZxid();
@@ -162,7 +187,7 @@ final class ConnectionWatches {
         int before = old == null ? 0 : old;
         if (before != kinds) {
             table.changed(this, path, before, kinds);
-            limits.add((long) (Integer.signum(kinds) - Integer.signum(before)) * (WATCH_BYTES + path.length()));
+            limits.buffers().addLasting((Integer.signum(kinds) - Integer.signum(before)) * bytes(path));
         }
     }
 

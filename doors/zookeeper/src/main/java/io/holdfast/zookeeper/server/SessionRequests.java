@@ -506,7 +506,10 @@ final class SessionRequests {
         int error = reply.error();
         String body = reply.body();
         switch (pending.request) {
-            case KeeperRequest.Read it -> watches.afterRead(it, error);
+            case KeeperRequest.Read it -> {
+                error = watches.afterRead(it, error);
+                body = error == reply.error() ? body : "";
+            }
             case KeeperRequest.AddWatch it -> {
                 error = watches.add(it, pending.sender.access);
                 body = error == KeeperError.OK ? new JuteWriter().addInt(error).toString() : "";

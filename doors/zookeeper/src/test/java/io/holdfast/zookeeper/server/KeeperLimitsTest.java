@@ -14,6 +14,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.model.Limit;
 import io.holdfast.door.DoorCaller;
+import io.holdfast.door.NodeMemory;
+import io.holdfast.zookeeper.protocol.KeeperError;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -22,6 +24,7 @@ import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.Op;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooDefs.OpCode;
+import org.apache.zookeeper.proto.AddWatchRequest;
 import org.apache.zookeeper.proto.CreateRequest;
 import org.apache.zookeeper.proto.ExistsRequest;
 import org.apache.zookeeper.proto.SetACLRequest;
@@ -111,6 +114,33 @@ class KeeperLimitsTest {
         assertThat(node.store.table.lockCount()).isOne();
         node.pass(Duration.ZERO);
         assertThat(node.store.table.lockCount()).isZero();
+    }
+
+    @Test
+    void at_the_ceiling_the_next_watch_is_refused_and_the_connection_continues() {
+        node.buffers = new NodeMemory(Long.MAX_VALUE).part("zookeeper.max-buffer-bytes", 100_000);
+        WireClient watcher = WireClient.of(node);
+        client.create("/present", PERSISTENT);
+
+        List<Integer> errors = IntStream.range(1_000, 1_400)
+                .mapToObj(i -> watcher.call(OpCode.exists, new ExistsRequest("/" + i, true))
+                        .error())
+                .toList();
+
+        assertThat(errors.indexOf(KeeperError.SYSTEM_ERROR)).isEqualTo(100_000 / 305);
+        WireClient.Reply refused = watcher.call(OpCode.exists, new ExistsRequest("/present", true));
+        assertThat(refused.error()).isEqualTo(KeeperError.SYSTEM_ERROR);
+        assertThat(refused.body().remaining()).isZero();
+        assertThat(watcher.call(OpCode.addWatch, new AddWatchRequest("/present", 0))
+                        .error())
+                .isEqualTo(KeeperError.SYSTEM_ERROR);
+        assertThat(watcher.exists("/present")).isTrue();
+        assertThat(WireClient.of(node).watch("/present")).as("another client").isTrue();
+
+        client.create("/1000", PERSISTENT);
+        client.create("/1001", PERSISTENT);
+        assertThat(watcher.takeEvents()).hasSize(2);
+        assertThat(watcher.watch("/present")).isTrue();
     }
 
     @Test
