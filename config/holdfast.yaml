@@ -84,7 +84,8 @@ raft:
 
 network:
   # The node closes a connection, at any of its ports, if the host at the other end has answered nothing for this time.
-  # An idle client on a running host stays connected.
+  # It also closes that of a client that has read none of its waiting output for so long. An idle client on a running
+  # host stays connected.
   # Default: 1m. Allowed: 10s to 1h.
   dead-peer-timeout: 1m
 

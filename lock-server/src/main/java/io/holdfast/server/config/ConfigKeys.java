@@ -83,7 +83,8 @@ public final class ConfigKeys {
     public static final ConfigKey<Duration> DEAD_PEER_TIMEOUT =
             add(duration("network.dead-peer-timeout", "1m", "10s", "1h", """
             The node closes a connection, at any of its ports, if the host at the other end has answered nothing for this
-            time. An idle client on a running host stays connected."""));
+            time. It also closes that of a client that has read none of its waiting output for so long. An idle client on
+            a running host stays connected."""));
 
     public static final ConfigKey<Duration> TICK_MAX_INTERVAL =
             add(duration("tick.max-interval", "1s", "100ms", "10s", """

@@ -3,6 +3,7 @@ package io.holdfast.server.net;
 import io.holdfast.server.overload.FairExecutor;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.EventLoop;
 import io.netty.channel.FixedRecvByteBufAllocator;
 import io.netty.channel.socket.nio.NioSocketChannel;
@@ -54,6 +55,7 @@ public final class ClientChannel extends NioSocketChannel {
     private final Function<EventLoop, Queues> queues;
     private final MemoryGuard.Sender sender;
     private final LongSupplier nanoTime;
+    private final StalledOutput stalledOutput;
 
     /** Whether the socket waits for a time slice or has one. The selector ignores it meanwhile. */
     private boolean needsSlice;
@@ -68,13 +70,14 @@ public final class ClientChannel extends NioSocketChannel {
     private boolean isInSlice;
     private long sliceEndNanos;
 
-    ClientChannel(Channel port, SocketChannel socket, Function<EventLoop, Queues> queues, ClientLimits limits)
+    ClientChannel(Channel port, SocketChannel socket, Function<EventLoop, Queues> queues, ClientLimits limits, PortCounts counts)
             throws IOException {
         super(port, socket);
         this.input = socket.socket().getInputStream();
         this.queues = queues;
         this.sender = limits.memoryGuard().watch(this, this::pause, this::resume);
         this.nanoTime = limits.nanoTime();
+        this.stalledOutput = new StalledOutput(this, limits.deadPeers().timeout(), counts.tooSlow());
         config().setRecvByteBufAllocator(new FixedRecvByteBufAllocator(READ_BYTES).maxMessagesPerRead(READS_PER_SLICE));
     }
 
@@ -93,6 +96,21 @@ public final class ClientChannel extends NioSocketChannel {
         Queues ofThread = ((ClientChannel) connection).queues.apply(connection.eventLoop());
         String client = ClientEntry.of(connection).key();
         return task -> queue.apply(ofThread).execute(client, task.getClass(), task);
+    }
+
+    @Override
+    protected void doWrite(ChannelOutboundBuffer output) throws Exception {
+        Object first = output.current();
+        long writtenOfFirst = output.currentProgress();
+        super.doWrite(output);
+        stalledOutput.onWrite(
+                output.current() != first || output.currentProgress() != writtenOfFirst, !output.isEmpty());
+    }
+
+    @Override
+    protected void doClose() throws Exception {
+        stalledOutput.onClose();
+        super.doClose();
     }
 
     @Override

@@ -102,7 +102,7 @@ public final class ClientLimits {
                 nanoTime);
     }
 
-    private ClientLimits(
+    ClientLimits(
             Optional<Integer> maxConnections,
             Optional<Integer> maxRequests,
             long memoryBytes,

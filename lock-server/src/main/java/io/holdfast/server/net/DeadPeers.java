@@ -45,6 +45,10 @@ public final class DeadPeers {
         this.timeout = timeout;
     }
 
+    Duration timeout() {
+        return timeout;
+    }
+
     /** {@return after which time of silence a peer is probed} */
     public Duration probeAfter() {
         return timeout.dividedBy(PARTS);

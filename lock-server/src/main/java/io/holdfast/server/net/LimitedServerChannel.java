@@ -112,7 +112,7 @@ public class LimitedServerChannel extends NioServerSocketChannel {
     final void serve(SocketChannel socket, Consumer<Channel> prepare) {
         Channel connection;
         try {
-            connection = new ClientChannel(this, socket, this::queuesOf, clients);
+            connection = new ClientChannel(this, socket, this::queuesOf, clients, clients.counts(port));
         } catch (IOException | RuntimeException | LinkageError e) {
             // Netty would close the whole port.
             LOG.warn("Cannot set up a new connection, so it is closed: {}", e.toString());

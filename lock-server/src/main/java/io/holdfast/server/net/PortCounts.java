@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.LongAdder;
  *
  * @param tooMany connections that were closed because the port had too many
  * @param tooLarge requests that were refused because of their size
- * @param tooSlow connections that were closed because a request did not arrive in time
+ * @param tooSlow connections that were closed because a request did not arrive in time, or output was not read
  */
 public record PortCounts(LongAdder tooMany, LongAdder tooLarge, LongAdder tooSlow) {
     /** Starts at 0. */

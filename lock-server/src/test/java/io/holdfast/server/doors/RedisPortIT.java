@@ -2,6 +2,7 @@ package io.holdfast.server.doors;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.holdfast.server.access.AccessControl;
@@ -29,7 +30,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
@@ -158,6 +162,21 @@ class RedisPortIT {
             served += other.receives(30) ? 1 : 0;
         }
         assertThat(served).isLessThan(6);
+    }
+
+    @Test
+    @Tag("extended") // StalledOutputTest has the rule
+    void a_client_that_sends_a_long_pipeline_before_it_reads_is_disconnected() throws Exception {
+        start("network: {dead-peer-timeout: 10s}\n");
+        Client client = new Client();
+        FutureTask<?> pipeline = new FutureTask<>(() -> {
+            client.send("GETSET key " + "x".repeat(2_000), 30_000);
+            return true;
+        });
+
+        Thread.ofVirtual().start(pipeline);
+
+        assertThatThrownBy(() -> pipeline.get(60, TimeUnit.SECONDS)).hasCauseInstanceOf(SocketException.class);
     }
 
     @Test
