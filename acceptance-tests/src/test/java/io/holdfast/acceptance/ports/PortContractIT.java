@@ -312,7 +312,20 @@ class PortContractIT {
                 eachPort(PortRule.REMOVED_CREDENTIALS, port -> {
                     Login login = login(three, port, SHORT_TTL);
                     reachesTheProgram(
-                            three, connect(port, login), (name, held) -> removeCredentials(login.principal()));
+                            three, connect(port, login), (name, held) -> removeCredentials(three, login.principal()));
+                }),
+                eachPort(PortRule.REMOVED_WAITER, port -> {
+                    Login login = login(single, port, SHORT_TTL);
+                    String name = freshName();
+                    Grant holder = grant(single, LockRequest.of(name));
+                    Future<Holding> waiter = waiting(single, port, connect(port, login), name, "");
+                    opened.add(() -> waiter.cancel(true));
+
+                    removeCredentials(single, login.principal());
+                    var unused = single.operator().release(holder);
+
+                    grant(single, LockRequest.of(name).withMaxWait(MAX_WAIT));
+                    assertThat(waiter.state()).isNotEqualTo(Future.State.SUCCESS);
                 }),
                 usesCertificates() ? List.of() : eachPort(PortRule.EXPIRED_CREDENTIALS, this::endsWithItsToken),
                 eachPort(PortRule.REVOKED_SESSION, port -> {
@@ -388,14 +401,14 @@ class PortContractIT {
         await("the program learns of the loss").until(held::isLost);
     }
 
-    private void removeCredentials(String principal) throws InterruptedException {
+    private void removeCredentials(ProtectedCluster cluster, String principal) throws InterruptedException {
         if (usesCertificates()) {
-            three.access().delete(principal);
+            cluster.access().delete(principal);
             return;
         }
-        for (PrincipalInfo each : three.access().principals()) {
+        for (PrincipalInfo each : cluster.access().principals()) {
             if (each.name().equals(principal)) {
-                assertThat(three.access()
+                assertThat(cluster.access()
                                 .removeToken(principal, each.tokens().getFirst().id()))
                         .isTrue();
             }

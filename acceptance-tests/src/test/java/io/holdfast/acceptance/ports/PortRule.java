@@ -13,6 +13,7 @@ enum PortRule {
     EXPIRY("A holder learns that its lease has expired"),
     REMOVED_CREDENTIALS(
             "A holder learns that it has lost its lock after its access token, or the principal of its certificate, was removed"),
+    REMOVED_WAITER("A waiting client whose credentials were removed gets no grant"),
     EXPIRED_CREDENTIALS("At the end date of its access token, a connected client loses its lock and its events"),
     CLOSED_ELSEWHERE("A holder learns that another connection has ended its session or hold"),
     REVOKE("A holder learns of `revoke`"),

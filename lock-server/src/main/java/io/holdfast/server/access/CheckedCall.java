@@ -8,8 +8,11 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.server.error.StatusMapper;
+import io.holdfast.v1.AcquireAllRequest;
+import io.holdfast.v1.AcquireRequest;
 import io.holdfast.v1.ErrorReason;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -133,9 +136,32 @@ final class CheckedCall<Q, A> extends SimpleForwardingServerCall<Q, A> implement
 
     @Override
     public synchronized void sendMessage(A response) {
+        // The node that has received the request from its client checks it.
+        if (!isClosed && !caller.isForwarded() && request != null && canHaveWaited(request)) {
+            closeIfDenied(request);
+        }
         if (!isClosed && (getMethodDescriptor().getType() == MethodType.UNARY || isStillPermitted())) {
             super.sendMessage(
                     caller.isForwarded() || caller.isAdministrator() ? response : OwnerPrivacy.hide(response, request));
+        }
+    }
+
+    private static boolean canHaveWaited(Object request) {
+        return (request instanceof AcquireRequest one && one.getWaitMs() != 0)
+                || (request instanceof AcquireAllRequest all && all.getWaitMs() != 0);
+    }
+
+    /** Ends a call whose caller has lost the permission while it waited. A grant then expires with its lease. */
+    private void closeIfDenied(Object waited) {
+        try {
+            if (access.policy() != confirmedBy || caller.equals(Caller.OPERATOR)) {
+                rule.require(identifyAgain(), waited);
+            }
+        } catch (RuntimeException e) {
+            StatusRuntimeException error = StatusMapper.of(e, getMethodDescriptor().getFullMethodName());
+            if (StatusMapper.reason(error).equals(Optional.of(ErrorReason.ACCESS_DENIED))) {
+                close(error.getStatus(), Objects.requireNonNullElseGet(error.getTrailers(), Metadata::new));
+            }
         }
     }
 
