@@ -93,16 +93,18 @@ record StoreMemory(long bytes, int limitMib, boolean isLimited, List<LimitView> 
                         + (isData ? "" : ", or lower the limit")));
     }
 
+    /** Names no principal, because everybody can read the health of a node. */
     private Stream<Trouble> nearlyFullShares() {
         return shares.stream()
                 .filter(it -> 100 * it.used().orElse(0) > NEARLY_FULL_PERCENT * it.most())
                 .map(it -> new Trouble(
                         Kind.STORE_FULL,
-                        it.fullest().map(name -> "the principal " + name).orElse("the store") + " uses "
+                        (it.fullest().isPresent() ? "a principal" : "the store") + " uses "
                                 + it.used().orElse(0) + " % of store-mib, and "
                                 + (it.fullest().isPresent() ? "its new locks and keys" : "new keys that are no locks")
                                 + " are refused at " + it.most() + " %: delete keys, or raise the limit "
-                                + it.limit().key() + " or store-mib"));
+                                + it.limit().key() + " or store-mib"
+                                + (it.fullest().isPresent() ? "; 'holdfast cluster limits' names the principal" : "")));
     }
 
     private Optional<Trouble> nearlyFull() {
