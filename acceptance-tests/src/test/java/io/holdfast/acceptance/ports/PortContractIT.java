@@ -597,6 +597,32 @@ class PortContractIT {
     }
 
     @TestFactory
+    List<DynamicTest> a_token_in_the_wrong_place_stays_secret() {
+        if (usesCertificates()) {
+            return List.of();
+        }
+        Path audit = single.nodes().leader().config().resolveSibling("audit.log.0");
+        return eachPort(PortRule.SWAPPED_LOGIN, port -> {
+            Login right = login(single, port, SHORT_TTL);
+            Login swapped =
+                    new Login(right.address(), false, right.token(), right.principal(), SHORT_TTL, Optional.empty());
+            String action = switch (port.bindKey()) {
+                case "client" -> "SessionService/OpenSession";
+                case "http" -> "LockService/Acquire";
+                default -> "\"" + port.bindKey() + " ";
+            };
+            int before = Files.readString(audit, ISO_8859_1).length();
+
+            Future<?> attempt = inBackground(() -> connect(port, swapped).tryLock(freshName()));
+            opened.add(() -> attempt.cancel(true));
+
+            String lines = await("the refusal in the audit log")
+                    .until(() -> Files.readString(audit, ISO_8859_1).substring(before), it -> it.contains(action));
+            assertThat(lines).doesNotContain(right.token());
+        });
+    }
+
+    @TestFactory
     List<DynamicTest> ids_stay_secret() throws Exception {
         record Spy(Login login, PortProgram program, Relay network, List<Grant> planted, List<String> secrets) {}
         single.access().require(false);

@@ -26,6 +26,7 @@ enum PortRule {
     REFUSED_SUBSCRIPTION("Events continue after other subscriptions of the client were refused"),
     RESTART("At a restarted node, holders and waiters continue, and a new client gets no error"),
     SECRET_IDS("No reply or event shows a principal the id of another owner or session"),
+    SWAPPED_LOGIN("An access token that is sent as the user name does not reach the audit log"),
     BOUND_IDS("A principal that knows the id of another one cannot end its session or hold");
 
     private final String text;

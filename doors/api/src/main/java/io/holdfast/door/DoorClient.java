@@ -12,6 +12,9 @@ import java.util.function.Function;
  * What a node offers for one connection of a door. Only the thread of the connection may call it, except where stated.
  */
 public interface DoorClient {
+    /** Replaces a text of a client in the audit log, if the text can be a secret. */
+    String UNKNOWN = "(unknown)";
+
     /** {@return the account for the buffers of this connection} */
     ConnectionLimits limits();
 
@@ -36,6 +39,17 @@ public interface DoorClient {
      * @return whether it is valid; if not, an earlier token stays in use, but a client certificate does not
      */
     boolean login(Optional<String> principal, String token);
+
+    /**
+     * {@return the user name of a refused login as the audit log may show it} Only the name of a principal is shown,
+     * because a client can send its access token in place of the name.
+     */
+    default String auditedUser(String user) {
+        return user.isEmpty() || user.equals("default") || isPrincipal(user) ? user : UNKNOWN;
+    }
+
+    /** {@return whether the cluster has a principal with this name} */
+    boolean isPrincipal(String name);
 
     /** Gives all permissions to later commands, after the door has checked credentials of its own. */
     void loginAsAdministrator();

@@ -285,6 +285,11 @@ public final class AccessControl {
         return policy.byName(commonName);
     }
 
+    /** {@return whether the cluster has a principal with this name} */
+    public boolean isPrincipal(String name) {
+        return policy.byName(name).isPresent();
+    }
+
     /** {@return whether no request needs credentials, and nobody has any} */
     public boolean isOpen() {
         return tokens.isEmpty() && policy.isEmpty();

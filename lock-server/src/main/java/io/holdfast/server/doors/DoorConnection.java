@@ -152,6 +152,11 @@ final class DoorConnection implements DoorClient {
     }
 
     @Override
+    public boolean isPrincipal(String name) {
+        return access.isPrincipal(name);
+    }
+
+    @Override
     public void loginAsAdministrator() {
         use(() -> Optional.of(Caller.ANYBODY));
     }

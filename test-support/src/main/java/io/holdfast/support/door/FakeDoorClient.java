@@ -63,6 +63,11 @@ public abstract class FakeDoorClient implements DoorClient {
     }
 
     @Override
+    public boolean isPrincipal(String name) {
+        return callers.values().stream().anyMatch(it -> it.name().equals(name));
+    }
+
+    @Override
     public Optional<DoorCaller> caller() {
         return isOpen() ? Optional.of(ANYBODY) : Optional.ofNullable(callers.get(token));
     }

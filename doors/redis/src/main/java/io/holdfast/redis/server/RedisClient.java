@@ -68,7 +68,7 @@ final class RedisClient implements CommandSubmitter {
             if (password.isEmpty() && node.isOpen()) {
                 return Login.NOT_NEEDED;
             }
-            node.auditRefusal(Optional.empty(), "AUTH", Map.of("user", user));
+            node.auditRefusal(Optional.empty(), "AUTH", Map.of("user", node.auditedUser(user)));
             return Login.REFUSED;
         }
         hasLoggedIn = true;

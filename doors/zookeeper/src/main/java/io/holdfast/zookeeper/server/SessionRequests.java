@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -61,6 +62,9 @@ final class SessionRequests {
      * and the next write would copy most of them into the log anyway.
      */
     private static final int READS_IN_PIPELINE = 64;
+
+    /** ZooKeeper's schemes for credentials. Another text can be a secret in the wrong place. */
+    private static final Set<String> SCHEMES = Set.of("digest", "sasl", "x509", "auth", "world");
 
     private static final int PING_XID = -2;
     private static final int MAX_AUDITED_CHARS = 256;
@@ -257,8 +261,8 @@ final class SessionRequests {
         if (!auth.scheme().equals("digest")) {
             client.limits().activity().recordUnsupported("credentials of another scheme than digest");
         }
-        client.auditRefusal(
-                Optional.empty(), "auth", Map.of("scheme", shortened(auth.scheme()), "user", shortened(user)));
+        String scheme = SCHEMES.contains(auth.scheme()) ? auth.scheme() : DoorClient.UNKNOWN;
+        client.auditRefusal(Optional.empty(), "auth", Map.of("scheme", scheme, "user", client.auditedUser(user)));
         return false;
     }
 
