@@ -180,8 +180,8 @@ public final class NodeMemory {
     }
 
     /**
-     * Returns one client's share of the passing bytes that are free below a watermark. The shares shrink as the memory fills, so
-     * room remains for a further client.
+     * Returns one client's share of the passing bytes that are free below a watermark. The shares shrink as the memory
+     * fills, so room remains for a further client.
      */
     public long fairShare(int clients, long watermarkBytes) {
         return (watermarkBytes - passingBytes) / (4L * Math.max(1, clients));

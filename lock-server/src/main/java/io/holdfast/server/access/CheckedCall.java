@@ -158,7 +158,8 @@ final class CheckedCall<Q, A> extends SimpleForwardingServerCall<Q, A> implement
                 rule.require(identifyAgain(), waited);
             }
         } catch (RuntimeException e) {
-            StatusRuntimeException error = StatusMapper.of(e, getMethodDescriptor().getFullMethodName());
+            StatusRuntimeException error =
+                    StatusMapper.of(e, getMethodDescriptor().getFullMethodName());
             if (StatusMapper.reason(error).equals(Optional.of(ErrorReason.ACCESS_DENIED))) {
                 close(error.getStatus(), Objects.requireNonNullElseGet(error.getTrailers(), Metadata::new));
             }

@@ -70,7 +70,12 @@ public final class ClientChannel extends NioSocketChannel {
     private boolean isInSlice;
     private long sliceEndNanos;
 
-    ClientChannel(Channel port, SocketChannel socket, Function<EventLoop, Queues> queues, ClientLimits limits, PortCounts counts)
+    ClientChannel(
+            Channel port,
+            SocketChannel socket,
+            Function<EventLoop, Queues> queues,
+            ClientLimits limits,
+            PortCounts counts)
             throws IOException {
         super(port, socket);
         this.input = socket.socket().getInputStream();

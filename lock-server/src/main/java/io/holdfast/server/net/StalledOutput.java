@@ -53,7 +53,8 @@ final class StalledOutput {
             return;
         }
         checksWithoutProgress++;
-        // The selector reports room only when a third of the socket's buffer is free, which a slow reader needs long for.
+        // The selector reports room only when a third of the socket's buffer is free, which a slow reader needs long
+        // for.
         connection.unsafe().forceFlush();
         if (checksWithoutProgress > CHECKS && connection.isOpen()) {
             closedConnections.increment();

@@ -53,7 +53,10 @@ class NodeMemoryTest {
         fill(watcher);
 
         assertThat(watcher.exceededCeiling(512).orElseThrow().refusal())
-                .contains(isPart ? "32 MiB at this node (etcd.max-buffer-bytes)" : "64 MiB at this node (waiting-memory)");
+                .contains(
+                        isPart
+                                ? "32 MiB at this node (etcd.max-buffer-bytes)"
+                                : "64 MiB at this node (waiting-memory)");
         assertThat(watcher.offer("answer", 4 * MIB).get()).isPresent();
         assertThat(watcher.exceedsFairShare()).isFalse();
         assertThat(watcher.roomForEvents()).isEqualTo(NodeMemory.LARGE_BYTES);

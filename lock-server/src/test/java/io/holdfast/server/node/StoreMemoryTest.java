@@ -70,7 +70,7 @@ class StoreMemoryTest {
                                 + " keys, or raise the limit store-percent-for-data or store-mib",
                         "a principal uses 46 % of store-mib, and its new locks and keys are refused at 50 %:"
                                 + " delete keys, or raise the limit store-percent-per-principal or store-mib;"
- + " 'holdfast cluster limits' names the principal");
+                                + " 'holdfast cluster limits' names the principal");
         assertThat(memory.usedPartOf(Limit.STORE_PERCENT_PER_PRINCIPAL)).isEqualTo(0.92);
     }
 

@@ -40,7 +40,11 @@ final class ClientSubscriptions implements Subscriptions.Subscriber {
     private final Set<String> patterns = new TreeSet<>();
 
     ClientSubscriptions(
-            ClientConnection connection, ReplyQueue replies, CommandSubmitter commands, Subscriptions subscriptions, NodeMemory.Account memory) {
+            ClientConnection connection,
+            ReplyQueue replies,
+            CommandSubmitter commands,
+            Subscriptions subscriptions,
+            NodeMemory.Account memory) {
         this.memory = memory;
         this.connection = connection;
         this.replies = replies;
