@@ -221,10 +221,6 @@ final class CallMemory implements ServerInterceptor {
         // What counts for the connection.
         private long ofIncompleteRequest;
         private long idleCallBytes;
-
-        /** The part of {@link #idleCallBytes} that is lasting memory: the fixed cost of an open stream. */
-        private long lastingBytes;
-
         private @Nullable Counted<?> response;
         private long ofStreamedResponses;
 
@@ -363,13 +359,13 @@ final class CallMemory implements ServerInterceptor {
         }
 
         private void setIdleCallBytes(long bytes) {
-            long lasting = type == MethodType.UNARY ? 0 : Math.min(bytes, CALL_BYTES);
-            if (isCounting) {
-                connection.buffers().add((bytes - lasting) - (idleCallBytes - lastingBytes));
-                connection.buffers().addLasting(lasting - lastingBytes);
+            long added = isCounting ? bytes - idleCallBytes : 0;
+            if (type == MethodType.UNARY) {
+                connection.buffers().add(added);
+            } else {
+                connection.buffers().addLasting(added); // a stream stays open as long as its client likes
             }
             idleCallBytes = bytes;
-            lastingBytes = lasting;
         }
 
         @Override

@@ -243,15 +243,6 @@ class CallMemoryTest {
         }
     }
 
-    @Test
-    void an_open_stream_is_lasting_memory() {
-        var unused = HealthGrpc.newBlockingStub(door.channel)
-                .watch(HealthCheckRequest.getDefaultInstance())
-                .next();
-
-        assertThat(security.access().limits().memory().lastingRatio()).isPositive();
-    }
-
     /** {@return the error of the first acquire that does not reach the store} The earlier ones get no answer. */
     private Throwable acquireUntilRefused(ManagedChannel channel, long waitMillis) {
         door.store.answerAfter(new CompletableFuture<>());
@@ -308,7 +299,7 @@ class CallMemoryTest {
     }
 
     @Test
-    void the_request_of_a_watch_counts_until_the_watch_ends() {
+    void the_request_of_a_watch_is_lasting_memory_until_the_watch_ends() {
         WatchRequest padded = WatchRequest.newBuilder()
                 .setName("job")
                 .setUnknownFields(UnknownFieldSet.newBuilder()
@@ -332,6 +323,7 @@ class CallMemoryTest {
         await().atMost(Duration.ofSeconds(60)).until(() -> !responses.isEmpty());
 
         assertThat(door.callBytes()).isGreaterThan(100_000);
+        assertThat(security.access().limits().memory().passingBytes()).isLessThan(10_000);
 
         watch.cancel("the client leaves", null);
         await().atMost(Duration.ofSeconds(60)).until(() -> door.callBytes() == 0);
