@@ -46,6 +46,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -63,6 +64,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
@@ -314,7 +316,7 @@ class PortContractIT {
                     reachesTheProgram(
                             three, connect(port, login), (name, held) -> removeCredentials(three, login.principal()));
                 }),
-                eachPort(PortRule.REMOVED_WAITER, port -> {
+                eachPort(PortRule.REMOVED_CREDENTIALS, port -> {
                     Login login = login(single, port, SHORT_TTL);
                     String name = freshName();
                     Grant holder = grant(single, LockRequest.of(name));
@@ -325,7 +327,7 @@ class PortContractIT {
                     var unused = single.operator().release(holder);
 
                     grant(single, LockRequest.of(name).withMaxWait(MAX_WAIT));
-                    assertThat(waiter.state()).isNotEqualTo(Future.State.SUCCESS);
+                    assertThat(waiter.state()).as("the waiter has got a grant").isNotEqualTo(Future.State.SUCCESS);
                 }),
                 usesCertificates() ? List.of() : eachPort(PortRule.EXPIRED_CREDENTIALS, this::endsWithItsToken),
                 eachPort(PortRule.REVOKED_SESSION, port -> {
@@ -596,30 +598,28 @@ class PortContractIT {
         });
     }
 
-    @TestFactory
-    List<DynamicTest> a_token_in_the_wrong_place_stays_secret() {
+    /** Only the protocols of the doors have user names. */
+    @Test
+    void a_token_that_is_sent_as_the_user_name_does_not_reach_the_audit_log() throws Exception {
         if (usesCertificates()) {
-            return List.of();
+            return;
         }
         Path audit = single.nodes().leader().config().resolveSibling("audit.log.0");
-        return eachPort(PortRule.SWAPPED_LOGIN, port -> {
+        for (PortAdapter port : List.of(new RedisAdapter(), new EtcdAdapter(), new ZooKeeperAdapter())) {
             Login right = login(single, port, SHORT_TTL);
             Login swapped =
                     new Login(right.address(), false, right.token(), right.principal(), SHORT_TTL, Optional.empty());
-            String action = switch (port.bindKey()) {
-                case "client" -> "SessionService/OpenSession";
-                case "http" -> "LockService/Acquire";
-                default -> "\"" + port.bindKey() + " ";
-            };
             int before = Files.readString(audit, ISO_8859_1).length();
 
             Future<?> attempt = inBackground(() -> connect(port, swapped).tryLock(freshName()));
             opened.add(() -> attempt.cancel(true));
 
             String lines = await("the refusal in the audit log")
-                    .until(() -> Files.readString(audit, ISO_8859_1).substring(before), it -> it.contains(action));
-            assertThat(lines).doesNotContain(right.token());
-        });
+                    .until(
+                            () -> Files.readString(audit, ISO_8859_1).substring(before),
+                            it -> it.toLowerCase(Locale.ROOT).contains(port.bindKey() + " auth"));
+            assertThat(lines).as(port.title()).doesNotContain(right.token());
+        }
     }
 
     @TestFactory

@@ -13,7 +13,6 @@ enum PortRule {
     EXPIRY("A holder learns that its lease has expired"),
     REMOVED_CREDENTIALS(
             "A holder learns that it has lost its lock after its access token, or the principal of its certificate, was removed"),
-    REMOVED_WAITER("A waiting client whose credentials were removed gets no grant"),
     EXPIRED_CREDENTIALS("At the end date of its access token, a connected client loses its lock and its events"),
     CLOSED_ELSEWHERE("A holder learns that another connection has ended its session or hold"),
     REVOKE("A holder learns of `revoke`"),
@@ -26,7 +25,6 @@ enum PortRule {
     REFUSED_SUBSCRIPTION("Events continue after other subscriptions of the client were refused"),
     RESTART("At a restarted node, holders and waiters continue, and a new client gets no error"),
     SECRET_IDS("No reply or event shows a principal the id of another owner or session"),
-    SWAPPED_LOGIN("An access token that is sent as the user name does not reach the audit log"),
     BOUND_IDS("A principal that knows the id of another one cannot end its session or hold");
 
     private final String text;
