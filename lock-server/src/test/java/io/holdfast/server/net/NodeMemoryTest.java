@@ -38,7 +38,7 @@ class NodeMemoryTest {
     private static final int MIB = 1 << 20;
 
     private static void fill(NodeMemory.Account watcher) {
-        while (watcher.exceededCeiling(512).isEmpty()) {
+        while (!watcher.isClosed() && watcher.exceededCeiling(512).isEmpty()) {
             watcher.addLasting(512);
         }
     }
