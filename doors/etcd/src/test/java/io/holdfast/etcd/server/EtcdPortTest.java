@@ -287,7 +287,9 @@ class EtcdPortTest {
             created = client.open("watch", watch("k".repeat(1_000), 0)).next();
         }
 
-        assertThat(accepted).as("streams with a watch, and both ends of its range").isEqualTo((1 << 20) / 4_561);
+        assertThat(accepted)
+                .as("streams with a watch, and both ends of its range")
+                .isEqualTo((1 << 20) / 4_561);
         assertThat(created.get("cancel_reason").getAsString()).contains(limit);
         assertThat(client.call("lock/lock", lock(10)).toString()).contains(limit);
         until(() -> node.waiters() == 0);
