@@ -542,7 +542,8 @@ class HttpDoorTest {
                 return closed.sum() > closedBefore;
             });
 
-            assertThat(unsent.bytes()).isZero();
+            // A request that is being executed keeps its reservation until it ends.
+            await().atMost(Duration.ofMinutes(1)).until(() -> unsent.bytes() == 0);
             assertThat(get("/v1/locks")).startsWith("HTTP/1.1 200 ");
         }
     }
