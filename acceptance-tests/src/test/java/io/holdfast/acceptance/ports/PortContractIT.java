@@ -48,6 +48,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -65,6 +66,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
@@ -344,7 +346,20 @@ class PortContractIT {
                 eachPort(PortRule.REMOVED_CREDENTIALS, port -> {
                     Login login = login(three, port, SHORT_TTL);
                     reachesTheProgram(
-                            three, connect(port, login), (name, held) -> removeCredentials(login.principal()));
+                            three, connect(port, login), (name, held) -> removeCredentials(three, login.principal()));
+                }),
+                eachPort(PortRule.REMOVED_CREDENTIALS, port -> {
+                    Login login = login(single, port, SHORT_TTL);
+                    String name = freshName();
+                    Grant holder = grant(single, LockRequest.of(name));
+                    Future<Holding> waiter = waiting(single, port, connect(port, login), name, "");
+                    opened.add(() -> waiter.cancel(true));
+
+                    removeCredentials(single, login.principal());
+                    var unused = single.operator().release(holder);
+
+                    grant(single, LockRequest.of(name).withMaxWait(MAX_WAIT));
+                    assertThat(waiter.state()).as("the waiter has got a grant").isNotEqualTo(Future.State.SUCCESS);
                 }),
                 usesCertificates() ? List.of() : eachPort(PortRule.EXPIRED_CREDENTIALS, this::endsWithItsToken),
                 eachPort(PortRule.REVOKED_SESSION, port -> {
@@ -420,14 +435,14 @@ class PortContractIT {
         await("the program learns of the loss").until(held::isLost);
     }
 
-    private void removeCredentials(String principal) throws InterruptedException {
+    private void removeCredentials(ProtectedCluster cluster, String principal) throws InterruptedException {
         if (usesCertificates()) {
-            three.access().delete(principal);
+            cluster.access().delete(principal);
             return;
         }
-        for (PrincipalInfo each : three.access().principals()) {
+        for (PrincipalInfo each : cluster.access().principals()) {
             if (each.name().equals(principal)) {
-                assertThat(three.access()
+                assertThat(cluster.access()
                                 .removeToken(principal, each.tokens().getFirst().id()))
                         .isTrue();
             }
@@ -613,6 +628,30 @@ class PortContractIT {
                         return !isCurrent(single, name, held.token());
                     });
         });
+    }
+
+    /** Only the protocols of the doors have user names. */
+    @Test
+    void a_token_that_is_sent_as_the_user_name_does_not_reach_the_audit_log() throws Exception {
+        if (usesCertificates()) {
+            return;
+        }
+        Path audit = single.nodes().leader().config().resolveSibling("audit.log.0");
+        for (PortAdapter port : List.of(new RedisAdapter(), new EtcdAdapter(), new ZooKeeperAdapter())) {
+            Login right = login(single, port, SHORT_TTL);
+            Login swapped =
+                    new Login(right.address(), false, right.token(), right.principal(), SHORT_TTL, Optional.empty());
+            int before = Files.readString(audit, ISO_8859_1).length();
+
+            Future<?> attempt = inBackground(() -> connect(port, swapped).tryLock(freshName()));
+            opened.add(() -> attempt.cancel(true));
+
+            String lines = await("the refusal in the audit log")
+                    .until(
+                            () -> Files.readString(audit, ISO_8859_1).substring(before),
+                            it -> it.toLowerCase(Locale.ROOT).contains(port.bindKey() + " auth"));
+            assertThat(lines).as(port.title()).doesNotContain(right.token());
+        }
     }
 
     @TestFactory

@@ -83,7 +83,8 @@ public final class ConfigKeys {
     public static final ConfigKey<Duration> DEAD_PEER_TIMEOUT =
             add(duration("network.dead-peer-timeout", "1m", "10s", "1h", """
             The node closes a connection, at any of its ports, if the host at the other end has answered nothing for this
-            time. An idle client on a running host stays connected."""));
+            time. It also closes that of a client that has read none of its waiting output for so long. An idle client on
+            a running host stays connected."""));
 
     public static final ConfigKey<Duration> TICK_MAX_INTERVAL =
             add(duration("tick.max-interval", "1s", "100ms", "10s", """
@@ -312,9 +313,10 @@ public final class ConfigKeys {
                 "32MiB",
                 "32MiB",
                 "4GiB",
-                "Maximum memory for the requests, replies and watches of all " + door.protocol()
-                        + " clients; above it, the connection that holds most is closed. If you raise it, raise the"
-                        + " heap by as much.");
+                "Maximum memory for the requests and replies of all " + door.protocol()
+                        + " clients; above it, the connection that holds most is closed. Their waiting requests and"
+                        + " watches can use as much again; more are refused. If you raise it, raise the heap by as"
+                        + " much.");
     }
 
     /** {@return the key for a setting of a door} */

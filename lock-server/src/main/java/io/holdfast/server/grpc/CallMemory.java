@@ -359,7 +359,12 @@ final class CallMemory implements ServerInterceptor {
         }
 
         private void setIdleCallBytes(long bytes) {
-            connection.buffers().add(isCounting ? bytes - idleCallBytes : 0);
+            long added = isCounting ? bytes - idleCallBytes : 0;
+            if (type == MethodType.UNARY) {
+                connection.buffers().add(added);
+            } else {
+                connection.buffers().addLasting(added); // a stream stays open as long as its client likes
+            }
             idleCallBytes = bytes;
         }
 

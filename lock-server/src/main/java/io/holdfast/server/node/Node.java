@@ -4,6 +4,7 @@ import io.grpc.BindableService;
 import io.holdfast.core.LockTable;
 import io.holdfast.core.model.Limit;
 import io.holdfast.door.FrontDoor;
+import io.holdfast.door.NodeMemory;
 import io.holdfast.door.UnlessStopped;
 import io.holdfast.server.access.AuditLog;
 import io.holdfast.server.access.DoorSecurity;
@@ -362,6 +363,11 @@ public final class Node implements AutoCloseable {
                 "Memory of the requests and responses under way",
                 limits.requestMemory(),
                 RequestMemory::usedBytes);
+        metrics.gauge(
+                "holdfast.waiting.memory.ratio",
+                "The used part of the limit waiting-memory, for waiting requests and watches",
+                limits.memory(),
+                NodeMemory::lastingRatio);
         metrics.counter(
                 "holdfast.renewals",
                 "Renewals that this node has executed as the leader",

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -51,6 +52,9 @@ final class SessionRequests {
 
     /** What a command contains besides the request and the permissions. */
     private static final int COMMAND_BYTES = 64;
+
+    /** ZooKeeper's schemes for credentials. Another text can be a secret in the wrong place. */
+    private static final Set<String> SCHEMES = Set.of("digest", "sasl", "x509", "auth", "world");
 
     private static final int PING_XID = -2;
     private static final int MAX_AUDITED_CHARS = 256;
@@ -244,8 +248,8 @@ final class SessionRequests {
         if (!auth.scheme().equals("digest")) {
             client.limits().activity().recordUnsupported("credentials of another scheme than digest");
         }
-        client.auditRefusal(
-                Optional.empty(), "auth", Map.of("scheme", shortened(auth.scheme()), "user", shortened(user)));
+        String scheme = SCHEMES.contains(auth.scheme()) ? auth.scheme() : DoorClient.UNKNOWN;
+        client.auditRefusal(Optional.empty(), "auth", Map.of("scheme", scheme, "user", client.auditedUser(user)));
         return false;
     }
 
@@ -485,7 +489,10 @@ final class SessionRequests {
         int error = reply.error();
         String body = reply.body();
         switch (pending.request) {
-            case KeeperRequest.Read it -> watches.afterRead(it, error);
+            case KeeperRequest.Read it -> {
+                error = watches.afterRead(it, error);
+                body = error == reply.error() ? body : "";
+            }
             case KeeperRequest.AddWatch it -> {
                 error = watches.add(it, pending.sender.access);
                 body = error == KeeperError.OK ? new JuteWriter().addInt(error).toString() : "";
