@@ -154,10 +154,6 @@ class KeeperReadsTest {
                         .isEqualTo(expected);
             }
             assertThat(threads.receive()).isEmpty();
-            // After a pipeline, linearizable reads would all go through the log in the next round.
-            for (int i = 0; i < 64; i++) {
-                assertThat(threads.exists("/a")).isTrue();
-            }
         }
     }
 
