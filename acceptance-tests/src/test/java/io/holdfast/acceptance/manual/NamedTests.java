@@ -31,7 +31,7 @@ final class NamedTests {
     }
 
     private static boolean exists(MatchResult named, String source) {
-        return source.contains("class " + named.group(1))
+        return (source.contains("class " + named.group(1)) || source.contains("record " + named.group(1)))
                 && (named.group(2) == null || source.contains(" " + named.group(2) + "("));
     }
 
@@ -41,7 +41,8 @@ final class NamedTests {
                 Stream<Path> integrations = Files.list(ROOT.resolve("integrations"));
                 Stream<Path> doors = Files.list(ROOT.resolve("doors"))) {
             Stream.concat(modules, Stream.concat(integrations, doors))
-                    .map(module -> module.resolve("src/test/java"))
+                    // Some classes of the product end in Properties too.
+                    .flatMap(module -> Stream.of(module.resolve("src/test/java"), module.resolve("src/main/java")))
                     .filter(Files::isDirectory)
                     // Some modules have tests of the same name.
                     .forEach(folder ->

@@ -109,7 +109,13 @@ class KeeperReadsTest {
         local.apply(local.log.remove());
 
         assertThat(shared.receive().orElseThrow().error()).isZero();
-        assertThat(shared.receive().orElseThrow().error()).isZero();
+        if (!hasLocalReads) {
+            assertThat(shared.receive()).as("before the leader has confirmed").isEmpty();
+            local.apply(local.log.remove());
+        }
+        assertThat(shared.receive().orElseThrow().error())
+                .as("the read, which must not see the deletion")
+                .isZero();
         local.isStopped = false;
         assertThat(shared.receive().orElseThrow().error()).isZero();
         assertThat(shared.receive()).isEmpty();
