@@ -119,7 +119,7 @@ func (a *acquisition) ask(ctx context.Context) (result *answer, wasOpen bool, er
 		}
 	}
 	a.body.OpenMillis = open.Milliseconds()
-	// After the open time, another node must be reached within the TTL.
+	// After the long poll, another node must be reached within the TTL.
 	answerTime := a.nodes.allowForDistance(min(max(a.ttl/5, minAttempt), attemptTime(a.nodes.config.Timeout)))
 	result, err = a.nodes.send(ctx, call{path: a.path("acquire"), body: a.body, timeout: timeout,
 		attempt: open + answerTime, open: max(0, min(open, a.left()-timeout))})

@@ -255,12 +255,12 @@ export class Acquire {
     }
     // The first answer comes before the end of the wait, because only that one names the holder.
     const firstWithinMs = this.#isQueued ? Infinity : this.#leftMs / 2;
-    const blockMs = isOpen ? timing.openTime(request.ttlMs, firstWithinMs) : timing.NOT_OPEN_MS;
+    const blockMs = isOpen ? timing.longPollTime(request.ttlMs, firstWithinMs) : timing.ANSWER_AT_ONCE_MS;
     const limitMs = timing.answerTime(request.ttlMs, nodes.settings.timeoutMs);
     const answerMs = timing.allowForDistance(limitMs, nodes.roundTripMs);
     const body = { ...this.#body, tag: request.tag, blockMs };
-    const openMs = timing.uncountedTime(blockMs, this.#leftMs, timeoutMs);
-    return nodes.call(`${request.path}/acquire`, body, { timeoutMs, attemptMs: blockMs + answerMs, openMs, signal });
+    const longPollMs = timing.timeoutExtension(blockMs, this.#leftMs, timeoutMs);
+    return nodes.call(`${request.path}/acquire`, body, { timeoutMs, attemptMs: blockMs + answerMs, longPollMs, signal });
   }
 
   #onError(error: unknown): Promise<void> {

@@ -79,7 +79,7 @@ export interface Limits {
   /** How long it waits for one node. */
   attemptMs?: number;
   /** Up to this much of the first attempt does not count, because a healthy node keeps the request open. */
-  openMs?: number;
+  longPollMs?: number;
   signal?: AbortSignal;
 }
 
@@ -251,7 +251,7 @@ export class Nodes implements Transport {
         if (!(error instanceof Retry || error instanceof HoldfastError)) throw error;
         mayHaveHappened ||= body !== null && error.mayHaveHappened;
         if (error instanceof HoldfastError) throw Object.assign(error, { mayHaveHappened });
-        if (problems.size === 0) end += Math.min(limits.openMs ?? 0, performance.now() - start);
+        if (problems.size === 0) end += Math.min(limits.longPollMs ?? 0, performance.now() - start);
         problems.set(this.urls[node]!.origin, error.message);
       }
       route.node = (node + 1) % this.urls.length;

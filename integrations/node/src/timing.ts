@@ -7,12 +7,12 @@ export const MAX_ATTEMPT_MS = 3000; // for one node, so that a frozen one leaves
 export const FIRST_RETRY_PAUSE_MS = 10; // doubles after each node that fails
 export const MAX_RETRY_PAUSE_MS = 200;
 export const PAUSE_AFTER_ERROR_MS = 50;
-export const NOT_OPEN_MS = 1; // asks a node to answer at once; with 0, it would choose the time itself
+export const ANSWER_AT_ONCE_MS = 1; // asks a node to answer at once; with 0, it would choose the time itself
 export const ENDLESS_WAIT_MS = 1e12; // a longer wait is sent as one without a limit
 export const MIN_ATTEMPT_MS = 500; // so that a busy node can answer, however short the TTL is
 
 const ROUND_TRIPS_PER_ATTEMPT = 7; // a new connection with TLS needs up to three, a request through a follower three more
-const MAX_OPEN_MS = 5000;
+const MAX_LONG_POLL_MS = 5000;
 const MAX_POLL_PAUSE_MS = 1000;
 const AFTER_END_OF_WAIT_MS = 50;
 const MIN_RELEASE_MS = 1000;
@@ -37,17 +37,17 @@ export function allowForDistance(limitMs: number, roundTripMs = 0): number {
   return Math.max(limitMs, Math.min(ROUND_TRIPS_PER_ATTEMPT * roundTripMs, 2 * limitMs, MAX_ATTEMPT_MS));
 }
 
-/** How long a node can keep an acquire open. The next one renews the place in the queue in time. */
-export function openTime(ttlMs: number, firstAnswerWithinMs: number): number {
-  return Math.max(Math.floor(Math.min(ttlMs / 3, MAX_OPEN_MS, firstAnswerWithinMs)), NOT_OPEN_MS);
+/** How long a node can wait for the grant before it answers an acquire. The next one renews the place in the queue in time. */
+export function longPollTime(ttlMs: number, firstAnswerWithinMs: number): number {
+  return Math.max(Math.floor(Math.min(ttlMs / 3, MAX_LONG_POLL_MS, firstAnswerWithinMs)), ANSWER_AT_ONCE_MS);
 }
 
-/** How much of the open time is added to the timeout. It does not lengthen a call beyond its wait. */
-export function uncountedTime(openMs: number, waitLeftMs: number, timeoutMs: number): number {
-  return Math.max(0, Math.min(openMs, waitLeftMs - timeoutMs));
+/** How much of the long poll is added to the timeout. It does not lengthen a call beyond its wait. */
+export function timeoutExtension(longPollMs: number, waitLeftMs: number, timeoutMs: number): number {
+  return Math.max(0, Math.min(longPollMs, waitLeftMs - timeoutMs));
 }
 
-/** How long an acquire waits for a node after the open time. Another node must be reached within the TTL. */
+/** How long an acquire waits for a node after the long poll. Another node must be reached within the TTL. */
 export function answerTime(ttlMs: number, timeoutMs: number): number {
   return Math.min(Math.max(ttlMs / 5, MIN_ATTEMPT_MS), attemptTime(timeoutMs));
 }

@@ -298,12 +298,12 @@ class Acquire:
             request.tag = {"id": new_id(), "issuedAt": lease_time}
         # The first answer comes before the end of the wait, because only that one names the holder.
         first_within = math.inf if self._is_queued else self._left() / 2
-        open_for = timing.open_time(request.ttl, first_within) if is_open else timing.NOT_OPEN
+        open_for = timing.long_poll_time(request.ttl, first_within) if is_open else timing.ANSWER_AT_ONCE
         answer_within = timing.allow_for_distance(timing.answer_time(request.ttl, process.timeout), nodes.round_trip)
         body = {**self._body, "tag": request.tag, "blockMs": round(open_for * 1000)}
-        uncounted = timing.uncounted_time(open_for, self._left(), timeout)
+        extension = timing.timeout_extension(open_for, self._left(), timeout)
         path = f"{request.path}/acquire"
-        return nodes.call(route, path, body, timeout, open_for + answer_within, self._is_over, uncounted)
+        return nodes.call(route, path, body, timeout, open_for + answer_within, self._is_over, extension)
 
     def _on_error(self, error: HoldfastError) -> None:
         if isinstance(error, Unavailable) and self._is_over():

@@ -14,11 +14,11 @@ MIN_ATTEMPT = 0.5  # so that a busy node can answer, however short the TTL is
 FIRST_RETRY_PAUSE = 0.01  # doubles after each node that fails
 MAX_RETRY_PAUSE = 0.2
 PAUSE_AFTER_ERROR = 0.05
-NOT_OPEN = 0.001  # asks a node to answer at once; with 0, it would choose the time itself
+ANSWER_AT_ONCE = 0.001  # asks a node to answer at once; with 0, it would choose the time itself
 ENDLESS_WAIT = 1e9  # a longer wait is sent as one without a limit
 
 _ROUND_TRIPS_PER_ATTEMPT = 7  # a new connection with TLS needs up to three, and a request through a follower three more
-_MAX_OPEN = 5
+_MAX_LONG_POLL = 5
 _MAX_POLL_PAUSE = 1
 _AFTER_END_OF_WAIT = 0.05
 _MIN_RELEASE = 1
@@ -53,18 +53,18 @@ def allow_for_distance(limit: float, round_trip: float | None) -> float:
     return max(limit, min(_ROUND_TRIPS_PER_ATTEMPT * (round_trip or 0), 2 * limit, MAX_ATTEMPT))
 
 
-def open_time(ttl: float, first_answer_within: float) -> float:
+def long_poll_time(ttl: float, first_answer_within: float) -> float:
     """Returns how long a node can keep an acquire open. The next one renews the place in the queue in time."""
-    return max(min(ttl / 3, _MAX_OPEN, first_answer_within), NOT_OPEN)
+    return max(min(ttl / 3, _MAX_LONG_POLL, first_answer_within), ANSWER_AT_ONCE)
 
 
-def uncounted_time(open_for: float, wait_left: float, timeout: float) -> float:
-    """Returns how much of the open time is added to the timeout. It does not lengthen a call beyond its wait."""
+def timeout_extension(open_for: float, wait_left: float, timeout: float) -> float:
+    """Returns how much of the long poll is added to the timeout. It does not lengthen a call beyond its wait."""
     return max(0, min(open_for, wait_left - timeout))
 
 
 def answer_time(ttl: float, timeout: float) -> float:
-    """Returns how long an acquire waits for a node after the open time. Another node must be reached within the TTL."""
+    """Returns how long an acquire waits for a node after the long poll. Another node must be reached within the TTL."""
     return min(max(ttl / 5, MIN_ATTEMPT), attempt_time(timeout))
 
 

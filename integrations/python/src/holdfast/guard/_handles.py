@@ -448,7 +448,8 @@ def add_write(fence: Fence, write: FencedWrite) -> None:
     hold = fence.hold
     if hold:
         with hold.lease.lock:
-            # The last write of each transaction suffices, and the last one of all connections that cannot tell.
+            # One write is enough for a warning, so the new write replaces the earlier ones of its transaction. It also
+            # replaces those without a transaction, whose driver does not say which transaction is open.
             others = [it for it in hold.writes if it.transaction not in (None, write.transaction) and it.is_open()]
             hold.writes = [*others, write]
         if write.transaction:

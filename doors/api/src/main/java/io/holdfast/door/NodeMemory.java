@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("NonAtomicVolatileUpdate") // the lock guards each change; volatile serves quick reads
 public final class NodeMemory {
     /** Output of this size is small. {@link Account#offer} does not count it, because its request has reserved it. */
-    public static final int SMALL_BYTES = 2 << 10;
+    public static final int SMALL_OUTPUT_BYTES = 2 << 10;
 
     /** If half of a limit is used, a connection that holds more than this fraction of it gets no large output. */
     private static final int OUTPUT_SHARE_DIVISOR = 64;
@@ -330,7 +330,7 @@ public final class NodeMemory {
          */
         public <T> Counted<T> offer(T content, long contentBytes) {
             Counted<T> counted = new Counted<>(this, content, contentBytes, null);
-            return contentBytes <= SMALL_BYTES ? counted : count(counted, true);
+            return contentBytes <= SMALL_OUTPUT_BYTES ? counted : count(counted, true);
         }
 
         private <T> Counted<T> count(Counted<T> counted, boolean canRefuse) {
@@ -372,7 +372,7 @@ public final class NodeMemory {
                 if (limit.passingBytes > max / 2 && held() > max / OUTPUT_SHARE_DIVISOR) {
                     return 0;
                 }
-                room = limit.passingBytes > max / 4 ? SMALL_BYTES : room;
+                room = limit.passingBytes > max / 4 ? SMALL_OUTPUT_BYTES : room;
             }
             return room;
         }

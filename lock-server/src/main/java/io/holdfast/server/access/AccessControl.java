@@ -342,13 +342,13 @@ public final class AccessControl {
     public CallOptions confirm(RequestProperties request) {
         // Read first: if the permissions change during the check, the leader sees the older revision.
         long revision = policy.revision();
-        Admission admission = request.admission();
-        if (admission == null && !knowsPermissions()) {
+        Authorization authorization = request.authorization();
+        if (authorization == null && !knowsPermissions()) {
             throw notKnown();
         }
-        Caller caller = admission == null
+        Caller caller = authorization == null
                 ? withoutCredentials().orElseThrow(AccessControl::noCredentials)
-                : admission.confirm();
+                : authorization.confirm();
         return CallOptions.DEFAULT.withOption(FORWARDING, new Forwarding(caller, revision));
     }
 

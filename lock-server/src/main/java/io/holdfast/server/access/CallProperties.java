@@ -24,7 +24,7 @@ public final class CallProperties {
 
     // A call that waits for the permissions continues on another thread.
     private volatile Caller caller = Caller.ANYBODY;
-    private volatile @Nullable Admission admission;
+    private volatile @Nullable Authorization authorization;
     private volatile Supplier<Classification> classification = () -> Classification.NODE;
     private volatile String origin = "";
 
@@ -54,7 +54,7 @@ public final class CallProperties {
         CallProperties call = Objects.requireNonNullElse(OF_CALL.get(context), UNCHECKED);
         return new RequestProperties(
                 call.caller,
-                call.admission,
+                call.authorization,
                 call.classification.get(),
                 call.origin,
                 call.isForwarded,
@@ -66,9 +66,9 @@ public final class CallProperties {
         return caller;
     }
 
-    void setCaller(Caller sender, @Nullable Admission permission) {
+    void setCaller(Caller sender, @Nullable Authorization permission) {
         caller = sender;
-        admission = permission;
+        authorization = permission;
     }
 
     /** Sets the source of the classification, which is complete only when the request has arrived. */

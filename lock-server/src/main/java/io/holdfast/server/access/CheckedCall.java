@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>This object guards its fields and the responses, because {@link #recheck} can end a call at any time.
  */
-final class CheckedCall<Q, A> extends SimpleForwardingServerCall<Q, A> implements Admission {
+final class CheckedCall<Q, A> extends SimpleForwardingServerCall<Q, A> implements Authorization {
     private final AccessControl access;
     private final Metadata headers;
     private final MethodPermissions.Rule rule;

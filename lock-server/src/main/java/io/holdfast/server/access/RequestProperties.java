@@ -9,11 +9,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * What a port knows about a request besides its content. It travels with the request on the way to the leader.
  *
- * <p>The admission refers to the request and its headers. An operation that can continue after its client has left must
- * therefore keep only the other parts (invariant I8).
+ * <p>The authorization refers to the request and its headers. An operation that can continue after its client has left
+ * must therefore keep only the other parts (invariant I8).
  *
  * @param caller the sender
- * @param admission confirms the permission before each attempt; null if the request has no credentials
+ * @param authorization confirms the permission before each attempt; null if the request has no credentials
  * @param classification its client, its queue and its memory
  * @param origin the encoded origin of the client if the request can create a lease; otherwise empty
  * @param isForwarded whether another node has received it from its client
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record RequestProperties(
         Caller caller,
-        @Nullable Admission admission,
+        @Nullable Authorization authorization,
         Classification classification,
         String origin,
         boolean isForwarded,
@@ -30,24 +30,24 @@ public record RequestProperties(
     public static final RequestProperties OF_NODE = of(Caller.NODE, () -> Caller.NODE);
 
     /** {@return the properties of a request without a deadline that this node has admitted} */
-    public static RequestProperties of(Caller caller, Admission admission) {
-        return new RequestProperties(caller, admission, Classification.NODE, "", false, null);
+    public static RequestProperties of(Caller caller, Authorization authorization) {
+        return new RequestProperties(caller, authorization, Classification.NODE, "", false, null);
     }
 
     /** {@return a copy with another classification} */
     public RequestProperties with(Classification other) {
-        return new RequestProperties(caller, admission, other, origin, isForwarded, deadline);
+        return new RequestProperties(caller, authorization, other, origin, isForwarded, deadline);
     }
 
     /** {@return a copy with another origin} */
     public RequestProperties withOrigin(String other) {
-        return new RequestProperties(caller, admission, classification, other, isForwarded, deadline);
+        return new RequestProperties(caller, authorization, classification, other, isForwarded, deadline);
     }
 
     /** {@return a copy whose deadline is this far from now} */
     public RequestProperties withTimeout(Duration timeout) {
         Deadline end = Deadline.after(timeout.toNanos(), TimeUnit.NANOSECONDS);
-        return new RequestProperties(caller, admission, classification, origin, isForwarded, end);
+        return new RequestProperties(caller, authorization, classification, origin, isForwarded, end);
     }
 
     /** {@return how long the client still waits, or the given time if that is shorter} */

@@ -64,7 +64,7 @@ final class DoorConnection implements DoorClient {
 
     private boolean isInLogOrder;
 
-    /** Other threads read it when they confirm an admission. */
+    /** Other threads read it when they confirm an authorization. */
     private volatile boolean wasTokenRefused;
 
     /** Finds the current permissions of the credentials that the client has sent. */

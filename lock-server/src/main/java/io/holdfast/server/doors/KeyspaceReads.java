@@ -266,7 +266,8 @@ final class KeyspaceReads {
          */
         private boolean execute(Read read, Bytes command, LockTable table) {
             try {
-                var unused = Objects.requireNonNull(read.properties.admission()).confirm();
+                var unused =
+                        Objects.requireNonNull(read.properties.authorization()).confirm();
             } catch (ApiException e) {
                 return false;
             }

@@ -52,7 +52,7 @@ final class OrderedCommands {
     static final int MAX_CALLS = 16;
 
     /** Calls of this size share a stream to the leader, which keeps their order. */
-    private static final int MAX_PIPELINED_BYTES = RequestMemory.SMALL_BYTES / 2;
+    private static final int MAX_PIPELINED_BYTES = RequestMemory.SMALL_REQUEST_BYTES / 2;
 
     /** What a forwarded command needs besides its bytes. */
     private static final int COMMAND_OVERHEAD = 80;
@@ -376,8 +376,8 @@ final class OrderedCommands {
             if (!batch.isEmpty()
                     && (destination == Destination.HERE
                             || bytes > MAX_BATCH_BYTES
-                            || next.properties.admission()
-                                    != batch.getLast().properties.admission()
+                            || next.properties.authorization()
+                                    != batch.getLast().properties.authorization()
                             || next.isRenewal() != batch.getLast().isRenewal()
                             || next.number != batch.getLast().number + 1)) {
                 return;

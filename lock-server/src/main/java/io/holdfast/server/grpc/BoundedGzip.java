@@ -14,7 +14,7 @@ final class BoundedGzip implements Decompressor {
     private static final int MAX_FACTOR = 64;
 
     /** Each request can have this size. */
-    private static final int SMALL_BYTES = 1 << 10;
+    private static final int ALWAYS_ALLOWED_BYTES = 1 << 10;
 
     @Override
     public String getMessageEncoding() {
@@ -24,7 +24,7 @@ final class BoundedGzip implements Decompressor {
     @Override
     public InputStream decompress(InputStream compressed) throws IOException {
         int size = compressed.available(); // gRPC has the whole request
-        long maxBytes = Math.max(SMALL_BYTES, (long) MAX_FACTOR * size);
+        long maxBytes = Math.max(ALWAYS_ALLOWED_BYTES, (long) MAX_FACTOR * size);
         return new GZIPInputStream(compressed) {
             private long total;
 

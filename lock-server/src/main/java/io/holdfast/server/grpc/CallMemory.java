@@ -63,7 +63,7 @@ final class CallMemory implements ServerInterceptor {
     private static final int FEW_ITEMS_BYTES = 256;
 
     /** This much of the headers, and of a request that is only kept, belongs to the fixed cost of a call or watcher. */
-    private static final int SMALL_BYTES = 1 << 10;
+    private static final int PREPAID_BYTES = 1 << 10;
 
     /** gRPC keeps each part of a request as a slice of the buffer that it has arrived in, however small the part is. */
     private static final int MIN_PART_BYTES = 16 << 10;
@@ -94,9 +94,9 @@ final class CallMemory implements ServerInterceptor {
                     bytes += ITEM_BYTES + part.length;
                 }
                 return new IncompleteRequest(
-                        bytes <= SMALL_BYTES
+                        bytes <= PREPAID_BYTES
                                 ? null
-                                : GrpcConnections.accountOfPresentRead().hold(method, bytes - SMALL_BYTES));
+                                : GrpcConnections.accountOfPresentRead().hold(method, bytes - PREPAID_BYTES));
             }
         };
     }
@@ -247,7 +247,7 @@ final class CallMemory implements ServerInterceptor {
             }
             setForwardedClient(headers.get(CallClassification.CLIENT_HEADER));
             if (!type.clientSendsOneMessage()) {
-                call.setOnReadyThreshold(SMALL_BYTES); // responses count only while the stream is not ready
+                call.setOnReadyThreshold(PREPAID_BYTES); // responses count only while the stream is not ready
             }
         }
 
@@ -272,7 +272,7 @@ final class CallMemory implements ServerInterceptor {
 
         synchronized void receiving(long bytes) {
             arrivedBytes += bytes;
-            if (arrivedBytes > RequestMemory.SMALL_BYTES
+            if (arrivedBytes > RequestMemory.SMALL_REQUEST_BYTES
                     && type.clientSendsOneMessage()
                     && !classification.isRenewal()
                     && connection.buffers().exceedsFairShare()) {
@@ -343,14 +343,14 @@ final class CallMemory implements ServerInterceptor {
             if (follower == null) {
                 connection.expectedAnswerBytes().compute(methodName(), (method, before) -> {
                     long next = Work.nextEstimate(before == null ? 0 : before, bytes);
-                    return next > NodeMemory.SMALL_BYTES ? next : null;
+                    return next > NodeMemory.SMALL_OUTPUT_BYTES ? next : null;
                 });
             }
         }
 
         /** The check of permissions keeps the last request until the call has ended. */
         private long ofLastRequest() {
-            return REQUEST_FACTOR * Math.max(0, lastRequestBytes - SMALL_BYTES);
+            return REQUEST_FACTOR * Math.max(0, lastRequestBytes - PREPAID_BYTES);
         }
 
         private void setIncompleteBytes(long bytes) {

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RequestMemory {
     /** A request that needs at most this much is small. */
-    public static final int SMALL_BYTES = 8 << 10;
+    public static final int SMALL_REQUEST_BYTES = 8 << 10;
 
     private final Pool renewals;
     private final Pool others;
@@ -55,13 +55,14 @@ public final class RequestMemory {
 
         synchronized @Nullable Reservation reserve(Share share, long bytes) {
             long held = reservedByShare.getOrDefault(share, 0L);
-            boolean isSparse = held == 0 && bytes <= SMALL_BYTES;
+            boolean isSparse = held == 0 && bytes <= SMALL_REQUEST_BYTES;
             long twelfth = memory.maxPassingBytes() / 12;
             // A few small requests are admitted even if unread output fills the memory. The largest connection is
             // closed.
             if (memory.passingBytes() + bytes <= 8 * twelfth
                     || held + bytes <= memory.fairShare(reservedByShare.size(), 10 * twelfth)
-                    || (held + bytes <= SMALL_BYTES && reservedBytes + bytes <= (isSparse ? 11 : 10) * twelfth)) {
+                    || (held + bytes <= SMALL_REQUEST_BYTES
+                            && reservedBytes + bytes <= (isSparse ? 11 : 10) * twelfth)) {
                 Entry entry = new Entry(share);
                 entry.add(bytes);
                 return new Reservation(bytes, isSparse, entry);

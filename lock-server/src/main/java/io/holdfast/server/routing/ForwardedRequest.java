@@ -22,7 +22,7 @@ public record ForwardedRequest<Q, A>(
     /** {@return whether the request is small, and its client has no others of its kind under way} */
     boolean isSparse() {
         return isOnStream
-                ? ((MessageLite) message).getSerializedSize() <= RequestMemory.SMALL_BYTES
+                ? ((MessageLite) message).getSerializedSize() <= RequestMemory.SMALL_REQUEST_BYTES
                 : properties.classification().memory().isSparse();
     }
 

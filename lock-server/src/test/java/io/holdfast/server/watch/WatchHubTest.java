@@ -1,7 +1,7 @@
 package io.holdfast.server.watch;
 
 import static io.holdfast.door.NodeMemory.LARGE_BYTES;
-import static io.holdfast.door.NodeMemory.SMALL_BYTES;
+import static io.holdfast.door.NodeMemory.SMALL_OUTPUT_BYTES;
 import static io.holdfast.server.watch.HubBench.ended;
 import static io.holdfast.server.watch.HubBench.opened;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -231,11 +231,11 @@ class WatchHubTest {
         Event[] many = new Event[200];
         java.util.Arrays.fill(many, ended("a".repeat(500)));
         large.apply(1, many);
-        assertThat(stuck.getFirst().messages.getLast().length).isGreaterThan(SMALL_BYTES + 64);
+        assertThat(stuck.getFirst().messages.getLast().length).isGreaterThan(SMALL_OUTPUT_BYTES + 64);
         assertThat(stuck.getLast().events()).isEmpty();
-        assertThat(port.bytes()).isBetween(2L << 20, (2L << 20) + SMALL_BYTES + 64);
+        assertThat(port.bytes()).isBetween(2L << 20, (2L << 20) + SMALL_OUTPUT_BYTES + 64);
         assertThat(quick.events()).hasSize(200);
-        assertThat(quick.messages).allSatisfy(it -> assertThat(it.length).isLessThan(SMALL_BYTES + 64));
+        assertThat(quick.messages).allSatisfy(it -> assertThat(it.length).isLessThan(SMALL_OUTPUT_BYTES + 64));
 
         stuck.forEach(FakeOutput::read);
         watches.getFirst().ready();
@@ -243,7 +243,7 @@ class WatchHubTest {
         assertThat(stuck.getLast().events()).hasSize(200);
         large.apply(2, many);
         assertThat(quick.events()).hasSize(400);
-        assertThat(quick.messages).anySatisfy(it -> assertThat(it.length).isGreaterThan(SMALL_BYTES + 64));
+        assertThat(quick.messages).anySatisfy(it -> assertThat(it.length).isGreaterThan(SMALL_OUTPUT_BYTES + 64));
     }
 
     @Test

@@ -132,7 +132,8 @@ final class QueuedCalls {
         boolean isRenewable = lockKeys.tokenRule().isRenewable() && stored.getRole() == Role.QUEUE_KEY;
         if (!turn.getAhead().isEmpty()) {
             if (isRenewable && stored.getToken() != 0) {
-                // The table has granted the lock, but the client waits for a key whose client can see later revisions.
+                // The table has granted the lock, but the call still waits for an older key. The owner of that key can
+                // see revisions above this token, so the call gets a new token when its turn comes.
                 state.setKey(key, stored.toBuilder().clearToken().build());
             }
             return turn;

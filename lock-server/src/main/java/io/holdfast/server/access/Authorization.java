@@ -5,7 +5,7 @@ package io.holdfast.server.access;
  * confirmed before each attempt.
  */
 @FunctionalInterface
-public interface Admission {
+public interface Authorization {
     /**
      * Checks the credentials and the permission again.
      *
