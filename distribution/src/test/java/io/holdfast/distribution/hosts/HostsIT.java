@@ -42,7 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(1_800)
 @TestMethodOrder(MethodOrderer.MethodName.class)
 class HostsIT {
-    private static final String LAST_RELEASE = "dac917ba";
+    private static final String LAST_RELEASE = "3b8c5cdb";
 
     /** Keeps the system and the released package for later runs. */
     private static final Path CACHE = Path.of("target/hosts").toAbsolutePath();
@@ -391,7 +391,7 @@ class HostsIT {
         bed.type("mkdir old; mv holdfast_*.deb old/");
         bed.admin().receive(builtPackage(), "holdfast_next_amd64.deb");
 
-        bed.type("echo 'upgrade: { max-feature-level: 9 }' >>n1.yaml; sh configure.sh n1.yaml");
+        bed.type("echo 'upgrade: { max-feature-level: 10 }' >>n1.yaml; sh configure.sh n1.yaml");
         follow(bed, Procedure.UPGRADE);
         assertHealthy(3);
         assertThat(bed.type("holdfast doctor")).contains("n1 runs version").doesNotContain("n2 runs version");

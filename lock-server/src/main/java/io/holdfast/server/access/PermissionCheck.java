@@ -90,8 +90,7 @@ final class PermissionCheck implements ServerInterceptor {
         boolean isStream = call.getMethodDescriptor().getType() != MethodType.UNARY;
         boolean isAudited = MethodPermissions.of(call.getMethodDescriptor()).isAudited();
         // Without an authorization, the router takes a request for one without credentials. A token or a client
-        // certificate
-        // can belong to a principal that this node does not know yet.
+        // certificate can belong to a principal that this node does not know yet.
         boolean isAnonymous = caller.equals(Caller.ANYBODY)
                 && !AccessControl.hasToken(headers)
                 && call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION) == null;
