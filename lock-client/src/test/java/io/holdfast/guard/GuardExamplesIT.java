@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the examples of docs/developers/guards.md and other-guards.md. */
+/** Runs the examples of docs/developers/guards.md and guard-reference.md. */
 class GuardExamplesIT {
     @RegisterExtension
     static final TestPostgres POSTGRES = new TestPostgres();
@@ -164,10 +164,8 @@ class GuardExamplesIT {
 
     @Test
     void memory() {
-        // docs:begin memory
         FencedResource<Integer> stock = new FencedResource<>("stock/7", 1);
         stock.write(lock, it -> it - 1).orElseThrow();
-        // docs:end
         assertThatExceptionOfType(TestHold.Lost.class).isThrownBy(() -> stock.write(lost, it -> it - 1));
         assertThat(stock.write(late.token(), it -> it - 1).isAccepted()).isFalse();
     }

@@ -23,7 +23,7 @@ class CombinationTest {
                         tested.stream().map(it -> it.server().title).distinct().collect(Collectors.joining(", ")),
                         tested.getFirst().keepsLock() ? "yes" : "no")));
 
-        assertThat(Files.readString(GuardServers.MANUAL.resolveSibling("guard-libraries.md")))
+        assertThat(Files.readString(GuardServers.MANUAL.resolveSibling("guard-reference.md")))
                 .contains(table + "\n");
     }
 }
