@@ -10,7 +10,7 @@ import io.holdfast.guard.FencedResource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** The example of docs/developers/java-examples.md. */
+/** The example of docs/developers/java-client.md. */
 @ExtendWith(InMemoryHoldfastExtension.class)
 class InMemoryHoldfastExtensionTest {
     @Test

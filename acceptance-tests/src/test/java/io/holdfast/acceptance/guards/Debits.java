@@ -55,7 +55,6 @@ final class Debits {
     }
 
     static void withEntities(EntityManager entities, HeldLock lock) {
-        // docs:begin jpa
         FencedUpdate row = FencedUpdate.of("accounts").where("id = ?");
 
         entities.unwrap(Session.class)
@@ -64,7 +63,6 @@ final class Debits {
         if (account.balance >= 30) {
             account.balance -= 30;
         }
-        // docs:end
     }
 
     /** A bean of an application with the starter. */

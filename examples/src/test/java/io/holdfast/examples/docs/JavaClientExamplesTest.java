@@ -45,10 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Runs the programs and the parts of programs that docs/developers/java-client.md and docs/developers/java-examples.md
- * show.
- */
+/** Runs the programs and the parts of programs that docs/developers/java-client.md shows or links to. */
 @ExtendWith(InMemoryHoldfastExtension.class)
 class JavaClientExamplesTest {
     private static final Logger log = LoggerFactory.getLogger(JavaClientExamplesTest.class);
