@@ -137,7 +137,7 @@ class RedisFailoverIT {
                         quick(it.useClusterServers()).setScanInterval(1_000).addNodeAddress(urls)));
     }
 
-    /** The settings that {@code docs/developers/redis-failover.md} recommends. */
+    /** The settings that {@code docs/developers/redis-limits.md} recommends. */
     private static <C extends BaseMasterSlaveServersConfig<C>> C quick(C servers) {
         return servers.setTimeout(1_500)
                 .setRetryDelay(new ConstantDelay(Duration.ofMillis(250)))

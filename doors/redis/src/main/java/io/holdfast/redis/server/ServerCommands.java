@@ -119,6 +119,10 @@ final class ServerCommands {
                         : List.of(bulk("slave"), bulk("?"), zero, bulk("connect"), new RedisReply.Int(-1)));
     }
 
+    /**
+     * Reports no replicas, because Dapr refuses a server that has some, and no cluster, so that ordinary clients see a
+     * single server.
+     */
     private static String info(boolean isServing) {
         return """
                 # Server
