@@ -46,6 +46,15 @@ class RecipesTest {
     }
 
     @Test
+    void the_cron_line_of_the_readme_is_part_of_a_recipe_that_is_run() throws IOException {
+        List<String> shown = SearchedText.read(ROOT.resolve("README.md"))
+                .section("A cron job")
+                .shellBlocks();
+
+        assertThat(Recipes.SCRIPTS.blocks(ROOT).getFirst()).contains(shown);
+    }
+
+    @Test
     void the_acceptance_test_uses_all_sections() throws IOException {
         String source =
                 Files.readString(Path.of("src/test/java/io/holdfast/acceptance/production/ProductionSetupIT.java"));

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the Java example of docs/developers/zookeeper.md, and the five clients of the README, on a real node. */
+/** Runs the Java example of docs/developers/zookeeper.md, and the example with five protocols, on a real node. */
 @Timeout(300)
 class ZooKeeperExampleIT {
     private static final FiveClients.Addresses ADDRESSES =
