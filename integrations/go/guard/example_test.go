@@ -10,7 +10,7 @@ import (
 	"holdfast/holdfasttest"
 )
 
-func ExampleTable_Update() {
+func Example() {
 	ctx, locks := context.Background(), holdfasttest.NewCluster().NewClient()
 	defer locks.Close()
 	database, failure := sql.Open("postgres", "postgresql://shop@db/shop") // the program imports a driver

@@ -253,7 +253,8 @@ class GuardScenariosIT extends GuardScenarios {
         createAccountOfRecipes(40);
 
         for (String expected : List.of("debited", "declined")) {
-            assertThat(servers.runWithServers(GuardDriver.GO_PROGRAMS + "/debit")).isEqualTo(expected);
+            assertThat(servers.runWithServers(GuardDriver.GO_PROGRAMS + "/debit"))
+                    .isEqualTo(expected);
         }
 
         assertThat(servers.number(Server.POSTGRESQL, "SELECT balance FROM accounts WHERE id = 1"))

@@ -48,8 +48,8 @@ import org.junit.jupiter.api.function.ThrowingConsumer;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The clients for Java, for Python with threads and with asyncio, for Node.js and for Go run the same scenarios on three
- * real nodes. A test whose name begins with {@code all_clients} is a safety rule that each of the five must keep.
+ * The clients for Java, for Python with threads and with asyncio, for Node.js and for Go run the same scenarios on
+ * three real nodes. A test whose name begins with {@code all_clients} is a safety rule that each of the five must keep.
  *
  * <p>A {@link Driver} has these commands, whose first argument is a lock name: {@code lock}, {@code try},
  * {@code release}, {@code elect}, {@code leader}, {@code check}, {@code held}, {@code await-loss}; {@code queue} starts
@@ -242,7 +242,10 @@ class ClientScenariosIT {
         all(all, "lock readers wait=0.2", "NotAcquired false: readers was not granted in time(; it is locked by .*)?");
         assertThat(all(all, "try gpus capacity=7 permits=2", TOKEN + "|none")).containsOnlyOnce("none");
         all(all, "lock gpus", "HoldfastError false: gpus is in use as a semaphore with capacity 7");
-        all(all, "lock x ttl=0.01", "InvalidArgument false: (ttl|ttlMs|TTL) is .*; it must be a (number of .*|duration) from .*");
+        all(
+                all,
+                "lock x ttl=0.01",
+                "InvalidArgument false: (ttl|ttlMs|TTL) is .*; it must be a (number of .*|duration) from .*");
         all(all, "lock " + "x".repeat(513), "InvalidArgument false: .*name.*512.*");
         for (Driver driver : all) {
             String name = "a&b=c+d/%20#?é" + driver.kind;

@@ -70,11 +70,16 @@ class GoClientIT {
                 .map(NodeProcess::httpAddress)
                 .collect(Collectors.joining(","));
         return Map.of(
-                "HOLDFAST_ENDPOINTS", nodes.endpoints(),
-                "HOLDFAST_HTTP_ENDPOINTS", followersFirst,
-                "HOLDFAST_TLS_CA", nodes.authority().orElseThrow().toString(),
-                "HOLDFAST_ACCESS_TOKEN", token,
-                "TIMEOUT", "60");
+                "HOLDFAST_ENDPOINTS",
+                nodes.endpoints(),
+                "HOLDFAST_HTTP_ENDPOINTS",
+                followersFirst,
+                "HOLDFAST_TLS_CA",
+                nodes.authority().orElseThrow().toString(),
+                "HOLDFAST_ACCESS_TOKEN",
+                token,
+                "TIMEOUT",
+                "60");
     }
 
     private Driver driver(Kind kind, Map<String, String> settings) {
@@ -85,7 +90,9 @@ class GoClientIT {
     @Test
     void the_usual_forms_work_with_real_nodes_and_with_the_double() throws Exception {
         Map<String, String> atFollower = new HashMap<>(settings());
-        atFollower.put("HOLDFAST_HTTP_ENDPOINTS", cluster.nodes().followers().getFirst().httpAddress());
+        atFollower.put(
+                "HOLDFAST_HTTP_ENDPOINTS",
+                cluster.nodes().followers().getFirst().httpAddress());
         String variables = atFollower.entrySet().stream()
                 .map(it -> it.getKey() + "='" + it.getValue() + "' ")
                 .collect(Collectors.joining());

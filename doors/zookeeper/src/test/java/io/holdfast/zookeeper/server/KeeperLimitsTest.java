@@ -147,9 +147,11 @@ class KeeperLimitsTest {
     void a_connection_stops_reading_while_many_requests_wait_and_frees_its_memory() {
         node.isStopped = true;
         int count = SessionRequests.MAX_PENDING + 10;
-        IntStream.range(1, SessionRequests.MAX_PENDING).forEach(i -> client.send(OpCode.exists, new ExistsRequest("/" + i, true)));
+        IntStream.range(1, SessionRequests.MAX_PENDING)
+                .forEach(i -> client.send(OpCode.exists, new ExistsRequest("/" + i, true)));
         // The first write takes the reads before it into the log.
-        IntStream.rangeClosed(SessionRequests.MAX_PENDING, count).forEach(i -> client.send(OpCode.create, WireClient.creation("/" + i, PERSISTENT)));
+        IntStream.rangeClosed(SessionRequests.MAX_PENDING, count)
+                .forEach(i -> client.send(OpCode.create, WireClient.creation("/" + i, PERSISTENT)));
         assertThat(node.log).hasSize(SessionRequests.MAX_PENDING);
 
         node.isStopped = false;
