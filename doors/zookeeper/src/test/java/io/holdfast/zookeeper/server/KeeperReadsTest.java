@@ -109,7 +109,13 @@ class KeeperReadsTest {
         local.apply(local.log.remove());
 
         assertThat(shared.receive().orElseThrow().error()).isZero();
-        assertThat(shared.receive().orElseThrow().error()).isZero();
+        if (!hasLocalReads) {
+            assertThat(shared.receive()).as("before the leader has confirmed").isEmpty();
+            local.apply(local.log.remove());
+        }
+        assertThat(shared.receive().orElseThrow().error())
+                .as("the read, which must not see the deletion")
+                .isZero();
         local.isStopped = false;
         assertThat(shared.receive().orElseThrow().error()).isZero();
         assertThat(shared.receive()).isEmpty();
@@ -154,10 +160,6 @@ class KeeperReadsTest {
                         .isEqualTo(expected);
             }
             assertThat(threads.receive()).isEmpty();
-            // After a pipeline, linearizable reads would all go through the log in the next round.
-            for (int i = 0; i < 64; i++) {
-                assertThat(threads.exists("/a")).isTrue();
-            }
         }
     }
 
