@@ -135,7 +135,7 @@ class ManualTest {
         String kinds = Files.readString(
                 NamedTests.ROOT.resolve("lock-server/src/main/java/io/holdfast/server/health/Trouble.java"));
 
-        assertThat(missing("docs/operators/node-problems.md", PROBLEM, kinds)).isEmpty();
+        assertThat(missing("docs/operators/errors.md", PROBLEM, kinds)).isEmpty();
     }
 
     private static String sourcesOf(String module) {

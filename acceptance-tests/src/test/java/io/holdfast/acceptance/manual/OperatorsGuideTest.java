@@ -22,7 +22,7 @@ class OperatorsGuideTest {
 
     @Test
     void every_warning_and_error_of_a_node_is_listed_in_the_manual() throws IOException {
-        String guide = Files.readString(NamedTests.ROOT.resolve("docs/operators/log-lines.md"));
+        String guide = Files.readString(NamedTests.ROOT.resolve("docs/operators/errors.md"));
         Set<String> missing = new TreeSet<>();
         NODE.forEach(module -> NamedTests.sources(
                         NamedTests.ROOT.resolve(module).resolve("src/main/java"))

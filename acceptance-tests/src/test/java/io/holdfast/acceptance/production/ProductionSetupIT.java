@@ -843,7 +843,7 @@ class ProductionSetupIT {
                         + setup.address(RAFT + 4) + "' }\n"
                         + "tls: { certificate: tls/n4.pem, key: tls/n4.key, ca: tls/ca.pem, client-ca: tls/ca.pem,"
                         + " raft: required }\n");
-        String add = command("members.md", "Add a member", "holdfast cluster add")
+        String add = command("addresses.md", "Add a member", "holdfast cluster add")
                 .replace("lock-4:7401", setup.address(CLIENT + 4))
                 .replace("lock-4:7411", setup.address(RAFT + 4));
 

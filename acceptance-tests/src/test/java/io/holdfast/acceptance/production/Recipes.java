@@ -22,7 +22,7 @@ enum Recipes {
     REDIS_SCRIPT("docs/developers/redis.md", "Fencing tokens"),
     ETCD_CLIENT("docs/developers/etcd.md", "Start", "Permissions"),
     FIRST_START("docs/operators/installation.md", "First start"),
-    LIMITS("docs/operators/limits.md", "Limits of the cluster"),
+    LIMITS("docs/operators/memory.md", "Limits of the cluster"),
     STUCK_LOCK("docs/operators/troubleshooting.md", "A stuck lock"),
     PRINCIPALS("docs/operators/security.md", "Permissions"),
     TOKEN_FILE("docs/operators/security.md", "Access tokens in a file"),

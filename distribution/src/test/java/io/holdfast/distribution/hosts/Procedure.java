@@ -18,11 +18,11 @@ enum Procedure {
     FIRST_START("installation.md", "First start"),
     PERMISSIONS("security.md", "Permissions"),
     RESTART("maintenance.md", "Restart a node"),
-    ADD_MEMBER("members.md", "Add a member"),
-    REMOVE_MEMBER("members.md", "Remove a member"),
+    ADD_MEMBER("addresses.md", "Add a member"),
+    REMOVE_MEMBER("addresses.md", "Remove a member"),
     UPGRADE("maintenance.md", "Upgrade"),
     GO_BACK("maintenance.md", "Go back to the old version"),
-    UNINSTALL("installation.md", "Uninstall"),
+    UNINSTALL("service.md", "Uninstall"),
     BACKUP("maintenance.md", "Backup"),
     BACKUP_BY_CRON("maintenance.md", "Backup by cron"),
     BACKUP_FROM_STOPPED_NODE("restore.md", "Backup from a stopped node"),
@@ -40,9 +40,11 @@ enum Procedure {
 
     private static final Pattern BLOCK = Pattern.compile("(?ms)^( *)```(\\w*)\n(.*?)^ *```$");
 
-    /** The starts of blocks that get the packages, are not for the Debian package, or contain a message. */
+    /**
+     * The starts of blocks that get the packages, are not for the Debian package, repeat variables, or are a message.
+     */
     private static final List<String> OTHER_BLOCKS =
-            List.of("VERSION=", "git clone", "mkdir -p /opt/holdfast", "Damaged data:");
+            List.of("VERSION=", "git clone", "mkdir -p /opt/holdfast", "# in your working folder", "Damaged data:");
 
     private final String page;
     private final String heading;

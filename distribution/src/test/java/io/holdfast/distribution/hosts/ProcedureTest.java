@@ -18,7 +18,7 @@ class ProcedureTest {
                 .toList();
 
         for (String page : List.of(
-                "installation.md", "maintenance.md", "members.md", "restore.md", "recovery.md", "addresses.md")) {
+                "installation.md", "maintenance.md", "service.md", "restore.md", "recovery.md", "addresses.md")) {
             assertThat(Procedure.blocksIn(Procedure.read(page))).as(page).isSubsetOf(known);
         }
     }

@@ -37,7 +37,7 @@ class OverloadCountersTest {
     /** Another test checks that this page has each warning of a node. */
     @Test
     void the_node_still_has_the_log_line_of_its_memory_guard() throws IOException {
-        assertThat(Files.readString(Path.of("../docs/operators/log-lines.md")))
+        assertThat(Files.readString(Path.of("../docs/operators/errors.md")))
                 .contains(OverloadCounters.MEMORY_GUARD_LINE);
     }
 }
