@@ -22,6 +22,7 @@ type acquisition struct {
 	body     *wire.Request // all its copies have the same tag
 	isQueued bool          // the cluster has a waiter or a hold for the tag
 	holder   string
+	place    place // nil if the call does not wait
 }
 
 // acquire returns the answer with the grant. After an error, the request is neither in a queue nor granted, unless
@@ -29,7 +30,9 @@ type acquisition struct {
 func (r *request) acquire(ctx context.Context) (*answer, *Error) {
 	a := &acquisition{request: r, nodes: r.client.nodes, end: time.Now().Add(r.maxWait), body: r.acquireBody()}
 	if r.maxWait > 0 {
-		defer a.nodes.limit.awaitPlace(ctx, r.title, r.maxWait)()
+		var leave func()
+		a.place, leave = a.nodes.limit.awaitPlace(ctx, r.title, r.maxWait)
+		defer leave()
 	}
 	for {
 		grant, err := a.step(ctx)
@@ -65,6 +68,10 @@ func (a *acquisition) isOverdue() bool { return time.Since(a.end) > a.nodes.conf
 
 // step returns neither a grant nor an error if the call continues.
 func (a *acquisition) step(ctx context.Context) (*answer, *Error) {
+	becomesFirst := a.place
+	if becomesFirst.isFirst() {
+		becomesFirst = nil
+	}
 	result, wasOpen, err := a.ask(ctx)
 	if err != nil {
 		return nil, a.onError(ctx, err)
@@ -76,7 +83,11 @@ func (a *acquisition) step(ctx context.Context) (*answer, *Error) {
 	case result.Waiting != nil:
 		a.holder = result.Waiting.Holder.OwnerLabel
 		if !wasOpen {
-			sleep(ctx, min(maxPollPause, a.ttl/3, a.left()+pauseAfterError)) // the last poll follows the end of the wait
+			select {
+			case <-time.After(min(maxPollPause, a.ttl/3, a.left()+pauseAfterError)): // the last poll follows the wait
+			case <-becomesFirst:
+			case <-ctx.Done():
+			}
 		}
 		return nil, nil
 	case result.NotGranted != nil:
@@ -95,7 +106,7 @@ func (a *acquisition) ask(ctx context.Context) (result *answer, wasOpen bool, er
 	timeout := a.nodes.config.Timeout
 	var done func()
 	if a.left() > 0 {
-		done = a.nodes.limit.tryOpenWait()
+		done = a.nodes.limit.tryOpenWait(a.place.isFirst())
 	}
 	open := time.Millisecond // with 0, the node would choose the time
 	if wasOpen = done != nil; wasOpen {

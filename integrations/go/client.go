@@ -6,8 +6,6 @@ import (
 	"log/slog"
 	"net/http"
 	"sync"
-
-	"holdfast/internal/hook"
 )
 
 // Client takes locks in one cluster. Use one client for the whole program.
@@ -19,6 +17,7 @@ type Client struct {
 	endLife      context.CancelCauseFunc
 	closing      sync.Once
 	earlyRelease sync.Once
+	afterGrant   func(*Held) // only in the double
 }
 
 // New checks the configuration and returns a client. It contacts no node yet.
@@ -37,22 +36,9 @@ func newClient(config Config, transport transportMaker) *Client {
 	return c
 }
 
-func init() {
-	hook.NewClient = func(transport http.RoundTripper) (any, func()) {
-		config := Config{Endpoints: []string{"memory:"}, Timeout: defaultTimeout}
-		c := newClient(config, func(int) http.RoundTripper { return transport })
-		return c, c.holds.renewAll
-	}
-	hook.NoteTransaction = func(held any, transaction hook.Transaction) {
-		if h, ok := held.(*Held); ok {
-			h.noteTransaction(transaction)
-		}
-	}
-}
-
-// Close ends all waits, reports all locks as lost, releases them, and stops the goroutines of the client. It does not
-// wait for work under WithLock or Lead: such a lock stays taken until the work returns, but at most for its TTL. The
-// result is always nil.
+// Close ends all waits, reports all locks as lost, releases those of Lock and LockAll, and stops the goroutines of the
+// client. If no node answers, that takes about Config.Timeout. It does not wait for work under WithLock or Lead: such a
+// lock stays taken until the work returns, but at most for its TTL. The result is always nil.
 func (c *Client) Close() error {
 	c.closing.Do(func() {
 		all := c.holds.close()

@@ -24,7 +24,8 @@ type Config struct {
 	Endpoints []string
 
 	// AccessToken authenticates the client. AccessTokenFile names a file with the token instead, which is read for
-	// each request. If both are empty, the client reads HOLDFAST_ACCESS_TOKEN_FILE, else HOLDFAST_ACCESS_TOKEN.
+	// each request; while it is missing or empty, the previous token is used. If both are empty, the client reads
+	// HOLDFAST_ACCESS_TOKEN_FILE, else HOLDFAST_ACCESS_TOKEN.
 	AccessToken, AccessTokenFile string
 
 	// TLS defaults to the files in HOLDFAST_TLS_CA, HOLDFAST_TLS_CERTIFICATE and HOLDFAST_TLS_KEY.

@@ -126,6 +126,9 @@ func TestAClientWithCertificateAndChangingTokenLeavesNoGoroutine(t *testing.T) {
 
 	expect(t, failure(locks.Lock(t.Context(), "a", TTL(time.Hour))), nil, "")
 	equal(t, authorization.Load(), "Bearer old")
+	expect(t, os.WriteFile(tokens, nil, 0o600), nil, "")
+	expect(t, failure(locks.Lock(t.Context(), "b", TTL(time.Hour))), nil, "")
+	equal(t, authorization.Load(), "Bearer old")
 	expect(t, os.WriteFile(tokens, []byte("new"), 0o600), nil, "")
 	locks.holds.renewAll()
 	equal(t, authorization.Load(), "Bearer new")

@@ -21,7 +21,8 @@ type Leader struct {
 }
 
 // Lead campaigns in an election, and runs work while this program is the leader. An election is an exclusive lock
-// whose holder publishes a value. Work must return when its context ends.
+// whose holder publishes a value. Work must return when its context ends. A revocation first only closes
+// [Held.Revoking]; the context ends with the grace period. Shared, Semaphore, NoWait and MaxWait are refused.
 //
 // If the leadership is lost or revoked, Lead waits until work has returned, logs its result, and campaigns again. It
 // also keeps campaigning while the cluster is unavailable. If work returns for any other reason, Lead resigns and
@@ -61,13 +62,13 @@ func (h *Held) isRevoked() bool {
 	return h.notice != nil
 }
 
-// Leader returns the present leader of an election.
+// Leader returns the current leader of an election.
 func (c *Client) Leader(ctx context.Context, name string) (Leader, error) {
 	leader, _, err := c.leader(ctx, name)
 	return leader, asError(err)
 }
 
-// Observe yields the present leader, and then each change. It can skip a leader that has already ended. While the
+// Observe yields the current leader, and then each change. It can skip a leader that has already ended. While the
 // cluster is unavailable, it logs warnings and keeps trying. An error, such as the end of ctx, is its last element.
 func (c *Client) Observe(ctx context.Context, name string) iter.Seq2[Leader, error] {
 	return func(yield func(Leader, error) bool) {

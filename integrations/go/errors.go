@@ -23,6 +23,8 @@ type Error struct {
 	Reason          string // the name of the error in the manual, such as "LIMIT_REACHED"
 	Message         string // for people
 	MayHaveHappened bool   // the request may have had an effect; a lock that was granted unnoticed expires after its TTL
+
+	isOfCredentials bool // the node has refused the credentials, and not one permission
 }
 
 func (e *Error) Error() string { return "holdfast: " + e.Message }

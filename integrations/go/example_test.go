@@ -87,7 +87,9 @@ func ExampleClient_Lead() {
 		for {
 			select {
 			case job := <-jobs:
-				start(job, held.Token())
+				if ctx.Err() == nil { // select can choose this case after a loss
+					start(job, held.Token())
+				}
 			case <-held.Revoking(): // an operator wants another leader
 				return nil
 			case <-ctx.Done():

@@ -92,8 +92,8 @@ func (h *Held) Revocation() (reason, by string) {
 	return h.notice.Reason, h.notice.By
 }
 
-// Progress reports that the work continues. Only a lock with the option [ProgressWithin] needs it.
-func (h *Held) Progress() {
+// ReportProgress says that the work continues. Only a lock with the option [ProgressWithin] needs it.
+func (h *Held) ReportProgress() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.progressedAt = time.Now()

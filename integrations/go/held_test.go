@@ -113,6 +113,22 @@ func TestARefusedRenewalCostsNoOtherLock(t *testing.T) {
 	})
 }
 
+func TestAShortRefusalOfTheCredentialsCostsNoLock(t *testing.T) {
+	inBed(t, func(b *bed) {
+		var all []*Held
+		for i := range maxRenewals {
+			all = append(all, b.lock(fmt.Sprint(i)))
+		}
+		b.inject(reply(401, `{"reason": "ACCESS_DENIED"}`))
+		time.Sleep(defaultTTL / 2)
+		b.inject(delayReply(50 * time.Millisecond))
+		time.Sleep(defaultTTL)
+		for _, held := range all {
+			expect(b, held.Err(), nil, "")
+		}
+	})
+}
+
 func TestTheSuccessOfAnotherServiceIsNoRenewal(t *testing.T) {
 	inBed(t, func(b *bed) {
 		held := b.lock("a")
@@ -170,7 +186,7 @@ func TestWorkWithoutProgressLosesItsLock(t *testing.T) {
 		held := b.lock("a", ProgressWithin(2*time.Second))
 		for range 60 {
 			time.Sleep(time.Second)
-			held.Progress()
+			held.ReportProgress()
 		}
 		expect(b, held.Err(), nil, "")
 		time.Sleep(12 * time.Second)

@@ -2,6 +2,7 @@ package holdfast
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -10,15 +11,16 @@ import (
 // The requests of one client at the same time. Each has its own connection. Renewals have no limit (I11).
 const (
 	maxOpenWaits    = 32 // acquires that a node keeps open until the grant; further waiting calls poll
+	maxFirstWaits   = 64 // in addition, for the first waiter of each lock, because all others wait while it polls
 	maxCalls        = 32
 	maxUrgentCalls  = 8 // in addition, so that a release waits for no crowd
-	maxRequests     = maxOpenWaits + maxCalls + maxUrgentCalls
+	maxRequests     = maxOpenWaits + maxFirstWaits + maxCalls + maxUrgentCalls
 	maxWaitsPerLock = 16 // in the queue of the cluster; further calls wait in this process
 )
 
 // callLimit keeps a crowd of callers in the process, where waiting costs no connection and no lease time.
 type callLimit struct {
-	openWaits, calls, urgentCalls chan struct{}
+	openWaits, firstWaits, calls, urgentCalls chan struct{}
 
 	answeredAt atomic.Pointer[time.Time]
 	failure    atomic.Pointer[string] // why attempts have failed since then
@@ -30,6 +32,19 @@ type callLimit struct {
 type localQueue struct {
 	asking  chan struct{}
 	callers int
+	places  []place // of the calls that ask the cluster, oldest first
+}
+
+// place is closed when its call has become the first of this client in the queue of a lock.
+type place chan struct{}
+
+func (p place) isFirst() bool {
+	select {
+	case <-p:
+		return true
+	default:
+		return false
+	}
 }
 
 // turn says how a request waits for its permit.
@@ -42,6 +57,7 @@ type turn struct {
 func newCallLimit() *callLimit {
 	return &callLimit{
 		openWaits:   make(chan struct{}, maxOpenWaits),
+		firstWaits:  make(chan struct{}, maxFirstWaits),
 		calls:       make(chan struct{}, maxCalls),
 		urgentCalls: make(chan struct{}, maxUrgentCalls),
 		locks:       map[string]*localQueue{},
@@ -107,7 +123,14 @@ func whenOver(remaining func() time.Duration) (over <-chan struct{}, stop func()
 }
 
 // tryOpenWait returns nil if no further request may stay open.
-func (l *callLimit) tryOpenWait() (done func()) {
+func (l *callLimit) tryOpenWait(isFirst bool) (done func()) {
+	if isFirst {
+		select {
+		case l.firstWaits <- struct{}{}:
+			return func() { <-l.firstWaits }
+		default:
+		}
+	}
 	select {
 	case l.openWaits <- struct{}{}:
 		return func() { <-l.openWaits }
@@ -138,7 +161,7 @@ func (l *callLimit) silence() *Error {
 }
 
 // awaitPlace returns when a call may join the cluster's queue of a lock, or when its wait or its context has ended.
-func (l *callLimit) awaitPlace(ctx context.Context, lock string, maxWait time.Duration) (leave func()) {
+func (l *callLimit) awaitPlace(ctx context.Context, lock string, maxWait time.Duration) (own place, leave func()) {
 	l.mu.Lock()
 	queue := l.locks[lock]
 	if queue == nil {
@@ -147,19 +170,26 @@ func (l *callLimit) awaitPlace(ctx context.Context, lock string, maxWait time.Du
 	}
 	queue.callers++
 	l.mu.Unlock()
-	hasPlace := false
 	select {
 	case queue.asking <- struct{}{}:
-		hasPlace = true
+		own = make(place)
+		l.mu.Lock()
+		if queue.places = append(queue.places, own); len(queue.places) == 1 {
+			close(own)
+		}
+		l.mu.Unlock()
 	case <-time.After(maxWait):
 	case <-ctx.Done():
 	}
-	return func() {
-		if hasPlace {
-			<-queue.asking
-		}
+	return own, func() {
 		l.mu.Lock()
 		defer l.mu.Unlock()
+		if i := slices.Index(queue.places, own); i >= 0 {
+			if queue.places = slices.Delete(queue.places, i, i+1); i == 0 && len(queue.places) > 0 {
+				close(queue.places[0])
+			}
+			<-queue.asking
+		}
 		if queue.callers--; queue.callers == 0 {
 			delete(l.locks, lock)
 		}

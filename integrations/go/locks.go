@@ -42,7 +42,8 @@ func (c *Client) Lock(ctx context.Context, name string, opts ...Option) (*Held, 
 }
 
 // LockAll is like [Client.Lock], but takes all of up to 128 locks or none. They have one token, and are lost together.
-// Such calls cannot deadlock each other, as nested calls can.
+// Such calls cannot deadlock each other, as nested calls can. If an operator ends one of the locks without a grace
+// period, the next renewal reports the loss, but a release before it does not.
 func (c *Client) LockAll(ctx context.Context, names []string, opts ...Option) (*Held, error) {
 	o, err := parseOptions(opts, "Lock")
 	if err != nil {
@@ -53,8 +54,8 @@ func (c *Client) LockAll(ctx context.Context, names []string, opts ...Option) (*
 }
 
 // TryLease takes a lock for ttl, and returns its fencing token. The lock is neither renewed nor released, so it
-// outlives the program. If it is taken, the call does not wait, and fails with [ErrNotAcquired]. Of the options, only
-// [Label], [Shared] and [Semaphore] apply.
+// outlives the program. Count ttl from before the call, because the answer can be slow. If the lock is taken, the call
+// fails with [ErrNotAcquired]. The options TTL, MaxWait, MaxHold and ProgressWithin are refused.
 func (c *Client) TryLease(ctx context.Context, name string, ttl time.Duration, opts ...Option) (token int64, _ error) {
 	o, err := parseOptions(opts, "TryLease", "TTL", "MaxWait", "MaxHold", "ProgressWithin")
 	if err == nil {
@@ -77,7 +78,7 @@ func (c *Client) TryLease(ctx context.Context, name string, ttl time.Duration, o
 	return grant.Granted.Token, nil
 }
 
-// IsCurrent asks the cluster whether a token is that of a present holder. The answer can be out of date when it
+// IsCurrent asks the cluster whether a token is that of a current holder. The answer can be out of date when it
 // arrives, so it does not replace a guard.
 func (c *Client) IsCurrent(ctx context.Context, name string, token int64) (bool, error) {
 	result, err := c.read(ctx, "lock/check", url.Values{"name": {name}, "token": {strconv.FormatInt(token, 10)}})
@@ -109,6 +110,9 @@ func (c *Client) hold(ctx context.Context, names []string, o options, hasWork bo
 	if !c.holds.add(held, grant.sent) {
 		held.Release()
 		return nil, closedError()
+	}
+	if c.afterGrant != nil {
+		c.afterGrant(held)
 	}
 	return held, nil
 }

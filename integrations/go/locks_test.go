@@ -139,7 +139,7 @@ func TestARequestWhoseReplyWasLostHasOneEffect(t *testing.T) {
 func TestASlowGrantIsRenewedBeforeTheWorkBegins(t *testing.T) {
 	inBed(t, func(b *bed) {
 		b.injectIf(first("acquire"), delayReply(9*time.Second))
-		equal(b, b.lock("a").Remaining(), usableOfTenSeconds)
+		equal(b, b.lock("a").Remaining(), usableOfDefaultTTL)
 	})
 }
 
@@ -216,6 +216,30 @@ func TestOnlySomeWaitersOfOneLockAskTheCluster(t *testing.T) {
 			expect(b, call(), nil, "")
 		}
 		equal(b, len(b.locks.nodes.limit.locks), 0)
+	})
+}
+
+func TestManyWaitersOfSeveralLocksGetThemWithoutAPause(t *testing.T) {
+	inBed(t, func(b *bed) {
+		var holders []*Held
+		var calls []func() error
+		for lock := range 8 {
+			holders = append(holders, b.lock(fmt.Sprint(lock)))
+			for range maxWaitsPerLock {
+				calls = append(calls, inBackground(func() error {
+					return b.locks.WithLock(b.Context(), fmt.Sprint(lock), func(context.Context, *Held) error { return nil })
+				}))
+				time.Sleep(10 * time.Millisecond)
+			}
+		}
+		start := time.Now()
+		for _, held := range holders {
+			held.Release()
+		}
+		for _, call := range calls {
+			expect(b, call(), nil, "")
+		}
+		equal(b, time.Since(start) < 100*time.Millisecond, true)
 	})
 }
 

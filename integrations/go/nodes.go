@@ -39,6 +39,7 @@ type nodes struct {
 	leaseTime leaseTime
 	shortcut  shortcut
 	roundTrip atomic.Int64 // the shortest time in which a node has answered
+	lastToken atomic.Pointer[string]
 }
 
 type transportMaker func(connections int) http.RoundTripper
@@ -50,6 +51,7 @@ func newNodes(config Config, transport transportMaker) *nodes {
 	n.shortcut.nodeIDs = make([]string, len(config.Endpoints))
 	n.shortcut.failedAt = make([]time.Time, len(config.Endpoints))
 	n.cluster.comparing, n.leaseTime.asking = make(chan struct{}, 1), make(chan struct{}, 1)
+	n.accessToken() // the file can be empty at the first request
 	return n
 }
 
@@ -172,7 +174,7 @@ func (n *nodes) exchange(ctx context.Context, c call, node int) (*response, *Err
 }
 
 func (n *nodes) request(ctx context.Context, node int, path string, body *wire.Request) (*http.Request, *Error) {
-	token, err := n.config.accessToken()
+	token, err := n.accessToken()
 	if err != nil {
 		return nil, err
 	}
@@ -190,10 +192,22 @@ func (n *nodes) request(ctx context.Context, node int, path string, body *wire.R
 	return request, nil
 }
 
+// accessToken returns the previous token while its file is being replaced.
+func (n *nodes) accessToken() (string, *Error) {
+	token, err := n.config.accessToken()
+	if err == nil {
+		n.lastToken.Store(&token)
+	} else if last := n.lastToken.Load(); last != nil {
+		return *last, nil
+	}
+	return token, err
+}
+
 func (n *nodes) refusal(r *route, node int, received *response) *Error {
 	problem := received.problem
 	detail := cmp.Or(problem.Detail, fmt.Sprint("HTTP status ", received.status))
-	err := &Error{Reason: problem.Reason, Message: detail, MayHaveHappened: problem.MayHaveHappened}
+	err := &Error{Reason: problem.Reason, Message: detail, MayHaveHappened: problem.MayHaveHappened,
+		isOfCredentials: received.status == http.StatusUnauthorized}
 	switch problem.Reason {
 	case "OTHER_CLUSTER":
 		n.noteCluster(node, problem.Metadata.ClusterID)

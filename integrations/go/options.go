@@ -9,6 +9,7 @@ import (
 )
 
 // Option changes how a lock is taken. Without options, a lock is exclusive, and a call waits until its context ends.
+// It also fails if no node answers within Config.Timeout before it has joined the queue.
 type Option struct {
 	name  string
 	apply func(*options) *Error
@@ -45,7 +46,7 @@ func NoWait() Option {
 }
 
 // MaxWait limits the wait for the lock, but not the work. After this positive time, the call fails with
-// [ErrNotAcquired].
+// [ErrNotAcquired]. The search for a working node can last longer; only the context limits the whole call.
 func MaxWait(limit time.Duration) Option {
 	return Option{"MaxWait", func(o *options) *Error {
 		o.maxWait = min(limit, unlimited)
@@ -61,8 +62,8 @@ func MaxHold(limit time.Duration) Option {
 	}}
 }
 
-// ProgressWithin renews the lock only while [Held.Progress] is called at least this often, so that work that hangs
-// loses its lock.
+// ProgressWithin renews the lock only while [Held.ReportProgress] is called at least this often, so that work that
+// hangs loses its lock.
 func ProgressWithin(interval time.Duration) Option {
 	return Option{"ProgressWithin", func(o *options) *Error {
 		o.progressWithin = interval

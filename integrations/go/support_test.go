@@ -210,9 +210,16 @@ func failure[T any](_ T, err error) error { return err }
 
 // inBackground starts a call, and returns a function that waits for its result.
 func inBackground(call func() error) func() error {
-	result := sync.OnceValue(call)
-	go result()
-	return result
+	var result error
+	done := make(chan struct{}) // the time of synctest passes during a wait for a channel, but not for a mutex
+	go func() {
+		defer close(done)
+		result = call()
+	}()
+	return func() error {
+		<-done
+		return result
+	}
 }
 
 func untilDone(ctx context.Context, _ *Held) error {

@@ -4,8 +4,8 @@
 // decide and write, do all this inside the lock: begin a transaction, claim the row, read it, update it, and commit.
 // Roll back after any error. The guards of Holdfast's other clients can protect the same table.
 //
-// A [Table] keeps the token in a column of each row. [Present] keeps it in a table of its own. Do not use both for one
-// row, because neither sees the tokens of the other.
+// A [Table] keeps the token in a column of each row. [PresentToken] keeps it in a table of its own. Do not use both for
+// one row, because neither sees the tokens of the other.
 //
 // If the lock has ended, a guard sends nothing and returns the error of Held.Err. A wrong argument gives a
 // holdfast.ErrInvalid. Errors of the database are wrapped; after those, only the driver knows whether it has written.
@@ -29,7 +29,7 @@ var (
 
 // StaleError has the details of an [ErrStale].
 type StaleError struct {
-	Resource string // the table, or the resource of Present
+	Resource string // the table, or the resource of PresentToken
 	Token    int64  // the token that was refused
 	Newest   int64  // the token that the database has; it equals Token if UpdateOnce has refused a second write
 }
@@ -50,14 +50,15 @@ type Handle interface {
 	QueryContext(ctx context.Context, query string, args ...any) (*sql.Rows, error)
 }
 
-// Fence is a *holdfast.Held, or a [Token].
+// Fence is a *holdfast.Held, or the result of [BareToken].
 type Fence interface {
 	Token() int64
 	Err() error
 }
 
-// Token returns a fence for a bare token, for example from another process. Only the database can refuse it.
-func Token(token int64) Fence { return bareToken(token) }
+// BareToken returns a fence for a token without its lock, such as one from another process. Only the database can
+// refuse it.
+func BareToken(token int64) Fence { return bareToken(token) }
 
 type bareToken int64
 

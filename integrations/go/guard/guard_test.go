@@ -19,17 +19,17 @@ import (
 type unused struct{ guard.Handle }
 
 func TestWrongArgumentsAreRefusedBeforeAnyStatement(t *testing.T) {
-	ctx, db, token, row := t.Context(), unused{}, guard.Token(1), guard.Where{"id": 1}
+	ctx, db, token, row := t.Context(), unused{}, guard.BareToken(1), guard.Where{"id": 1}
 	orders := guard.Table{Dialect: guard.MySQL, Name: "orders"}
 	for message, err := range map[string]error{
 		"Table.Dialect is 0":              guard.Table{Name: "orders"}.Claim(ctx, db, token, row),
 		"Table.Name is empty":             guard.Table{Dialect: guard.MySQL}.Claim(ctx, db, token, row),
 		"Where is empty":                  orders.Claim(ctx, db, token, nil),
-		"the token is 0":                  orders.Claim(ctx, db, guard.Token(0), row),
+		"the token is 0":                  orders.Claim(ctx, db, guard.BareToken(0), row),
 		"the fence is nil":                orders.Claim(ctx, db, nil, row),
 		"Set contains LAST_FENCING_TOKEN": orders.Update(ctx, db, token, row, guard.Set{"LAST_FENCING_TOKEN": 1}),
-		"was given a *sql.DB":             guard.Present(ctx, new(sql.DB), token, "a"),
-		"the resource is empty":           guard.Present(ctx, new(sql.Tx), token, ""),
+		"was given a *sql.DB":             guard.PresentToken(ctx, new(sql.DB), token, "a"),
+		"the resource is empty":           guard.PresentToken(ctx, new(sql.Tx), token, ""),
 	} {
 		if !errors.Is(err, holdfast.ErrInvalid) || !strings.Contains(err.Error(), message) {
 			t.Errorf("got %v, want %q", err, message)

@@ -6,16 +6,16 @@ import (
 	"slices"
 )
 
-// Present shows the token for a resource, usually the name of the lock, to an open transaction of PostgreSQL. If it
-// returns nil, plain statements of this transaction are safe: no other holder can present a token until it ends, and no
-// earlier one afterwards. It needs the schema of "holdfast guard postgres --install".
+// PresentToken shows the token for a resource, usually the name of the lock, to an open transaction of PostgreSQL. If
+// it returns nil, plain statements of this transaction are safe: no other holder can present a token until it ends, and
+// no earlier one afterwards. It needs the schema of "holdfast guard postgres --install".
 //
 // tx is a *sql.Tx, or a *sql.Conn after BEGIN. A *sql.DB is refused, because each statement has its own transaction
 // there.
-func Present(ctx context.Context, tx Handle, fence Fence, resource string) error {
+func PresentToken(ctx context.Context, tx Handle, fence Fence, resource string) error {
 	_, isTx := tx.(*sql.Tx)
 	if _, isConn := tx.(*sql.Conn); !isTx && !isConn {
-		return invalid("Present was given a %T; it needs a *sql.Tx, or a *sql.Conn in a transaction", tx)
+		return invalid("PresentToken was given a %T; it needs a *sql.Tx, or a *sql.Conn in a transaction", tx)
 	}
 	if resource == "" {
 		return invalid("the resource is empty; it must be a name, usually that of the lock")

@@ -53,7 +53,7 @@ func (t Table) Update(ctx context.Context, db Handle, fence Fence, where Where, 
 }
 
 // UpdateOnce is like [Table.Update], but also refuses the token that the row has. It is for a write that must not be
-// repeated. A claim counts as that one write.
+// repeated. Do not call Claim before it, because a claim counts as that one write.
 func (t Table) UpdateOnce(ctx context.Context, db Handle, fence Fence, where Where, set Set) error {
 	return (&update{Table: t, db: db, fence: fence, where: where, set: set, once: true}).run(ctx)
 }

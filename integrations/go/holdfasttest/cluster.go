@@ -16,9 +16,9 @@ import (
 
 // Cluster has locks, queues and leases like a real cluster, but no permissions. It is safe for concurrent use.
 type Cluster struct {
-	table    *memory.Table
-	mu       sync.Mutex
-	renewers []func()
+	table  *memory.Table
+	mu     sync.Mutex
+	checks []func()
 }
 
 // NewCluster returns a cluster without locks. It needs no cleanup.
@@ -26,10 +26,10 @@ func NewCluster() *Cluster { return &Cluster{table: memory.NewTable()} }
 
 // NewClient returns a new client of this cluster, which the test must close.
 func (c *Cluster) NewClient() *holdfast.Client {
-	client, renewAll := hook.NewClient(c.table)
+	client, checkAll := hook.NewClient(c.table)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.renewers = append(c.renewers, renewAll)
+	c.checks = append(c.checks, checkAll)
 	return client.(*holdfast.Client)
 }
 
@@ -47,14 +47,15 @@ func (c *Cluster) Revoke(name string, grace time.Duration, reason string) bool {
 	return c.table.Revoke(name, grace, reason)
 }
 
-// Count returns how many calls hold a lock, and how many wait in its queue. A client sends at most 16 waiting calls.
+// Count returns how many calls hold a lock, and how many wait in its queue. A client puts at most 16 calls into the
+// queue of one name; further ones wait in the process, and do not count.
 func (c *Cluster) Count(name string) (holders, waiters int) { return c.table.Count(name) }
 
 func (c *Cluster) tellHolders() {
 	c.mu.Lock()
-	renewers := slices.Clone(c.renewers)
+	checks := slices.Clone(c.checks)
 	c.mu.Unlock()
-	for _, renewAll := range renewers {
-		renewAll()
+	for _, checkAll := range checks {
+		checkAll()
 	}
 }

@@ -56,3 +56,43 @@ func TestARevokedLockIsAnnouncedAtOnceAndLostAfterItsGracePeriod(t *testing.T) {
 		}
 	})
 }
+
+func TestExpireAlsoReachesAHolderWithoutProgress(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cluster := holdfasttest.NewCluster()
+		locks := cluster.NewClient()
+		defer locks.Close()
+		held, _ := locks.Lock(t.Context(), "a", holdfast.ProgressWithin(time.Second))
+		time.Sleep(2 * time.Second)
+
+		cluster.Expire("a")
+
+		if !errors.Is(held.Err(), holdfast.ErrLost) {
+			t.Error(held.Err())
+		}
+	})
+}
+
+func TestExpireAlsoReachesAHolderWhoseCallHasNotReturnedYet(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cluster := holdfasttest.NewCluster()
+		locks := cluster.NewClient()
+		defer locks.Close()
+		for range 100 {
+			held, _ := locks.Lock(t.Context(), "a")
+			next := make(chan *holdfast.Held)
+			go func() {
+				held, _ := locks.Lock(t.Context(), "a")
+				next <- held
+			}()
+			synctest.Wait()
+			held.Release()
+
+			cluster.Expire("a")
+
+			if held = <-next; !errors.Is(held.Err(), holdfast.ErrLost) {
+				t.Fatal(held.Err())
+			}
+		}
+	})
+}

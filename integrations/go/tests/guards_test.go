@@ -44,27 +44,27 @@ func onBothDatabases(t *testing.T, tokenType string, test func(*testing.T, *sql.
 
 func TestGuardsQuoteNamesMatchNullAndChangeTheKey(t *testing.T) {
 	onBothDatabases(t, "bigint", func(t *testing.T, conn *sql.Conn, table guard.Table) {
-		ctx, token := t.Context(), guard.Token(largeToken)
+		ctx, token := t.Context(), guard.BareToken(largeToken)
 		isNew := guard.Where{"id": 1, "select": nil}
 		expect(t, table.Update(ctx, conn, token, isNew, guard.Set{"select": "it's", "id": guard.Add(1)}), nil, "")
 		expect(t, table.Claim(ctx, conn, token, isNew), guard.ErrNoRow, "no row with the given id, select")
 		expect(t, table.Claim(ctx, conn, token, guard.Where{"id": 2, "select": "it's"}), nil, "")
-		expect(t, table.Claim(ctx, conn, guard.Token(largeToken-1), guard.Where{"id": 2}), guard.ErrStale, "is stale")
+		expect(t, table.Claim(ctx, conn, guard.BareToken(largeToken-1), guard.Where{"id": 2}), guard.ErrStale, "is stale")
 	})
 }
 
 func TestGuardsCompareTokensInATextColumnAsNumbers(t *testing.T) {
 	onBothDatabases(t, "varchar(30)", func(t *testing.T, conn *sql.Conn, table guard.Table) {
 		row := guard.Where{"id": 1}
-		expect(t, table.Claim(t.Context(), conn, guard.Token(9), row), nil, "")
-		expect(t, table.Claim(t.Context(), conn, guard.Token(10), row), nil, "")
-		expect(t, table.Claim(t.Context(), conn, guard.Token(9), row), guard.ErrStale, "the newest one is 10")
+		expect(t, table.Claim(t.Context(), conn, guard.BareToken(9), row), nil, "")
+		expect(t, table.Claim(t.Context(), conn, guard.BareToken(10), row), nil, "")
+		expect(t, table.Claim(t.Context(), conn, guard.BareToken(9), row), guard.ErrStale, "the newest one is 10")
 	})
 }
 
 func TestGuardsReportAColumnThatCannotStoreTheToken(t *testing.T) {
 	onBothDatabases(t, "float4", func(t *testing.T, conn *sql.Conn, table guard.Table) {
-		err := table.Claim(t.Context(), conn, guard.Token(1<<40+5), guard.Where{"id": 1})
+		err := table.Claim(t.Context(), conn, guard.BareToken(1<<40+5), guard.Where{"id": 1})
 		expect(t, err, holdfast.ErrInvalid, "change its type to BIGINT")
 		if details := new(holdfast.Error); !errors.As(err, &details) || !details.MayHaveHappened {
 			t.Error("the error does not say that the row was written")
@@ -76,10 +76,10 @@ func TestGuardsPresentOnlyToATransaction(t *testing.T) {
 	db, _ := open(t, "DATABASE_URL")
 	ctx, conn := t.Context(), must(db.Conn(t.Context()))
 	defer conn.Close()
-	expect(t, guard.Present(ctx, db, guard.Token(7), "go/present"), holdfast.ErrInvalid, "*sql.DB")
-	expect(t, guard.Present(ctx, conn, guard.Token(7), "go/present"), holdfast.ErrInvalid, "in no transaction")
+	expect(t, guard.PresentToken(ctx, db, guard.BareToken(7), "go/present"), holdfast.ErrInvalid, "*sql.DB")
+	expect(t, guard.PresentToken(ctx, conn, guard.BareToken(7), "go/present"), holdfast.ErrInvalid, "in no transaction")
 	must(conn.ExecContext(ctx, "BEGIN"))
-	expect(t, guard.Present(ctx, conn, guard.Token(8), "go/present"), nil, "")
+	expect(t, guard.PresentToken(ctx, conn, guard.BareToken(8), "go/present"), nil, "")
 	must(conn.ExecContext(ctx, "COMMIT"))
-	expect(t, guard.Present(ctx, conn, guard.Token(7), "go/present"), guard.ErrStale, "the newest one is 8")
+	expect(t, guard.PresentToken(ctx, conn, guard.BareToken(7), "go/present"), guard.ErrStale, "the newest one is 8")
 }

@@ -79,6 +79,11 @@ func TestLocksInEachModeExcludeWhatTheyMust(t *testing.T) {
 		for _, wrong := range []string{"", name + "\n", name + strings.Repeat("x", 512)} {
 			expect(t, failure(locks.Lock(ctx, wrong)), holdfast.ErrInvalid, "name")
 		}
+		expect(t, failure(locks.IsCurrent(ctx, name, 0)), holdfast.ErrInvalid, "token")
+		err := failure(locks.Lock(ctx, name, holdfast.Label("a\nb")))
+		if !errors.As(err, &details) || details.Reason != "INVALID_FIELD" {
+			t.Fatal(err)
+		}
 	})
 }
 

@@ -3,11 +3,21 @@
 // That package sets the variables when it is initialized.
 package hook
 
-import "net/http"
+import (
+	"net/http"
 
-// NewClient returns a *holdfast.Client that ignores the environment and sends all requests to a transport. The
-// function renews all its locks, and returns when the client has handled the answers.
-var NewClient func(http.RoundTripper) (client any, renewAll func())
+	"holdfast/internal/wire"
+)
+
+// NewClient returns a *holdfast.Client that ignores the environment and sends all requests to a cluster in memory. The
+// function tells all its locks of their state in that cluster.
+var NewClient func(Cluster) (client any, checkAll func())
+
+// Cluster is a cluster in memory.
+type Cluster interface {
+	http.RoundTripper
+	State(owner string, token int64) (isHeld bool, revocation *wire.Notice)
+}
 
 // NoteTransaction tells a *holdfast.Held that a guard has used it in a transaction. It ignores other values of held.
 var NoteTransaction func(held any, transaction Transaction)

@@ -41,7 +41,7 @@ func (t *Table) RoundTrip(request *http.Request) (*http.Response, error) {
 	}
 	operation := path.Base(request.URL.Path)
 	if problem := check(operation, &body); problem != "" {
-		return respond(http.StatusBadRequest, wire.Problem{Reason: "INVALID_ARGUMENT", Detail: problem})
+		return respond(http.StatusBadRequest, wire.Problem{Reason: "INVALID_FIELD", Detail: problem})
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -105,6 +105,10 @@ func check(operation string, body *wire.Request) (problem string) {
 		return fmt.Sprintf("the request has %d names; the limit is %d", len(names), maxNames)
 	case len(body.OwnerLabel) > maxLabelBytes:
 		return fmt.Sprintf("the label has %d bytes; the limit is %d", len(body.OwnerLabel), maxLabelBytes)
+	case strings.ContainsFunc(body.OwnerLabel, unicode.IsControl):
+		return fmt.Sprintf("the label is %q; it must have no control characters", body.OwnerLabel)
+	case operation == "check" && body.Token < 1:
+		return fmt.Sprintf("the token is %d; it must be 1 or greater", body.Token)
 	case len(terms.Value) > maxValueBytes:
 		return fmt.Sprintf("the value has %d bytes; the limit is %d", len(terms.Value), maxValueBytes)
 	}
@@ -141,6 +145,9 @@ func (t *Table) acquire(ctx context.Context, body *wire.Request) wire.Answer {
 	for end := after(body.OpenMillis); e.result == nil && e.token == 0; {
 		if time.Until(end) <= 0 || !t.await(ctx, time.Until(end)) {
 			break
+		}
+		if e.token != 0 {
+			return wire.Answer{Granted: e.grant()} // as a node does, also if the hold has ended before this goroutine runs
 		}
 	}
 	switch {

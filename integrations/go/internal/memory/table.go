@@ -52,6 +52,17 @@ func (t *Table) Count(name string) (holders, waiters int) {
 	return holders, waiters - holders
 }
 
+// State says whether an owner still has a hold, and whether that hold is being revoked.
+func (t *Table) State(owner string, token int64) (isHeld bool, revocation *wire.Notice) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.advance()
+	if e := t.find(owner, token); e != nil {
+		return true, e.hold(e.names[0]).Notice
+	}
+	return false, nil
+}
+
 // End ends all holds of a lock, and reports whether there were any. Others get it only after tellHolders has returned.
 func (t *Table) End(name string, tellHolders func()) bool {
 	t.mu.Lock()

@@ -138,7 +138,7 @@ func (p *program) step(ctx context.Context, s step, in scope) error {
 		}, holdfast.TTL(argument[time.Duration](s, 2)*time.Millisecond))
 	case "token":
 		token, _ := argument[json.Number](s, 1).Int64()
-		in.fence = guard.Token(token)
+		in.fence = guard.BareToken(token)
 		return body(ctx, in)
 	case "release":
 		return in.fence.(*holdfast.Held).Release()
@@ -147,7 +147,7 @@ func (p *program) step(ctx context.Context, s step, in scope) error {
 	case "fenced", "fenced-commit":
 		// The guard never commits, so the application begins a transaction if it has none.
 		return p.inTransaction(ctx, in, func(ctx context.Context, in scope) error {
-			if err := guard.Present(ctx, p.forGuard(in), in.fence, argument[string](s, 1)); err != nil {
+			if err := guard.PresentToken(ctx, p.forGuard(in), in.fence, argument[string](s, 1)); err != nil {
 				return err
 			}
 			return body(ctx, in)

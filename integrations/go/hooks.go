@@ -1,0 +1,40 @@
+package holdfast
+
+import (
+	"net/http"
+
+	"holdfast/internal/hook"
+)
+
+func init() {
+	hook.NewClient = newClientInMemory
+	hook.NoteTransaction = func(held any, transaction hook.Transaction) {
+		if h, ok := held.(*Held); ok {
+			h.noteTransaction(transaction)
+		}
+	}
+}
+
+// newClientInMemory also checks each new lock, because a test can end it between its grant and its registration.
+func newClientInMemory(cluster hook.Cluster) (client any, checkAll func()) {
+	config := Config{Endpoints: []string{"memory:"}, Timeout: defaultTimeout}
+	c := newClient(config, func(int) http.RoundTripper { return cluster })
+	c.afterGrant = func(h *Held) { h.checkIn(cluster) }
+	return c, func() {
+		for h := range c.holds.snapshot() {
+			h.checkIn(cluster)
+		}
+	}
+}
+
+// checkIn takes a loss or a revocation from a cluster in memory. It never lengthens the hold.
+func (h *Held) checkIn(cluster hook.Cluster) {
+	asked := now()
+	isHeld, notice := cluster.State(h.request.owner, h.token)
+	if !isHeld {
+		h.lose(h.lost("the cluster has ended it"))
+	} else if notice != nil {
+		notice.RemainingMillis = min(notice.RemainingMillis, h.Remaining().Milliseconds())
+		h.extend(asked, notice)
+	}
+}
