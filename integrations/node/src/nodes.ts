@@ -204,6 +204,7 @@ export class Nodes implements Transport {
   readonly #secureContext: SecureContext;
   readonly #clusterOf = new Map<number, string>();
   #comparison?: Promise<void>;
+  #lastToken?: string;
   #leaseTime?: { value: string; seenAt: number };
 
   constructor(endpoints: readonly string[], given: Settings) {
@@ -359,12 +360,23 @@ export class Nodes implements Transport {
     if (!hasChanged && !signal.aborted) await sleep(timing.withJitter(500)); // without a stream, the caller polls
   }
 
-  headers(): http.OutgoingHttpHeaders {
+  #readToken(): string {
     const file = this.settings.accessTokenFile;
     const token = file ? firstToken(read(file)) : this.settings.accessToken.trim();
     if (!(file ? /^[!-~]+$/ : /^[!-~]*$/).test(token)) {
       throw new InvalidArgument(`the access token ${file && `in ${file} `}must be one word of printable ASCII`);
     }
+    return token;
+  }
+
+  headers(): http.OutgoingHttpHeaders {
+    try {
+      this.#lastToken = this.#readToken();
+    } catch (error) {
+      // A file that is being replaced can be empty or missing for a moment.
+      if (this.#lastToken === undefined) throw error;
+    }
+    const token = this.#lastToken;
     return {
       "Content-Type": "application/json",
       "User-Agent": `Node.js process ${hostname()} ${process.pid}`.replace(/[^ -~]/g, "?"),

@@ -133,6 +133,24 @@ test("a token file can have comments and any usual encoding", async (context) =>
   assert.deepEqual(new Set(sent), new Set(["Bearer first#token"]));
 });
 
+test("the previous token is sent while its file is being replaced", async (context) => {
+  const folder = mkdtempSync(join(tmpdir(), "holdfast-"));
+  context.after(() => rmSync(folder, { recursive: true }));
+  let sent: unknown;
+  const endpoint = await scripted((request) => {
+    sent = request.headers.authorization;
+    return [200, GRANT];
+  });
+  const accessTokenFile = join(folder, "token");
+  writeFileSync(accessTokenFile, "old");
+  const locks = connect(endpoint, { accessTokenFile, timeoutMs: 60_000 });
+  for (const content of ["", "new"]) {
+    writeFileSync(accessTokenFile, content);
+    await locks.check("a", 7n);
+    assert.equal(sent, `Bearer ${content || "old"}`);
+  }
+});
+
 test("the success of another service is not an answer", async () => {
   assert.ok(await connect([await node(200, {}), await node(200, GRANT)], { timeoutMs: 60_000 }).check("a", 7n));
 });

@@ -207,6 +207,17 @@ class Faults(unittest.TestCase):
                 holdfast.connect(endpoint, access_token_file=file.name, timeout=60).check("a", 7)
                 self.assertEqual(self.requests[-1][1]["Authorization"], "Bearer first#token")
 
+    def test_the_previous_token_is_sent_while_its_file_is_being_replaced(self):
+        endpoint = self.node(lambda _: (200, {"header": {}, "current": {}}))
+        with tempfile.NamedTemporaryFile("w") as file:
+            print("old", file=file, flush=True)
+            locks = holdfast.connect(endpoint, access_token_file=file.name, timeout=60)
+            for content, sent in ("", "old"), ("new", "new"):
+                with open(file.name, "w") as again:
+                    again.write(content)
+                locks.check("a", 7)
+                self.assertEqual(self.requests[-1][1]["Authorization"], "Bearer " + sent)
+
     def test_an_invalid_endpoint_is_reported_without_its_credentials(self):
         for endpoint in ("http://me:secret@a:1", "http://:secret@a:1", "a:1?token=secret", ["a:1"]):
             with self.assertRaises(holdfast.InvalidArgument) as caught:

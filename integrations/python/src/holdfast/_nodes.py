@@ -150,7 +150,7 @@ class Nodes:
         self._urls, self._tls, self._token, self._token_file = urls, tls, token, token_file
         self._cluster_of: dict[int, str] = {}
         self._lease_time = "0", -math.inf
-        self._headers()
+        self._last_token = self._read_token()
 
     def call(
         self,
@@ -281,14 +281,20 @@ class Nodes:
                     return
         time.sleep(max(0, min(timing.with_jitter(0.5), end - now())))  # without a stream, the caller polls
 
-    def _headers(self) -> dict[str, str]:
+    def _read_token(self) -> str:
         try:
-            # The file is read each time, so that a token can be replaced while the program runs.
             token = first_token(Path(self._token_file).read_bytes()) if self._token_file else self._token.strip()
         except (OSError, ValueError) as e:
             raise InvalidArgument(f"cannot read the access token file {self._token_file}: {e}") from e
         if not re.fullmatch(r"[!-~]+" if self._token_file else r"[!-~]*", token):
             raise InvalidArgument(f"the access token {self._token_file} must be one word of printable ASCII")
+        return token
+
+    def _headers(self) -> dict[str, str]:
+        # The file is read each time, so that a token can be replaced. For a moment, it can then be empty or missing.
+        with suppress(InvalidArgument):
+            self._last_token = self._read_token()
+        token = self._last_token
         headers = {"Content-Type": "application/json", "Authorization": token and "Bearer " + token}
         headers["User-Agent"] = re.sub(r"[^ -~]", "?", f"Python process {socket.gethostname()} {os.getpid()}")
         return {name: value for name, value in {**headers, "Holdfast-Cluster-Id": self.cluster_id}.items() if value}
