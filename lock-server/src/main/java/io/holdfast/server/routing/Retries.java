@@ -78,6 +78,8 @@ public final class Retries {
         private final Repetition repetition;
         private final long firstNanos = nanoTime.getAsLong();
         private boolean mayHaveHadEffect;
+        private boolean hasFailed;
+        private long firstFailureNanos;
         private boolean isPersisting;
         private long persistsSinceNanos;
 
@@ -111,8 +113,18 @@ public final class Retries {
                 return reason != ErrorReason.ACCESS_DENIED && persists(lacksLeader ? leaderWait : Duration.ZERO);
             }
             return (lacksLeader || (repetition == Repetition.READ && reason == ErrorReason.OUTCOME_UNKNOWN))
-                    && leaderWait.minus(age()).compareTo(PAUSE) > 0
+                    && waitsForLeader()
                     && hasRoom();
+        }
+
+        /** The wait begins with the first failure, because the first attempt can have lasted as long as a pause. */
+        private boolean waitsForLeader() {
+            long now = nanoTime.getAsLong();
+            if (!hasFailed) {
+                hasFailed = true;
+                firstFailureNanos = now;
+            }
+            return leaderWait.minusNanos(now - firstFailureNanos).compareTo(PAUSE) > 0;
         }
 
         /**

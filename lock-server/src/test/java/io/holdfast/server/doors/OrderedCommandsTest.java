@@ -283,6 +283,20 @@ class OrderedCommandsTest {
     }
 
     @Test
+    void a_command_that_a_paused_leader_refuses_late_is_still_sent_to_the_next_leader() {
+        FakePath path = new FakePath(FeatureLevel.NEWEST);
+        CompletableFuture<RedisReply> reply = path.increment();
+        path.pass(LEADER_WAIT.multipliedBy(2));
+
+        path.next().fail(noLeader);
+
+        assertThat(reply).isNotDone();
+        path.pass(Retries.PAUSE);
+        path.next().answer();
+        assertThat(reply).isCompletedWithValue(new RedisReply.Int(1));
+    }
+
+    @Test
     void beside_older_nodes_nothing_is_executed_after_a_command_with_an_unknown_outcome() {
         FakePath path = new FakePath(FeatureLevel.KEYSPACE_REQUEST_IDS - 1);
         CompletableFuture<RedisReply> first = path.increment();
