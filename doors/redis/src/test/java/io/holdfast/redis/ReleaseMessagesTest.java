@@ -22,19 +22,23 @@ class ReleaseMessagesTest {
         return new KeyspaceMessage.Published("redisson_lock__channel:" + channel, "0");
     }
 
+    private static KeyspaceMessage toAll(String channel) {
+        return new KeyspaceMessage.Published("redisson_lock__channel:" + channel, "1");
+    }
+
     private void awaitJavaClient(String name) {
         redis.acquire(name, "java");
         redis.run("EVAL", PTTL, "1", name);
     }
 
     @Test
-    void a_script_sees_the_true_ttl_and_its_client_gets_one_message_also_after_a_restart() {
+    void a_script_sees_the_true_ttl_and_its_client_is_woken_once_also_after_a_restart() {
         redis.acquire("job", "java");
         assertThat(redis.number("EVAL", PTTL, "1", "job")).isEqualTo(60_000);
         redis.restart();
 
         redis.release("job", "java");
-        assertThat(redis.takeMessages()).containsExactly(ofRedisson("{job}"));
+        assertThat(redis.takeMessages()).containsExactly(toAll("{job}"), ofRedisson("{job}"));
 
         redis.restart();
         redis.acquire("job", "java");
@@ -71,7 +75,7 @@ class ReleaseMessagesTest {
 
         redis.tick(3_600_000);
 
-        assertThat(redis.takeMessages()).containsExactly(ofRedisson("{job}"));
+        assertThat(redis.takeMessages()).containsExactly(toAll("{job}"), ofRedisson("{job}"));
     }
 
     @Test
@@ -83,7 +87,8 @@ class ReleaseMessagesTest {
         redis.release("{orders}:1", "java");
         redis.release("job@redis-db2", "java");
 
-        assertThat(redis.takeMessages()).containsExactly(ofRedisson("{orders}:1"), ofRedisson("{job}"));
+        assertThat(redis.takeMessages())
+                .containsExactly(toAll("{orders}:1"), ofRedisson("{orders}:1"), toAll("{job}"), ofRedisson("{job}"));
     }
 
     @Test
@@ -96,7 +101,7 @@ class ReleaseMessagesTest {
         redis.release("job", "java");
 
         assertThat(redis.takeMessages())
-                .containsExactly(ofRedisson("{job}"), ofRedisson("{job}:a:1"), ofRedisson("{job}:b:1"));
+                .containsExactly(toAll("{job}"), ofRedisson("{job}"), ofRedisson("{job}:a:1"), ofRedisson("{job}:b:1"));
     }
 
     @Test
@@ -116,7 +121,9 @@ class ReleaseMessagesTest {
 
         assertThat(redis.takeMessages())
                 .containsExactly(
+                        toAll("{shop:other}"),
                         ofRedisson("{shop:other}"),
+                        toAll("{shop:job}"),
                         ofRedisson("{shop:job}"),
                         new KeyspaceMessage.Published("shop-channel", "shop:job"),
                         new KeyspaceMessage.Published("shop-channel:shop:job", "shop:job"));
@@ -139,6 +146,6 @@ class ReleaseMessagesTest {
         redis.tick(6_000);
 
         assertThat(redis.keys()).isEmpty();
-        assertThat(redis.takeMessages()).containsExactly(ofRedisson("{revoked}"));
+        assertThat(redis.takeMessages()).containsExactly(toAll("{revoked}"), ofRedisson("{revoked}"));
     }
 }

@@ -96,9 +96,10 @@ final class KeyEvents {
 
     /** Publishes what the libraries of waiting clients publish when they release a lock. */
     void wakeWaiters(String name, boolean includesSpring, long wallTimeMillis) {
-        for (String channel : RedissonChannels.of(name, store, wallTimeMillis)) {
-            add(pending, new KeyspaceMessage.Published(channel, RedissonChannels.MESSAGE));
-        }
+        List<String> channels = RedissonChannels.of(name, store, wallTimeMillis);
+        // The next holder can end without a message, so no thread may keep sleeping for the TTL of the last one.
+        add(pending, new KeyspaceMessage.Published(channels.getFirst(), RedissonChannels.WAKE_ALL));
+        channels.forEach(channel -> add(pending, new KeyspaceMessage.Published(channel, RedissonChannels.WAKE_ONE)));
         if (includesSpring) {
             String key = Databases.keyOf(name);
             SpringChannels.of(key).forEach(channel -> add(pending, new KeyspaceMessage.Published(channel, key)));

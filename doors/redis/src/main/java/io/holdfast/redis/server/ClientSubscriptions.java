@@ -5,6 +5,7 @@ import static io.holdfast.redis.server.ServerCommands.bulk;
 import io.holdfast.door.NodeMemory;
 import io.holdfast.door.NodeMemory.Ceiling;
 import io.holdfast.door.NodeMemory.SharedBytes;
+import io.holdfast.redis.keyspace.library.RedissonChannels;
 import io.holdfast.redis.keyspace.store.Databases;
 import io.holdfast.redis.server.ClientConnection.Delivery;
 import io.holdfast.redis.value.CommandException;
@@ -109,6 +110,11 @@ final class ClientSubscriptions implements Subscriptions.Subscriber {
             memory.addLasting((isPattern ? patterns : channels).add(name) ? bytesOf(name, isPattern) : 0);
             subscriptions.add(isPattern, name, this);
             confirm(command, bulk(name));
+            if (!isPattern && RedissonChannels.isOfLock(name)) {
+                // Threads wait already only after a reconnect, during which they can have missed the release.
+                replies.push(
+                        new RedisReply.Array(List.of(bulk("message"), bulk(name), bulk(RedissonChannels.WAKE_ALL))));
+            }
         }
     }
 

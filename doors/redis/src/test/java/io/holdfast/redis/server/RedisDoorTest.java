@@ -185,6 +185,18 @@ class RedisDoorTest {
     }
 
     @Test
+    void a_new_subscription_wakes_the_threads_of_redisson_that_can_have_missed_a_release() throws IOException {
+        String channel = "redisson_lock__channel:{job}";
+        try (RespConnection listener = connect()) {
+            assertThat(listener.call("SUBSCRIBE", channel)).isEqualTo(confirmation("subscribe", channel, 1));
+
+            assertThat(listener.call("SUBSCRIBE", "other"))
+                    .isEqualTo(RedisReply.strings(List.of("message", channel, "1")));
+            assertThat(listener.readReply()).isEqualTo(confirmation("subscribe", "other", 2));
+        }
+    }
+
+    @Test
     void a_lock_command_can_wait() throws IOException {
         try (RespConnection holder = connect();
                 RespConnection waiter = connect()) {

@@ -10,8 +10,13 @@ import org.jspecify.annotations.Nullable;
 
 /** Finds the channels on which the release scripts of Redisson publish. Its ports to other languages use the same. */
 public final class RedissonChannels {
-    /** The text of each release message. */
-    public static final String MESSAGE = "0";
+    /** The text of a release message. It wakes one thread of each process, now or when one waits next. */
+    public static final String WAKE_ONE = "0";
+
+    /** Wakes all threads that wait at this moment, so that each one tries again and sees the present TTL. */
+    public static final String WAKE_ALL = "1";
+
+    private static final String PREFIX = "redisson_lock__channel";
 
     /** A release has no budget, so these limit its work (invariant I8). A thread's id is a UUID and a number. */
     private static final int MAX_THREADS = 16;
@@ -19,6 +24,11 @@ public final class RedissonChannels {
     private static final int MAX_THREAD_ID_BYTES = 128;
 
     private RedissonChannels() {}
+
+    /** {@return whether threads wait on a channel for the release of a lock} */
+    public static boolean isOfLock(String channel) {
+        return channel.startsWith(PREFIX + ":");
+    }
 
     /**
      * Returns the channel of a lock, and that of the first thread in the queue of its fair lock. Later threads must not
@@ -29,7 +39,7 @@ public final class RedissonChannels {
      *     passed, so the thread after them gets the message too
      */
     public static List<String> of(String name, KeyStore store, long wallTimeMillis) {
-        String channel = prefixed("redisson_lock__channel", Databases.keyOf(name));
+        String channel = prefixed(PREFIX, Databases.keyOf(name));
         List<String> channels = new ArrayList<>(List.of(channel));
         if (valueOf("redisson_lock_queue", name, store) instanceof StoredValue.Sequence queue
                 && valueOf("redisson_lock_timeout", name, store) instanceof StoredValue.SortedSet timeouts) {
