@@ -10,8 +10,8 @@ import (
 
 // The requests of one client at the same time. Each has its own connection. Renewals have no limit (I11).
 const (
-	maxOpenWaits    = 32 // acquires that a node keeps open until the grant; further waiting calls poll
-	maxFirstWaits   = 64 // in addition, for the first waiter of each lock, because all others wait while it polls
+	maxOpenWaits    = 16 // acquires that a node keeps open until the grant; further waiting calls poll
+	maxFirstWaits   = 16 // in addition, for the first waiter of each lock, because all others wait while it polls
 	maxCalls        = 32
 	maxUrgentCalls  = 8 // in addition, so that a release waits for no crowd
 	maxRequests     = maxOpenWaits + maxFirstWaits + maxCalls + maxUrgentCalls
