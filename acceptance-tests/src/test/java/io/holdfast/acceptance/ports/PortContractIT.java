@@ -639,8 +639,9 @@ class PortContractIT {
         Path audit = single.nodes().leader().config().resolveSibling("audit.log.0");
         for (PortAdapter port : List.of(new RedisAdapter(), new EtcdAdapter(), new ZooKeeperAdapter())) {
             Login right = login(single, port, SHORT_TTL);
-            Login swapped =
-                    new Login(right.address(), false, right.token(), right.principal(), SHORT_TTL, Optional.empty());
+            String asUser = right.token();
+            String asPassword = right.principal();
+            Login swapped = new Login(right.address(), false, asUser, asPassword, SHORT_TTL, Optional.empty());
             int before = Files.readString(audit, ISO_8859_1).length();
 
             Future<?> attempt = inBackground(() -> connect(port, swapped).tryLock(freshName()));
