@@ -38,7 +38,27 @@ import picocli.CommandLine.Option;
             "Starts each lock service in turn on this machine, without data, with three servers that sync each write"
                     + " (Redis: one server; Hazelcast: log only in memory), and measures it with its own Java client."
                     + " Rounds are interleaved. The system floor is the limit of this machine: three processes that only pass on and sync two records for each lock."
-                    + " docs/operators/performance.md describes the workloads.",
+                    + " Systems that are not installed are left out.",
+            "",
+            "Workloads:",
+            "  W1  distinct-names   each of --clients callers takes its own locks",
+            "  W2  one-lock         32 callers compete for one lock",
+            "  W3  renewals         --leases leases with a TTL of 10 s are only renewed",
+            "  W4  leader-kill      the leader is killed --kills times under 16 callers",
+            "  W5  expiry           --samples leases expire while another client waits",
+            "  W6  fixed-rate       --rate locks a second, also if earlier ones are late",
+            "  W7  mass-expiry      --leases leases expire at one moment, beside 64 callers",
+            "  W8  reads            64 callers read the holder of a lock",
+            "  W9  growth           64 callers, with --growth other leases in the store",
+            "  W10 overload         distinct-names beside 1,000 renewed leases",
+            "  W11 crowded-ports    fixed-rate beside 5,000 silent connections, 500 slow",
+            "                       ones, and 100 that send the largest request every 10 s",
+            "  W12 cold-start       fixed-rate on a warm cluster, and then on a new one",
+            "  W13 waiters          fixed-rate beside --clients callers that wait",
+            "  W14 random-arrivals  --rate locks a second on average, at random times",
+            "For Holdfast, W1 and W2 also report the log entries for each lock (entriesPerPair) and the inverse"
+                    + " (pairsPerEntry).",
+            "",
             "No other programs should run at the same time. DIR gets results.jsonl, summary.jsonl, tables.md and plots. The"
                     + " summary includes earlier rounds in DIR if only --rounds differs, so a long comparison can be made in parts.",
             "With -o json: system, workload (W1 to W14), clients, rounds, then medians (pairsPerSecond, p50Ms, p99Ms …), each also with"
