@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.client.AccessAdmin;
 import io.holdfast.client.ClientBuilder;
+import io.holdfast.client.ClientTls;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.PermissionInfo;
 import io.holdfast.jepsen.process.ClassArchive;
@@ -31,15 +32,16 @@ public final class ProtectedCluster implements AutoCloseable {
     private final Optional<ClientCertificates> certificates;
     private final HoldfastClient operator;
 
-    private ProtectedCluster(RealCluster nodes) {
+    private ProtectedCluster(RealCluster nodes, boolean wantsCertificates) {
         this.nodes = nodes;
-        this.certificates = nodes.authority().map(it -> new ClientCertificates(nodes.folder()));
+        this.certificates = wantsCertificates ? Optional.of(new ClientCertificates(nodes.folder())) : Optional.empty();
         this.operator = client(HarnessToken.VALUE);
     }
 
     /** {@return a new client with an access token, which the caller must close} */
     HoldfastClient client(String token) {
         ClientBuilder builder = HoldfastClient.builder();
+        nodes.authority().ifPresent(it -> builder.tls(ClientTls.trusting(it)));
         certificates.ifPresent(it -> builder.tls(it.ofHarness()));
         return builder.endpoints(List.of(nodes.endpoints().split(",", -1)))
                 .accessToken(token)
@@ -57,7 +59,7 @@ public final class ProtectedCluster implements AutoCloseable {
                 RealCluster.start(folder, count, ClassArchive.quickJava(), RealCluster.WITH_HTTP_PORT + settings);
         try {
             TestPrincipals.requireCredentials(nodes);
-            return new ProtectedCluster(nodes);
+            return new ProtectedCluster(nodes, settings.contains(RealCluster.WITH_CLIENT_CERTIFICATES));
         } catch (RuntimeException e) {
             String report = nodes.report();
             nodes.close();
