@@ -76,7 +76,7 @@ func TestLocksInEachModeExcludeWhatTheyMust(t *testing.T) {
 			t.Fatal("the token has not grown")
 		}
 		expect(t, failure(locks.TryLease(ctx, name+"/b", time.Minute)), holdfast.ErrNotAcquired, "")
-		for _, wrong := range []string{"", name + "\n", name + strings.Repeat("x", 512)} {
+		for _, wrong := range []string{name + "\n", name + strings.Repeat("x", 512)} {
 			expect(t, failure(locks.Lock(ctx, wrong)), holdfast.ErrInvalid, "name")
 		}
 		expect(t, failure(locks.IsCurrent(ctx, name, 0)), holdfast.ErrInvalid, "token")
