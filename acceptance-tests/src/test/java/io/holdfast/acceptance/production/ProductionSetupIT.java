@@ -123,7 +123,7 @@ class ProductionSetupIT {
 
     /** Turns lines of a crontab into commands, and moves the files of a recipe into the folder of the test. */
     private static String local(String recipe) {
-        return recipe.replaceAll("(?m)^(export )?HOLDFAST_(ENDPOINTS|TLS_CA)=.*\n", "")
+        return recipe.replaceAll("(?m)^(export )?(PATH|HOLDFAST_ENDPOINTS|HOLDFAST_TLS_CA)=.*\n", "")
                 .replace("HOLDFAST_ACCESS_TOKEN_FILE=/etc/report/token\n", "")
                 .replaceAll("(?m)^([\\d*]+ +){5}", "")
                 .replace("\\%", "%")
