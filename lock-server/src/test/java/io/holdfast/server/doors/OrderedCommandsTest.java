@@ -283,6 +283,33 @@ class OrderedCommandsTest {
     }
 
     @Test
+    void a_new_command_waits_for_the_pause_of_one_that_is_repeated() {
+        FakePath path = new FakePath(FeatureLevel.NEWEST);
+        path.increment(1);
+        path.next().fail(noLeader);
+
+        path.increment(1);
+
+        assertThat(path.calls).isEmpty();
+        path.pass(Retries.PAUSE);
+        assertThat(path.next().commands).hasSize(2);
+    }
+
+    @Test
+    void a_command_with_an_unknown_outcome_outlasts_the_wait_for_a_leader() {
+        FakePath path = new FakePath(FeatureLevel.NEWEST);
+        CompletableFuture<RedisReply> reply = path.increment();
+        path.next().fail(unknown);
+        path.pass(Retries.PAUSE);
+        path.next().fail(noLeader);
+        path.pass(LEADER_WAIT);
+
+        path.next().fail(noLeader);
+
+        assertThat(reply).isNotDone();
+    }
+
+    @Test
     void a_command_that_a_paused_leader_refuses_late_is_still_sent_to_the_next_leader() {
         FakePath path = new FakePath(FeatureLevel.NEWEST);
         CompletableFuture<RedisReply> reply = path.increment();
