@@ -19,16 +19,16 @@ func init() {
 func newClientInMemory(cluster hook.Cluster) (client any, checkAll func()) {
 	config := Config{Endpoints: []string{"memory:"}, Timeout: defaultTimeout}
 	c := newClient(config, func(int) http.RoundTripper { return cluster })
-	c.afterGrant = func(h *Held) { h.checkIn(cluster) }
+	c.afterGrant = func(h *Held) { h.updateFrom(cluster) }
 	return c, func() {
 		for h := range c.holds.snapshot() {
-			h.checkIn(cluster)
+			h.updateFrom(cluster)
 		}
 	}
 }
 
-// checkIn takes a loss or a revocation from a cluster in memory. It never lengthens the hold.
-func (h *Held) checkIn(cluster hook.Cluster) {
+// updateFrom applies a loss or a revocation that a cluster in memory reports. It never lengthens the hold.
+func (h *Held) updateFrom(cluster hook.Cluster) {
 	asked := now()
 	isHeld, notice := cluster.State(h.request.owner, h.token)
 	if !isHeld {

@@ -11,7 +11,7 @@ import (
 // The requests of one client at the same time. Each has its own connection. Renewals have no limit (I11).
 const (
 	maxOpenWaits    = 16 // acquires that a node keeps open until the grant; further waiting calls poll
-	maxFirstWaits   = 16 // in addition, for the first waiter of each lock, because all others wait while it polls
+	maxFirstWaits   = 16 // in addition, only for the first waiter of a lock; if that one polls, the lock stays unused
 	maxCalls        = 32
 	maxUrgentCalls  = 8 // in addition, so that a release waits for no crowd
 	maxRequests     = maxOpenWaits + maxFirstWaits + maxCalls + maxUrgentCalls

@@ -185,7 +185,7 @@ func (r *renewer) onError(sent []*Held, err *Error) {
 	first := sent[0]
 	switch {
 	case err.Err == ErrClosed:
-	case err.Err == ErrUnavailable || err.isOfCredentials: // no name is the cause
+	case err.Err == ErrUnavailable || err.isOfCredentials: // the error concerns all locks, so the request is not split
 		if !r.isFailing.Swap(true) {
 			r.client.warn("cannot renew locks", "count", len(sent), "lock", first.request.title, "error", err)
 		}

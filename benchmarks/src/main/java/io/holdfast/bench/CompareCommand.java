@@ -184,7 +184,7 @@ final class CompareCommand implements Callable<Integer> {
     @Mixin
     private ResultFormat format = new ResultFormat();
 
-    /** What decides the results of a round. */
+    /** The options that affect the results of a round. */
     private record Options(List<MeasureCommand.Plan> plans, int roundTripMillis) {}
 
     /** The names for the help of {@code --systems}. */

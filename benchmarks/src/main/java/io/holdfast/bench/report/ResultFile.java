@@ -12,7 +12,7 @@ public final class ResultFile {
     /**
      * {@return the file to which further rounds are added} Results with other options are moved to another file first.
      *
-     * @param options all that decides the results, as text
+     * @param options the options that affect the results, as text
      * @param onMoved gets the new file of such results
      */
     public static Path prepare(Path folder, String options, Consumer<Path> onMoved) throws IOException {

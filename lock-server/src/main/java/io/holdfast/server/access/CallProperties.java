@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 public final class CallProperties {
     private static final Context.Key<CallProperties> OF_CALL = Context.key("holdfast-call");
 
-    /** Stands for the calls of a store in memory, which has no checks. */
+    /** Is used for the calls of a store in memory, which has no checks. */
     private static final CallProperties UNCHECKED = new CallProperties(false, null);
 
     private final boolean isForwarded;

@@ -14,8 +14,8 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The way on which the commands of one door reach the leader. A failure has one of the reasons of the public API.
- * Unless the reason says that there was no effect, each command of the call may have had one.
+ * Sends the commands of one door to the leader. A failure has one of the reasons of the public API. Unless the reason
+ * says that there was no effect, each command of the call may have had one.
  */
 interface CommandPath {
     FrontDoor door();

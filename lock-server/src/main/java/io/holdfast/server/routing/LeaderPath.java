@@ -42,7 +42,7 @@ public final class LeaderPath implements AutoCloseable {
     private final LeaderRouter router;
 
     /**
-     * The limits of the way to the leader.
+     * The limits for requests that are sent to the leader.
      *
      * @param leaderWait how long a request waits for the election of a leader
      * @param forwardTimeout how long a forwarded request can take, in addition to its wait time
@@ -70,7 +70,7 @@ public final class LeaderPath implements AutoCloseable {
                 nodeId, cluster, store, peers, settings.leaderWait, timer, readThreads, afterWriteThread);
     }
 
-    /** {@return what brings requests to the leader} */
+    /** {@return the router that sends requests to the leader} */
     public LeaderRouter router() {
         return router;
     }

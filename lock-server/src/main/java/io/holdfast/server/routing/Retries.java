@@ -117,7 +117,7 @@ public final class Retries {
                     && hasRoom();
         }
 
-        /** The wait begins with the first failure, because the first attempt can have lasted as long as a pause. */
+        /** The wait begins with the first failure, because a frozen node can make the first attempt very long. */
         private boolean waitsForLeader() {
             long now = nanoTime.getAsLong();
             if (!hasFailed) {
