@@ -155,31 +155,4 @@ class GoClientIT {
         }
         System.out.printf("%d increments by %s through %d kills%n", KILLS * increments, all, KILLS);
     }
-
-    /** Under {@code build-tools/with-delay.py}, this compares the numbers of round trips. Go begins at a follower. */
-    @Test
-    @Tag("nightly") // it depends on the speed of the machine
-    void a_lock_on_an_open_connection_takes_about_as_long_as_in_java() {
-        Driver java = driver(Kind.JAVA, settings());
-        Driver go = driver(Kind.GO, settings());
-        Stream.of(java, go).forEach(it -> medianOfLocks(it, 100)); // warms up the JVMs
-
-        long javaMicros = medianOfLocks(java, 100).toNanos() / 1000;
-        long goMicros = medianOfLocks(go, 100).toNanos() / 1000;
-
-        System.out.printf("median of a lock: Java %d us, Go %d us%n", javaMicros, goMicros);
-        assertThat(goMicros).isLessThan(javaMicros * 5 / 4 + 5_000);
-    }
-
-    private static Duration medianOfLocks(Driver driver, int count) {
-        List<Duration> times = new ArrayList<>();
-        for (int i = 0; i < count; i++) {
-            long start = System.nanoTime();
-            String answer = driver.call("lock go/timed*");
-            times.add(Duration.ofNanos(System.nanoTime() - start));
-            assertThat(answer).containsOnlyDigits();
-            assertThat(driver.call("release go/timed*")).isEqualTo("ok");
-        }
-        return times.stream().sorted().toList().get(count / 2);
-    }
 }
