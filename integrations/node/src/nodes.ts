@@ -445,7 +445,8 @@ function explain({ code = "", message }: NodeJS.ErrnoException, hadConnection: b
     return new Retry("this port does not speak HTTP/1; use the HTTP port of the node, such as 7431", true);
   }
   if (/^(?!ERR_SSL).*CERT|^UNABLE_TO_VERIFY/.test(code)) {
-    return new Retry(`its certificate is not trusted: ${message}; check tlsCa and the host name`, false);
+    const advice = "check HOLDFAST_TLS_CA or tlsCa, and the host name";
+    return new Retry(`its certificate is not trusted: ${message}; ${advice}`, false);
   }
   return new Retry(message || code, hadConnection && !NOT_SENT.includes(code));
 }

@@ -371,8 +371,9 @@ class Nodes:
 
 def _explain(error: BaseException) -> str:
     if isinstance(error, ssl.SSLCertVerificationError):
-        is_old = "key usage" in str(error)
-        advice = "`holdfast doctor` shows how to repair the authority" if is_old else "check tls_ca and the host name"
+        advice = "check HOLDFAST_TLS_CA or tls_ca, and the host name"
+        if "key usage" in str(error):
+            advice = "`holdfast doctor` shows how to repair the authority"
         return f"its certificate is not trusted: {error}; {advice}"
     if type(error) is http.client.BadStatusLine:
         return "this port does not speak HTTP/1; use the HTTP port of the node, such as 7431"

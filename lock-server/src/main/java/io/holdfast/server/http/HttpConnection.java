@@ -101,7 +101,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     private static final ProblemDetails NO_CERTIFICATE = ProblemDetails.refusal(
             HttpResponseStatus.FORBIDDEN,
             "CERTIFICATE_REQUIRED",
-            "this node requires a client certificate, and the connection has none; use curl with --cert and --key, or"
+            "this node requires a client certificate, and the connection has none; set HOLDFAST_TLS_CERTIFICATE and"
+                    + " HOLDFAST_TLS_KEY for a client of Holdfast, use curl with --cert and --key, or"
                     + " import the certificate into the browser");
 
     private final HttpSite site;

@@ -120,7 +120,7 @@ class HttpCertificatesTest {
             assertThat(send(anonymous, route.method() + " " + route.path(), ""))
                     .as(route.path())
                     .startsWith("HTTP/1.1 403 ")
-                    .contains("CERTIFICATE_REQUIRED");
+                    .contains("CERTIFICATE_REQUIRED", "HOLDFAST_TLS_CERTIFICATE");
         }
         for (String target : List.of(
                 "GET /metrics", "HEAD /metrics", "GET /metrics?/readyz", "GET https://localhost/v1/locks", "GET /x")) {
