@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.util.Optional;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The stories, scaled down, on one stage. Prints them and their figures. */
+/** The stories, scaled down, each on a new stage, because a story creates its tables. Prints them and their figures. */
 @Tag("faults")
 @Tag("extended") // CI has the fenced writers of FaultRunIT, and StockTest
 class StoriesIT {
@@ -20,19 +20,19 @@ class StoriesIT {
 
     private static final int LEADER_KILLS = 3;
 
-    private static Stage stage;
+    private Stage stage;
 
-    @BeforeAll
-    static void open() {
+    @BeforeEach
+    void open() {
         stage = Stage.open(Optional.empty(), System.out::println);
     }
 
-    @AfterAll
-    static void close() {
+    @AfterEach
+    void close() {
         stage.close();
     }
 
-    private static void play(Story story) throws InterruptedException {
+    private void play(Story story) throws InterruptedException {
         Figures figures = stage.play(story);
         System.out.println(figures);
         assertThat(figures).matches(Figures::areRight);
