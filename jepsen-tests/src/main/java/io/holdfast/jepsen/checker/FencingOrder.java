@@ -1,8 +1,10 @@
 package io.holdfast.jepsen.checker;
 
 import static io.holdfast.jepsen.history.Action.ACQUIRE;
+import static io.holdfast.jepsen.history.Action.RELY;
 import static io.holdfast.jepsen.history.Action.RENEW;
 import static java.util.Comparator.comparingLong;
+import static java.util.stream.Collectors.groupingBy;
 
 import io.holdfast.jepsen.evidence.Evidence;
 import io.holdfast.jepsen.history.Operation;
@@ -14,7 +16,8 @@ import java.util.Map;
 
 /**
  * Tokens are unique in the whole store and grow in real time: a request that was sent after another grant gets a
- * greater token. A renewal keeps the token.
+ * greater token. A renewal keeps the token. The same order holds for the holds of one lock that the client library
+ * reports.
  */
 public final class FencingOrder implements Checker {
     @Override
@@ -29,9 +32,15 @@ public final class FencingOrder implements Checker {
                 history.operations().stream().filter(o -> o.did(ACQUIRE)).toList();
         List<String> problems = new ArrayList<>();
         unique(grants, problems);
-        growing(grants, problems);
+        growing("grant", grants, problems);
         renewed(history, problems);
-        return new Verdict(name(), grants.size(), problems);
+        List<Operation> reports =
+                history.operations().stream().filter(o -> o.did(RELY)).toList();
+        reports.stream()
+                .collect(groupingBy(Operation::lock))
+                .values()
+                .forEach(ofOneLock -> growing("hold", ofOneLock, problems));
+        return new Verdict(name(), grants.size() + reports.size(), problems);
     }
 
     private static void unique(List<Operation> grants, List<String> problems) {
@@ -52,7 +61,7 @@ public final class FencingOrder implements Checker {
     }
 
     /** Compares each grant with the greatest token that was known before its request. */
-    private static void growing(List<Operation> grants, List<String> problems) {
+    private static void growing(String kind, List<Operation> grants, List<String> problems) {
         List<Operation> asked =
                 grants.stream().sorted(comparingLong(Operation::invokedNanos)).toList();
         List<Operation> known =
@@ -65,7 +74,7 @@ public final class FencingOrder implements Checker {
                 greatest = greatest == null || token(candidate) > token(greatest) ? candidate : greatest;
             }
             if (greatest != null && token(grant) < token(greatest)) {
-                problems.add("a later grant with a lower token: " + greatest.brief() + " then " + grant.brief());
+                problems.add("a later " + kind + " with a lower token: " + greatest.brief() + " then " + grant.brief());
             }
         }
     }
@@ -77,6 +86,6 @@ public final class FencingOrder implements Checker {
     }
 
     private static long token(Operation grant) {
-        return grant.lease().orElseThrow().token();
+        return grant.did(RELY) ? grant.token() : grant.lease().orElseThrow().token();
     }
 }

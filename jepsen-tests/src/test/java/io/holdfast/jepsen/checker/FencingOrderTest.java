@@ -1,7 +1,11 @@
 package io.holdfast.jepsen.checker;
 
+import static io.holdfast.jepsen.checker.MutualExclusionTest.reported;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.jepsen.history.Operation;
+import io.holdfast.jepsen.history.RunHistory;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class FencingOrderTest {
@@ -17,6 +21,18 @@ class FencingOrderTest {
                 .end();
         assertThat(checker.check(history).problems()).isEmpty();
         assertThat(checker.check(history).operations()).isEqualTo(2);
+    }
+
+    @Test
+    void reported_holds_of_one_lock_need_growing_tokens() {
+        Operation first = reported(1, "lock", 20, 0);
+
+        Verdict growing = checker.check(new RunHistory(List.of(first, reported(2, "lock", 30, 500))));
+        Verdict falling = checker.check(new RunHistory(List.of(first, reported(2, "lock", 10, 500))));
+
+        assertThat(growing.problems()).isEmpty();
+        assertThat(growing.operations()).isEqualTo(2);
+        assertThat(falling.problems()).singleElement().asString().contains("a later hold with a lower token");
     }
 
     @Test

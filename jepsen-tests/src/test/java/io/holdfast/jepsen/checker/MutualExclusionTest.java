@@ -33,7 +33,7 @@ class MutualExclusionTest {
         return checker.check(new RunHistory(all)).problems();
     }
 
-    private static Operation reported(long id, String kind, long token, long millis) {
+    static Operation reported(long id, String kind, long token, long millis) {
         RecordedCall call = new RecordedCall("holder-" + token, Action.RELY, "a", RecordedMode.EXCLUSIVE, token);
         return new Operation(
                 id, call, millis * 1_000_000, millis * 1_000_000 + 1, Answer.YES, Optional.empty(), List.of(), kind);
