@@ -6,15 +6,15 @@ import io.holdfast.client.MemberInfo;
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RepeatedAction;
 import io.holdfast.v1.ClusterServiceGrpc;
-import io.holdfast.v1.GetNodeStatusResponse;
 import io.holdfast.v1.TakeSnapshotRequest;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
+import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.ToIntFunction;
 import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionTimeoutException;
 
 /** Actions of operators at a bad time. */
 final class ClusterFaults {
@@ -80,26 +80,56 @@ final class ClusterFaults {
                 });
     }
 
-    /** A node is stopped and returns with the present version. If all have it, one is restarted. */
+    /**
+     * Each node in turn is stopped, and returns with the present version. One fault does the whole upgrade, because a
+     * short run has time for only one, and some workloads need a higher feature level. Later faults restart one node.
+     */
     static Nemesis upgrade() {
         return (targets, random) -> {
             targets.heal();
-            List<NodeProcess> running = targets.running(random);
-            NodeProcess node = running.stream()
-                    .filter(NodeProcess::hasOldVersion)
-                    .findFirst()
-                    .orElseGet(running::getFirst);
-            int exit = node.terminate(TIMEOUT);
-            String what = "stopped " + node.id() + (node.hasOldVersion() ? " to upgrade it" : "");
-            node.upgrade();
+            Optional<NodeProcess> old = oldNode(targets, random);
+            NodeProcess first = old.orElseGet(() -> targets.running(random).getFirst());
+            boolean hasFirstStopped = stopAndUpgrade(first);
+            String what = "stopped " + first.id() + (old.isPresent() ? " to upgrade it, and then each other node" : "");
             return new Fault(what, () -> {
+                boolean haveStopped = hasFirstStopped;
                 targets.heal();
-                int level = node.status()
-                        .map(GetNodeStatusResponse::getFeatureLevel)
-                        .orElse(0);
-                return exit != 0 || level == 0 ? "" : "it stopped normally and returned; the feature level is " + level;
+                for (var next = oldNode(targets, random); next.isPresent(); next = oldNode(targets, random)) {
+                    haveStopped &= stopAndUpgrade(next.get());
+                    targets.heal();
+                }
+                return haveStopped && awaitHigherLevel(targets)
+                        ? "each node stopped normally and returned, and the cluster has left feature level 1"
+                        : "";
             });
         };
+    }
+
+    private static Optional<NodeProcess> oldNode(FaultTargets targets, Random random) {
+        return targets.running(random).stream()
+                .filter(NodeProcess::hasOldVersion)
+                .findFirst();
+    }
+
+    /** {@return whether the node has stopped normally} */
+    private static boolean stopAndUpgrade(NodeProcess node) {
+        int exit = node.terminate(TIMEOUT);
+        node.upgrade();
+        return exit == 0;
+    }
+
+    /** {@return whether a node has shown a feature level above 1 in time} */
+    private static boolean awaitHigherLevel(FaultTargets targets) {
+        try {
+            Awaitility.await()
+                    .atMost(TIMEOUT)
+                    .until(() -> targets.cluster().nodes().stream()
+                            .flatMap(node -> node.status().stream())
+                            .anyMatch(status -> status.getFeatureLevel() > 1));
+            return true;
+        } catch (ConditionTimeoutException e) {
+            return false;
+        }
     }
 
     /** Leadership is transferred again and again. */
