@@ -16,8 +16,8 @@ import java.util.Map;
 
 /**
  * Tokens are unique in the whole store and grow in real time: a request that was sent after another grant gets a
- * greater token. A renewal keeps the token. The same order holds for the holds of one lock that the client library
- * reports.
+ * greater token. A renewal keeps the token. If the client library reports that a lock is held, no later report for that
+ * lock has a lower token.
  */
 public final class FencingOrder implements Checker {
     @Override
@@ -60,7 +60,7 @@ public final class FencingOrder implements Checker {
                 && !one.lock().equals(other.lock());
     }
 
-    /** Compares each grant with the greatest token that was known before its request. */
+    /** Compares each grant or reported hold with the greatest token that was known before its request. */
     private static void growing(String kind, List<Operation> grants, List<String> problems) {
         List<Operation> asked =
                 grants.stream().sorted(comparingLong(Operation::invokedNanos)).toList();

@@ -81,8 +81,8 @@ final class ClusterFaults {
     }
 
     /**
-     * Each node in turn is stopped, and returns with the present version. One fault does the whole upgrade, because a
-     * short run has time for only one, and some workloads need a higher feature level. Later faults restart one node.
+     * The nodes are restarted one by one with the present version. The first fault upgrades all nodes, because a short
+     * run has only one fault, and some workloads need a feature level above 1. Each later fault restarts one node.
      */
     static Nemesis upgrade() {
         return (targets, random) -> {
@@ -118,7 +118,7 @@ final class ClusterFaults {
         return exit == 0;
     }
 
-    /** {@return whether a node has shown a feature level above 1 in time} */
+    /** {@return whether a node has reported a feature level above 1 before the timeout} */
     private static boolean awaitHigherLevel(FaultTargets targets) {
         try {
             Awaitility.await()
