@@ -47,9 +47,18 @@ final class JavaDriver {
                 .endpoints(List.of(System.getenv("HOLDFAST_ENDPOINTS").split(",", -1)))
                 .timeout(Duration.ofSeconds(Long.parseLong(System.getenv("TIMEOUT"))));
         Optional.ofNullable(System.getenv("HOLDFAST_ACCESS_TOKEN")).ifPresent(builder::accessToken);
-        Optional.ofNullable(System.getenv("HOLDFAST_TLS_CA"))
-                .ifPresent(ca -> builder.tls(ClientTls.trusting(Path.of(ca))));
+        file("HOLDFAST_ACCESS_TOKEN_FILE").ifPresent(builder::accessTokenFile);
+        if (System.getenv("HOLDFAST_TLS_CA") != null) {
+            builder.tls(new ClientTls(
+                    file("HOLDFAST_TLS_CA").filter(it -> !it.equals(Path.of("system"))),
+                    file("HOLDFAST_TLS_CERTIFICATE"),
+                    file("HOLDFAST_TLS_KEY")));
+        }
         client = builder.build();
+    }
+
+    private static Optional<Path> file(String variable) {
+        return Optional.ofNullable(System.getenv(variable)).map(Path::of);
     }
 
     public static void main(String[] arguments) throws Exception {

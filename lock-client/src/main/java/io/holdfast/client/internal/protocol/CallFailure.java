@@ -11,6 +11,7 @@ import io.holdfast.client.HoldfastException;
 import io.holdfast.v1.ErrorReason;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
+import java.security.cert.CertificateException;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -103,6 +104,10 @@ public record CallFailure(
         if (isConnectFailure(e)) {
             return String.valueOf(root.getMessage());
         }
+        if (hasCause(e, CertificateException.class)) {
+            return "its certificate is not trusted: " + root.getMessage()
+                    + "; check its dates, and --tls-ca (Java: ClientTls.trusting)";
+        }
         return root == e ? message : message + " (" + root.getMessage() + ")";
     }
 
@@ -115,8 +120,12 @@ public record CallFailure(
     }
 
     private static boolean isConnectFailure(StatusRuntimeException e) {
+        return hasCause(e, ConnectException.class) || hasCause(e, UnknownHostException.class);
+    }
+
+    private static boolean hasCause(StatusRuntimeException e, Class<? extends Exception> type) {
         for (Throwable cause = e.getCause(); cause != null; cause = cause.getCause()) {
-            if (cause instanceof ConnectException || cause instanceof UnknownHostException) {
+            if (type.isInstance(cause)) {
                 return true;
             }
         }

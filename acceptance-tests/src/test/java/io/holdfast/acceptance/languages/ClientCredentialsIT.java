@@ -1,0 +1,122 @@
+package io.holdfast.acceptance.languages;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.holdfast.acceptance.languages.Driver.Kind;
+import io.holdfast.acceptance.ports.ProtectedCluster;
+import io.holdfast.jepsen.process.RealCluster;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** All clients follow the same rules for certificates and access tokens, at a node that requires both. */
+@Tag("extended") // CI has Ipv6IT with TLS, HttpCertificatesTest, TokenFileTest and the Go tests of the configuration
+class ClientCredentialsIT {
+    /** The Java client reads its token file at most once a second. */
+    private static final Duration UNTIL_THE_FILE_IS_READ = Duration.ofMillis(1500);
+
+    private static ProtectedCluster cluster;
+    private static String firstToken;
+    private static String secondToken;
+
+    @BeforeAll
+    static void start(@TempDir Path nodes) throws Exception {
+        Driver.build();
+        cluster = ProtectedCluster.start(nodes, 1, RealCluster.WITH_CLIENT_CERTIFICATES);
+        firstToken = cluster.createPrincipal("first", "acquire=first/");
+        secondToken = cluster.createPrincipal("second", "acquire=second/");
+    }
+
+    @AfterAll
+    static void stop() {
+        cluster.close();
+    }
+
+    /** {@return correct settings without an access token} */
+    private static Map<String, String> settings(int timeoutSeconds) {
+        RealCluster nodes = cluster.nodes();
+        String client = nodes.folder().resolve(RealCluster.CLIENT_NAME).toString();
+        return new HashMap<>(Map.of(
+                "HOLDFAST_ENDPOINTS", nodes.endpoints(),
+                "HOLDFAST_HTTP_ENDPOINTS", nodes.leader().httpAddress(),
+                "HOLDFAST_TLS_CA", nodes.authority().orElseThrow().toString(),
+                "HOLDFAST_TLS_CERTIFICATE", client + ".pem",
+                "HOLDFAST_TLS_KEY", client + ".key",
+                "TIMEOUT", Integer.toString(timeoutSeconds)));
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_client_that_does_not_trust_the_node_names_the_setting(Kind kind) {
+        Map<String, String> settings = settings(3);
+        settings.put("HOLDFAST_TLS_CA", "system");
+
+        assertRefused(
+                kind,
+                settings,
+                "its certificate is not trusted",
+                kind == Kind.JAVA ? "ClientTls.trusting" : "HOLDFAST_TLS_CA");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_client_without_a_certificate_names_the_setting(Kind kind) {
+        Map<String, String> settings = settings(3);
+        settings.remove("HOLDFAST_TLS_CERTIFICATE");
+        settings.remove("HOLDFAST_TLS_KEY");
+
+        assertRefused(
+                kind,
+                settings,
+                "requires a client certificate",
+                kind == Kind.JAVA ? "ClientTls.withCertificate" : "HOLDFAST_TLS_CERTIFICATE");
+    }
+
+    /** On a busy machine, the first handshake of a process can take longer than its timeout. */
+    private static void assertRefused(Kind kind, Map<String, String> settings, String cause, String setting) {
+        try (Driver driver = new Driver(kind, settings)) {
+            await().atMost(Duration.ofSeconds(30))
+                    .pollInSameThread()
+                    .untilAsserted(
+                            () -> assertThat(driver.call("try first/job*")).contains(cause, setting));
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_client_keeps_its_token_while_the_file_is_replaced_and_then_uses_the_new_one(Kind kind, @TempDir Path folder)
+            throws Exception {
+        Path file = Files.writeString(folder.resolve("token"), firstToken + "\n");
+        Map<String, String> settings = settings(60);
+        settings.put("HOLDFAST_ACCESS_TOKEN_FILE", file.toString());
+        try (Driver driver = new Driver(kind, settings)) {
+            assertThat(driver.call("try second/job*")).startsWith("Denied");
+
+            Files.writeString(file, "");
+            assertFirstTokenStays(driver);
+            Files.delete(file);
+            assertFirstTokenStays(driver);
+
+            Files.writeString(file, secondToken + "\n");
+            await().atMost(Duration.ofMinutes(1))
+                    .untilAsserted(
+                            () -> assertThat(driver.call("try second/job*")).containsOnlyDigits());
+        }
+    }
+
+    private static void assertFirstTokenStays(Driver driver) {
+        await().during(UNTIL_THE_FILE_IS_READ).atMost(Duration.ofMinutes(1)).untilAsserted(() -> {
+            assertThat(driver.call("try first/job*")).containsOnlyDigits();
+            assertThat(driver.call("release first/job*")).isEqualTo("ok");
+        });
+    }
+}
