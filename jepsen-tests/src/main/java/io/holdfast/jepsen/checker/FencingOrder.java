@@ -17,7 +17,7 @@ import java.util.Map;
 /**
  * Tokens are unique in the whole store and grow in real time: a request that was sent after another grant gets a
  * greater token. A renewal keeps the token. If the client library reports that a lock is held, no later report for that
- * lock has a lower token.
+ * lock has a lower token, and no other client reports the same one.
  */
 public final class FencingOrder implements Checker {
     @Override
@@ -36,10 +36,11 @@ public final class FencingOrder implements Checker {
         renewed(history, problems);
         List<Operation> reports =
                 history.operations().stream().filter(o -> o.did(RELY)).toList();
-        reports.stream()
-                .collect(groupingBy(Operation::lock))
-                .values()
-                .forEach(ofOneLock -> growing("hold", ofOneLock, problems));
+        for (List<Operation> ofOneLock :
+                reports.stream().collect(groupingBy(Operation::lock)).values()) {
+            growing("hold", ofOneLock, problems);
+            oneHolder(ofOneLock, problems);
+        }
         return new Verdict(name(), grants.size() + reports.size(), problems);
     }
 
@@ -49,6 +50,16 @@ public final class FencingOrder implements Checker {
             Operation other = byToken.putIfAbsent(token(grant), grant);
             if (other != null && !isOneSet(other, grant)) {
                 problems.add("two grants with one token: " + other.brief() + " and " + grant.brief());
+            }
+        }
+    }
+
+    private static void oneHolder(List<Operation> reports, List<String> problems) {
+        Map<Long, Operation> byToken = new HashMap<>();
+        for (Operation report : reports) {
+            Operation other = byToken.putIfAbsent(report.token(), report);
+            if (other != null && !other.client().equals(report.client())) {
+                problems.add("two holders with one token: " + other.brief() + " and " + report.brief());
             }
         }
     }

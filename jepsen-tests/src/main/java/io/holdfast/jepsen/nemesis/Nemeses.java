@@ -70,8 +70,14 @@ public final class Nemeses {
     /**
      * These leave a majority of the nodes undisturbed, and last so long that clients must be served before they end.
      */
-    private static final Set<String> SERVICE_IS_DUE =
-            Set.of(DISK + "stall", "silent-clients", "idle-connections", BLOCKED_PORT, EXPIRED_CERTIFICATE, UNREAD_LOG);
+    private static final Set<String> SERVICE_IS_DUE = Set.of(
+            DISK + "stall",
+            "silent-clients",
+            "idle-connections",
+            BLOCKED_PORT,
+            EXPIRED_CERTIFICATE,
+            UNREAD_LOG,
+            UPGRADE);
 
     /** In the order of {@code list}. New ones come last, because the seeds of the matrix follow this order. */
     private static final Map<String, Entry> ALL = new LinkedHashMap<>();

@@ -3,9 +3,14 @@ package io.holdfast.jepsen.checker;
 import static io.holdfast.jepsen.checker.MutualExclusionTest.reported;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.jepsen.history.Action;
+import io.holdfast.jepsen.history.Answer;
 import io.holdfast.jepsen.history.Operation;
+import io.holdfast.jepsen.history.RecordedCall;
+import io.holdfast.jepsen.history.RecordedMode;
 import io.holdfast.jepsen.history.RunHistory;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class FencingOrderTest {
@@ -33,6 +38,19 @@ class FencingOrderTest {
         assertThat(growing.problems()).isEmpty();
         assertThat(growing.operations()).isEqualTo(2);
         assertThat(falling.problems()).singleElement().asString().contains("a later hold with a lower token");
+    }
+
+    @Test
+    void only_one_client_reports_a_lock_with_one_token() {
+        Operation first = reported(1, "lock", 20, 0);
+        RecordedCall ofOther = new RecordedCall("other", Action.RELY, first.lock(), RecordedMode.EXCLUSIVE, 20);
+        Operation twin = new Operation(2, ofOther, 500, 501, Answer.YES, Optional.empty(), List.of(), "lock");
+
+        Verdict again = checker.check(new RunHistory(List.of(first, reported(2, "lock", 20, 500))));
+        Verdict shared = checker.check(new RunHistory(List.of(first, twin)));
+
+        assertThat(again.problems()).isEmpty();
+        assertThat(shared.problems()).singleElement().asString().contains("two holders with one token");
     }
 
     @Test
