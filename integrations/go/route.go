@@ -68,7 +68,7 @@ func (r *route) exchange(request *http.Request, limit time.Duration) (*response,
 	}}
 	received, err := r.transport.RoundTrip(request.WithContext(httptrace.WithClientTrace(ctx, trace)))
 	if err != nil {
-		return nil, nodeFailure(explain(err), connectedAt.Load() != nil)
+		return nil, nodeFailure(explain(err, request), connectedAt.Load() != nil)
 	}
 	defer received.Body.Close()
 	result := &response{status: received.StatusCode}
@@ -77,7 +77,7 @@ func (r *route) exchange(request *http.Request, limit time.Duration) (*response,
 	}
 	text, err := io.ReadAll(io.LimitReader(received.Body, maxAnswerBytes))
 	if err != nil {
-		return nil, nodeFailure(explain(err), true)
+		return nil, nodeFailure(explain(err, request), true)
 	}
 	var body any = &result.answer
 	if result.status != http.StatusOK {
@@ -96,7 +96,7 @@ func nodeFailure(problem string, mayHaveHappened bool) *Error {
 	return &Error{Err: ErrUnavailable, Reason: "UNAVAILABLE", Message: problem, MayHaveHappened: mayHaveHappened}
 }
 
-func explain(err error) string {
+func explain(err error, request *http.Request) string {
 	var untrusted *tls.CertificateVerificationError
 	switch {
 	case errors.Is(err, context.DeadlineExceeded):
@@ -104,6 +104,10 @@ func explain(err error) string {
 	case errors.As(err, &untrusted):
 		return fmt.Sprintf("its certificate is not trusted: %v; check HOLDFAST_TLS_CA or Config.TLS, and the host name",
 			untrusted.Err)
+	case strings.Contains(err.Error(), "remote error: tls:") && strings.Contains(err.Error(), "certificate"):
+		return fmt.Sprintf("it refuses the certificate of this client: %v; check HOLDFAST_TLS_CERTIFICATE or Config.TLS", err)
+	case errors.Is(err, io.EOF) && request.URL.Scheme == "http":
+		return "it closed the connection; if this port uses TLS, set HOLDFAST_TLS_CA or Config.TLS"
 	case strings.Contains(err.Error(), "malformed HTTP"):
 		return "this port does not speak plain HTTP/1; use the HTTP port of the node, such as 7431, and https:// for TLS"
 	}

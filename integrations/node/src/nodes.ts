@@ -414,7 +414,7 @@ export class Nodes implements Transport {
         if (hasProgressed()) ticks = TICKS_PER_TIMEOUT;
         else if (--ticks === 0) request.destroy(new Error("timed out"));
       }, ms / TICKS_PER_TIMEOUT);
-      request.on("close", () => clearInterval(timer)).on("error", (error) => reject(explain(error, !!request.socket)));
+      request.on("close", () => clearInterval(timer)).on("error", (error) => reject(explain(error, request)));
       let sentAt = performance.now();
       request.on("finish", () => (sentAt = performance.now())); // the time to connect does not count
       request.on("response", (response) => {
@@ -440,7 +440,7 @@ export class Nodes implements Transport {
   }
 }
 
-function explain({ code = "", message }: NodeJS.ErrnoException, hadConnection: boolean): Retry {
+function explain({ code = "", message }: NodeJS.ErrnoException, request: http.ClientRequest): Retry {
   if (code === "HPE_INVALID_CONSTANT") {
     return new Retry("this port does not speak HTTP/1; use the HTTP port of the node, such as 7431", true);
   }
@@ -448,5 +448,11 @@ function explain({ code = "", message }: NodeJS.ErrnoException, hadConnection: b
     const advice = "check HOLDFAST_TLS_CA or tlsCa, and the host name";
     return new Retry(`its certificate is not trusted: ${message}; ${advice}`, false);
   }
-  return new Retry(message || code, hadConnection && !NOT_SENT.includes(code));
+  let problem = message || code;
+  if (/^ERR_SSL.*ALERT_.*(CERTIFICATE|UNKNOWN_CA)/.test(code)) {
+    problem = `it refuses the certificate of this client: ${code}; check HOLDFAST_TLS_CERTIFICATE or tlsCertificate`;
+  } else if (code === "ECONNRESET" && request.protocol === "http:") {
+    problem += "; if this port uses TLS, set HOLDFAST_TLS_CA or tlsCa";
+  }
+  return new Retry(problem, !!request.socket && !NOT_SENT.includes(code));
 }

@@ -330,7 +330,7 @@ class Nodes:
             else:
                 connection.close()
             if isinstance(e, _NO_ANSWER):
-                raise _Retry(_explain(e), False) from e
+                raise _Retry(_explain(e, connection), False) from e
             raise
         return connection
 
@@ -353,7 +353,7 @@ class Nodes:
             connection.close()
             _close_all(list(route.idle.values()))  # the other connections are probably broken too
             if isinstance(e, _NO_ANSWER):
-                raise _Retry(_explain(e), True) from e
+                raise _Retry(_explain(e, connection), True) from e
             raise
         if connection.sock:
             idle.append(connection)
@@ -369,12 +369,17 @@ class Nodes:
         return response.status, answer
 
 
-def _explain(error: BaseException) -> str:
+def _explain(error: BaseException, connection: http.client.HTTPConnection) -> str:
     if isinstance(error, ssl.SSLCertVerificationError):
         advice = "check HOLDFAST_TLS_CA or tls_ca, and the host name"
         if "key usage" in str(error):
             advice = "`holdfast doctor` shows how to repair the authority"
         return f"its certificate is not trusted: {error}; {advice}"
+    if isinstance(error, ssl.SSLError) and re.search("ALERT_.*(CERTIFICATE|UNKNOWN_CA)", str(error)):
+        advice = "check HOLDFAST_TLS_CERTIFICATE or tls_certificate"
+        return f"it refuses the certificate of this client: {error}; {advice}"
+    if isinstance(error, ConnectionResetError) and type(connection) is http.client.HTTPConnection:
+        return f"{error}; if this port uses TLS, set HOLDFAST_TLS_CA or tls_ca"
     if type(error) is http.client.BadStatusLine:
         return "this port does not speak HTTP/1; use the HTTP port of the node, such as 7431"
     return str(error) or type(error).__name__

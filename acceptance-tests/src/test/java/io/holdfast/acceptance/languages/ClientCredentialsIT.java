@@ -5,7 +5,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.holdfast.acceptance.languages.Driver.Kind;
 import io.holdfast.acceptance.ports.ProtectedCluster;
+import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RealCluster;
+import java.net.InetAddress;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -81,13 +84,51 @@ class ClientCredentialsIT {
                 kind == Kind.JAVA ? "ClientTls.withCertificate" : "HOLDFAST_TLS_CERTIFICATE");
     }
 
-    /** On a busy machine, the first handshake of a process can take longer than its timeout. */
-    private static void assertRefused(Kind kind, Map<String, String> settings, String cause, String setting) {
+    @ParameterizedTest
+    @EnumSource
+    void a_wrong_host_name_is_not_blamed_on_the_certificate_of_the_client(Kind kind) throws Exception {
+        NodeProcess node = cluster.nodes().leader();
+        int port = kind == Kind.JAVA
+                ? node.address().clientPort()
+                : URI.create("//" + node.httpAddress()).getPort();
+        try (CountingProxy proxy = new CountingProxy(InetAddress.getByName("127.0.0.2"), port)) {
+            Map<String, String> settings = settings(3);
+            settings.put("HOLDFAST_ENDPOINTS", proxy.address());
+            settings.put("HOLDFAST_HTTP_ENDPOINTS", proxy.address());
+
+            assertThat(assertRefused(kind, settings, "its certificate is not trusted", "the host name"))
+                    .doesNotContain("certificate of this client");
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_client_with_a_foreign_certificate_names_the_setting(Kind kind, @TempDir Path folder) throws Exception {
+        Driver.shell(folder, "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=first -out own.pem -keyout own.key");
+        Map<String, String> settings = settings(3);
+        settings.put("HOLDFAST_TLS_CERTIFICATE", folder.resolve("own.pem").toString());
+        settings.put("HOLDFAST_TLS_KEY", folder.resolve("own.key").toString());
+
+        assertRefused(kind, settings, "certificate", kind == Kind.JAVA ? "tls.client-ca" : "HOLDFAST_TLS_CERTIFICATE");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_client_without_tls_names_the_setting(Kind kind) {
+        Map<String, String> settings = settings(3);
+        settings.keySet().removeIf(name -> name.startsWith("HOLDFAST_TLS_"));
+
+        assertRefused(kind, settings, "uses TLS", kind == Kind.JAVA ? "ClientBuilder.tls" : "HOLDFAST_TLS_CA");
+    }
+
+    /** Returns the error. On a busy machine, the first handshake of a process can take longer than its timeout. */
+    private static String assertRefused(Kind kind, Map<String, String> settings, String cause, String setting) {
         try (Driver driver = new Driver(kind, settings)) {
-            await().atMost(Duration.ofSeconds(30))
+            return await().atMost(Duration.ofSeconds(30))
                     .pollInSameThread()
-                    .untilAsserted(
-                            () -> assertThat(driver.call("try first/job*")).contains(cause, setting));
+                    .until(
+                            () -> driver.call("try first/job*"),
+                            error -> error.contains(cause) && error.contains(setting));
         }
     }
 

@@ -20,7 +20,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /** A proxy for a port of a node that counts the connections, and the HTTP requests for the status of the node. */
 final class CountingProxy implements AutoCloseable {
-    private final ServerSocket server = new ServerSocket(0, 1_024, InetAddress.getLoopbackAddress());
+    private final ServerSocket server;
     private final AtomicInteger connections = new AtomicInteger();
     private final AtomicInteger statusRequests = new AtomicInteger();
     private final Queue<Socket> clients = new ConcurrentLinkedQueue<>();
@@ -31,6 +31,11 @@ final class CountingProxy implements AutoCloseable {
     private volatile long downUntilNanos = System.nanoTime();
 
     CountingProxy(int port) throws IOException {
+        this(InetAddress.getLoopbackAddress(), port);
+    }
+
+    CountingProxy(InetAddress own, int port) throws IOException {
+        server = new ServerSocket(0, 1_024, own);
         Thread.startVirtualThread(() -> {
             try {
                 while (true) {
@@ -91,7 +96,7 @@ final class CountingProxy implements AutoCloseable {
     }
 
     String address() {
-        return "127.0.0.1:" + server.getLocalPort();
+        return server.getInetAddress().getHostAddress() + ":" + server.getLocalPort();
     }
 
     /** Closes all connections, and never answers the next one, as a load balancer does if its backend has died. */

@@ -85,7 +85,9 @@ final class UnreachableNode {
                         "CERTIFICATE_REQUIRED",
                         "it refuses this client's certificate, or asks for one: " + message
                                 + "; check --tls-certificate and --tls-key")
-                : trouble("CERTIFICATE_NOT_TRUSTED", "its certificate is not trusted: " + message);
+                : trouble(
+                        "CERTIFICATE_NOT_TRUSTED",
+                        "its certificate is not trusted: " + message + CallFailure.CHECK_TRUST);
     }
 
     private static Optional<NodeTrouble> trouble(String kind, String message) {

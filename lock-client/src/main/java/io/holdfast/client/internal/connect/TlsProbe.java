@@ -18,6 +18,7 @@ import java.security.cert.X509Certificate;
 import java.util.Optional;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedKeyManager;
@@ -87,6 +88,10 @@ final class TlsProbe extends X509ExtendedKeyManager {
         context.init(new KeyManager[] {this}, trust.getTrustManagers(), null);
         int colon = endpoint.lastIndexOf(':');
         try (SSLSocket socket = (SSLSocket) context.getSocketFactory().createSocket()) {
+            // A client that refuses the host name ends the handshake before the node can refuse its certificate.
+            SSLParameters checks = socket.getSSLParameters();
+            checks.setEndpointIdentificationAlgorithm("HTTPS");
+            socket.setSSLParameters(checks);
             socket.setSoTimeout(TIMEOUT_MILLIS);
             socket.connect(
                     new InetSocketAddress(

@@ -15,6 +15,7 @@ import java.security.cert.CertificateException;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import javax.net.ssl.SSLPeerUnverifiedException;
 
 /**
  * Why a call failed, as far as the node or the transport tells.
@@ -27,6 +28,10 @@ import java.util.regex.Pattern;
  */
 public record CallFailure(
         ErrorReason reason, String field, String message, boolean isIndefinite, boolean isLate, long firstIndex) {
+    /** Ends each message about a certificate that this client does not trust. */
+    public static final String CHECK_TRUST =
+            "; check its dates, the host name, and --tls-ca (Java: ClientTls.trusting)";
+
     /** How gRPC describes a port that uses another protocol. */
     private static final Pattern OTHER_PROTOCOL =
             Pattern.compile("End of stream|frame handler|SETTINGS|SSL message|HTTP/2");
@@ -104,9 +109,8 @@ public record CallFailure(
         if (isConnectFailure(e)) {
             return String.valueOf(root.getMessage());
         }
-        if (hasCause(e, CertificateException.class)) {
-            return "its certificate is not trusted: " + root.getMessage()
-                    + "; check its dates, and --tls-ca (Java: ClientTls.trusting)";
+        if (hasCause(e, CertificateException.class) || hasCause(e, SSLPeerUnverifiedException.class)) {
+            return "its certificate is not trusted: " + root.getMessage() + CHECK_TRUST;
         }
         return root == e ? message : message + " (" + root.getMessage() + ")";
     }

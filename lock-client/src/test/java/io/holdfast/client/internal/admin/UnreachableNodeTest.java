@@ -42,7 +42,9 @@ class UnreachableNodeTest {
         expired.initCause(new CertificateException("NotAfter: Sun Mar 01 2026"));
         assertThat(trouble(expired))
                 .isEqualTo(new NodeTrouble(
-                        "CERTIFICATE_NOT_TRUSTED", "its certificate is not trusted: NotAfter: Sun Mar 01 2026"));
+                        "CERTIFICATE_NOT_TRUSTED",
+                        "its certificate is not trusted: NotAfter: Sun Mar 01 2026; check its dates, the host name, and"
+                                + " --tls-ca (Java: ClientTls.trusting)"));
         assertThat(trouble(new SSLPeerUnverifiedException("Cannot verify hostname: db1"))
                         .message())
                 .startsWith("its certificate is not for db1");
