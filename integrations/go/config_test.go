@@ -150,3 +150,15 @@ func TestAnUntrustedCertificateIsExplained(t *testing.T) {
 	expect(t, err, ErrUnavailable, "its certificate is not trusted")
 	equal(t, err.MayHaveHappened, false)
 }
+
+func TestARefusedClientCertificateIsExplained(t *testing.T) {
+	address, _ := startNode(t, new(atomic.Value))
+	r := route{transport: newTransport(&tls.Config{InsecureSkipVerify: true}, 1)}
+	request, _ := newRequest(t.Context(), "https://"+address, nil)
+	_, err := r.exchange(request, time.Minute)
+	// With TLS 1.3, the client can see the closed connection before it reads the alert of the node.
+	for tries := 0; tries < 100 && !strings.Contains(err.Message, "remote error"); tries++ {
+		_, err = r.exchange(request, time.Minute)
+	}
+	expect(t, err, ErrUnavailable, "check HOLDFAST_TLS_CERTIFICATE")
+}

@@ -21,6 +21,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the check for what must eventually happen: a leader is elected, service resumes, nodes catch up, and leases are
@@ -92,13 +94,14 @@ class LivenessTest {
                 .isEmpty();
     }
 
-    @Test
-    void service_must_resume_during_a_fault_that_leaves_a_majority_unharmed() {
+    @ParameterizedTest
+    @ValueSource(strings = {"idle-connections", "upgrade"})
+    void service_must_resume_during_a_fault_that_leaves_a_majority_unharmed(String nemesis) {
         long[] gap =
                 LongStream.rangeClosed(0, END).filter(at -> at < 11 || at > 30).toArray();
 
         assertThat(new Availability()
-                        .check(evidence(List.of(), List.of(fault("idle-connections", 10, 30)), gap))
+                        .check(evidence(List.of(), List.of(fault(nemesis, 10, 30)), gap))
                         .problems())
                 .hasSize(1);
         assertThat(new Availability()
