@@ -121,7 +121,10 @@ class ClientCredentialsIT {
         assertRefused(kind, settings, "uses TLS", kind == Kind.JAVA ? "ClientBuilder.tls" : "HOLDFAST_TLS_CA");
     }
 
-    /** Returns the error. On a busy machine, the first handshake of a process can take longer than its timeout. */
+    /**
+     * Returns an error that names the cause and the setting. The call is repeated, because the first one can time out
+     * on a busy machine.
+     */
     private static String assertRefused(Kind kind, Map<String, String> settings, String cause, String setting) {
         try (Driver driver = new Driver(kind, settings)) {
             return await().atMost(Duration.ofSeconds(30))

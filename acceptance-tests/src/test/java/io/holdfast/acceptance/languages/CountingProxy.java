@@ -34,8 +34,8 @@ final class CountingProxy implements AutoCloseable {
         this(InetAddress.getLoopbackAddress(), port);
     }
 
-    CountingProxy(InetAddress own, int port) throws IOException {
-        server = new ServerSocket(0, 1_024, own);
+    CountingProxy(InetAddress bindAddress, int port) throws IOException {
+        server = new ServerSocket(0, 1_024, bindAddress);
         Thread.startVirtualThread(() -> {
             try {
                 while (true) {

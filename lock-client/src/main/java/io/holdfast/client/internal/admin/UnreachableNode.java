@@ -85,9 +85,7 @@ final class UnreachableNode {
                         "CERTIFICATE_REQUIRED",
                         "it refuses this client's certificate, or asks for one: " + message
                                 + "; check --tls-certificate and --tls-key")
-                : trouble(
-                        "CERTIFICATE_NOT_TRUSTED",
-                        "its certificate is not trusted: " + message + CallFailure.CHECK_TRUST);
+                : trouble("CERTIFICATE_NOT_TRUSTED", CallFailure.untrustedCertificate(message));
     }
 
     private static Optional<NodeTrouble> trouble(String kind, String message) {

@@ -88,7 +88,7 @@ final class TlsProbe extends X509ExtendedKeyManager {
         context.init(new KeyManager[] {this}, trust.getTrustManagers(), null);
         int colon = endpoint.lastIndexOf(':');
         try (SSLSocket socket = (SSLSocket) context.getSocketFactory().createSocket()) {
-            // A client that refuses the host name ends the handshake before the node can refuse its certificate.
+            // Without this check, a wrong host name would be reported as a problem of the client certificate.
             SSLParameters checks = socket.getSSLParameters();
             checks.setEndpointIdentificationAlgorithm("HTTPS");
             socket.setSSLParameters(checks);

@@ -28,10 +28,6 @@ import javax.net.ssl.SSLPeerUnverifiedException;
  */
 public record CallFailure(
         ErrorReason reason, String field, String message, boolean isIndefinite, boolean isLate, long firstIndex) {
-    /** Ends each message about a certificate that this client does not trust. */
-    public static final String CHECK_TRUST =
-            "; check its dates, the host name, and --tls-ca (Java: ClientTls.trusting)";
-
     /** How gRPC describes a port that uses another protocol. */
     private static final Pattern OTHER_PROTOCOL =
             Pattern.compile("End of stream|frame handler|SETTINGS|SSL message|HTTP/2");
@@ -110,9 +106,16 @@ public record CallFailure(
             return String.valueOf(root.getMessage());
         }
         if (hasCause(e, CertificateException.class) || hasCause(e, SSLPeerUnverifiedException.class)) {
-            return "its certificate is not trusted: " + root.getMessage() + CHECK_TRUST;
+            return untrustedCertificate(String.valueOf(root.getMessage()));
         }
         return root == e ? message : message + " (" + root.getMessage() + ")";
+    }
+
+    /** {@return the message for a node whose certificate this client does not trust} */
+    public static String untrustedCertificate(String cause) {
+        return "its certificate is not trusted: " + cause
+                + "; check --tls-ca (Java: ClientTls.trusting), the host name,"
+                + " and that the certificate has not expired";
     }
 
     public static Throwable rootCause(Throwable failure) {

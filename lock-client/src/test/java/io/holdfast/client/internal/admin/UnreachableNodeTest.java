@@ -41,10 +41,11 @@ class UnreachableNodeTest {
         SSLHandshakeException expired = new SSLHandshakeException("failed");
         expired.initCause(new CertificateException("NotAfter: Sun Mar 01 2026"));
         assertThat(trouble(expired))
-                .isEqualTo(new NodeTrouble(
-                        "CERTIFICATE_NOT_TRUSTED",
-                        "its certificate is not trusted: NotAfter: Sun Mar 01 2026; check its dates, the host name, and"
-                                + " --tls-ca (Java: ClientTls.trusting)"));
+                .isEqualTo(
+                        new NodeTrouble(
+                                "CERTIFICATE_NOT_TRUSTED",
+                                "its certificate is not trusted: NotAfter: Sun Mar 01 2026; check --tls-ca"
+                                        + " (Java: ClientTls.trusting), the host name, and that the certificate has not expired"));
         assertThat(trouble(new SSLPeerUnverifiedException("Cannot verify hostname: db1"))
                         .message())
                 .startsWith("its certificate is not for db1");
