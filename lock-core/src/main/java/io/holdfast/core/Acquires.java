@@ -4,6 +4,7 @@ import io.holdfast.core.Requests.CommandContext;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.Bounds;
+import io.holdfast.core.model.EndReason;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FinishedRequest;
 import io.holdfast.core.model.HoldTerms;
@@ -157,7 +158,12 @@ final class Acquires {
 
     private LeaseState leaseFor(Command.Acquire acquire, CommandContext context) {
         return leases.leaseFor(
-                acquire.owner(), context.session(), acquire.ttlNanos(), acquire.label(), acquire.principal());
+                acquire.owner(),
+                context.session(),
+                acquire.ttlNanos(),
+                acquire.label(),
+                acquire.principal(),
+                acquire.transactionId());
     }
 
     /** Answers with a grant, and renews the lease: the client counts its lease from when it sent this request. */
@@ -167,8 +173,22 @@ final class Acquires {
     }
 
     private Outcome queued(QueuedWaiter waiter) {
-        leases.renew(waiter.lease);
-        return new Outcome.Queued(state.holder(waiter.firstName()));
+        return renewOrRefuse(waiter).orElseGet(() -> new Outcome.Queued(state.holder(waiter.firstName())));
+    }
+
+    /**
+     * Renews the place of a waiter, or ends the wait of a transaction that is in a deadlock. That wait would have been
+     * the first of its cycle to time out, so a later copy of the request is told that it has.
+     */
+    Optional<Outcome> renewOrRefuse(QueuedWaiter waiter) {
+        List<WaitForEdge> cycle = deadlocks.findCycleOfTransaction(waiter);
+        if (cycle.isEmpty()) {
+            leases.renew(waiter.lease);
+            return Optional.empty();
+        }
+        grants.leaveQueue(waiter, EndReason.TIMED_OUT);
+        grants.grantToWaiters();
+        return Optional.of(new Outcome.Deadlock(cycle));
     }
 
     private Outcome held(Command.Acquire acquire, CommandContext context) {

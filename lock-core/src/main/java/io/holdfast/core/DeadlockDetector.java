@@ -9,6 +9,7 @@ import io.holdfast.core.view.WaitForEdge;
 import io.holdfast.core.view.WaitForGraph;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
@@ -18,11 +19,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out, before a session starts to wait, whether this would cause a deadlock.
+ * Finds out whether a session or a transaction is in a deadlock. Both are called a <em>party</em> here, and are assumed
+ * to release nothing while they wait.
  *
- * <p>Assumes that a session releases nothing while it waits. Holds of one-shot owners never cause a deadlock here,
- * because several processes may use one owner name. A waiting one-shot owner holds nothing, but it may stand between
- * others in a queue.
+ * <p>A session is checked before it starts to wait. Holds of one-shot owners never cause a deadlock for it, because
+ * several processes may use one owner name. A waiting one-shot owner holds nothing, but it may stand between others in
+ * a queue.
+ *
+ * <p>A transaction is checked when it has joined a queue, and each time that it renews its place. Only the waits of
+ * transactions count for it, and only those that last at least as long as its own. So the wait that is refused is one
+ * that could not have succeeded.
  */
 final class DeadlockDetector {
     /**
@@ -50,8 +56,30 @@ final class DeadlockDetector {
      */
     List<WaitForEdge> findCycle(LeaseState.OfSession session, List<RequestedLock> requested) {
         return mayBlockOthers(session)
-                ? new DeadlockSearch(++searches, state, session, requested).findCycle()
+                ? new DeadlockSearch(++searches, state, futureWaiter(session, requested)).findCycle()
                 : List.of();
+    }
+
+    private QueuedWaiter futureWaiter(LeaseState.OfSession session, List<RequestedLock> requested) {
+        // The highest sequence, because the new waiter would be the last in each queue.
+        QueuedWaiter waiter =
+                new QueuedWaiter(requested, session, Long.MAX_VALUE, 0, 0, Bounds.WAIT_FOREVER, List.of());
+        // A lock that does not exist yet blocks nobody.
+        waiter.locks = requested.stream()
+                .flatMap(lock -> Stream.ofNullable(state.lock(lock.name())))
+                .toList();
+        return waiter;
+    }
+
+    /**
+     * Finds the cycle in which a waiter of a transaction is.
+     *
+     * @return as {@link #findCycle}; empty for all other waiters
+     */
+    List<WaitForEdge> findCycleOfTransaction(QueuedWaiter waiter) {
+        return waiter.lease.transactionId() == 0
+                ? List.of()
+                : new DeadlockSearch(++searches, state, waiter).findCycle();
     }
 
     /** A quick check that excludes most sessions: usually nobody waits for a lock of the session. */
@@ -112,50 +140,74 @@ final class DeadlockDetector {
     }
 
     /**
-     * One search. There is a deadlock if the new waiter can get its locks only if the session releases something.
+     * One search. There is a deadlock if a waiter, the subject, can get its locks only if its own party releases
+     * something.
      *
-     * <p>First collects all waiters on which the new waiter may depend: those of the owners that hold a lock in
-     * question, and those that are ahead in a queue and also wait for another lock. If the session is not among their
-     * owners, there is no deadlock. This is the usual case.
+     * <p>First collects all waiters on which the subject may depend: those of the parties that hold a lock in question,
+     * and those that are ahead in a queue and also wait for another lock. If its own party is not among theirs, there
+     * is no deadlock. This is the usual case.
      *
-     * <p>Otherwise simulates twice which of these waiters can get their locks: with the session releasing all its
-     * locks, and with the session releasing none. A deadlock that exists without this session has the same result in
-     * both simulations, so it does not count.
+     * <p>Otherwise simulates twice which of these waiters can get their locks: with its own party releasing all its
+     * locks, and releasing none. A deadlock that exists without this party has the same result in both simulations, so
+     * it does not count.
      */
     private static final class DeadlockSearch {
         /** Marks leases, waiters and locks that this search has visited. */
         private final long number;
 
-        private final LeaseState.OfSession session;
-        private final QueuedWaiter newWaiter;
+        private final WaitQueue.ByTransaction transactionWaiters;
+        private final QueuedWaiter subject;
+        private final boolean isForTransaction;
+        private final LeaseState ownParty;
         private final List<QueuedWaiter> waiters = new ArrayList<>();
         private final List<Lock> locks = new ArrayList<>();
-        private boolean isSessionReached;
+        private boolean isOwnPartyReached;
         private int steps;
 
-        /** Whether the current simulation assumes that the session releases all its locks. */
-        private boolean sessionReleases;
+        /** Whether the current simulation assumes that the party of the subject releases all its locks. */
+        private boolean ownPartyReleases;
 
-        DeadlockSearch(long number, State state, LeaseState.OfSession session, List<RequestedLock> requested) {
+        DeadlockSearch(long number, State state, QueuedWaiter subject) {
             this.number = number;
-            this.session = session;
-            // The highest sequence, because the new waiter would be the last in each queue.
-            this.newWaiter = new QueuedWaiter(requested, session, Long.MAX_VALUE, 0, 0, Bounds.WAIT_FOREVER, List.of());
-            // A lock that does not exist yet blocks nobody.
-            newWaiter.locks = requested.stream()
-                    .flatMap(lock -> Stream.ofNullable(state.lock(lock.name())))
-                    .toList();
+            this.transactionWaiters = state.transactionWaiters;
+            this.subject = subject;
+            this.isForTransaction = subject.lease.transactionId() != 0;
+            this.ownParty = partyOf(subject.lease);
+        }
+
+        /** The lease that carries the marks of a party. For a transaction, that is the lease of its oldest waiter. */
+        private LeaseState partyOf(LeaseState lease) {
+            if (!isForTransaction || lease.transactionId() == 0) {
+                return lease;
+            }
+            QueuedWaiter oldest = transactionWaiters.oldestOf(lease);
+            return oldest == null ? lease : oldest.lease;
+        }
+
+        /** The waits during which a party keeps its locks. Some of them can be {@linkplain #isIgnored ignored}. */
+        private Collection<QueuedWaiter> waitsOf(LeaseState party) {
+            if (!isForTransaction) {
+                return party.waits();
+            }
+            return party.transactionId() == 0 ? List.of() : transactionWaiters.of(party);
+        }
+
+        /** Whether a wait ends by itself before that of a transaction. */
+        private boolean isIgnored(QueuedWaiter waiter) {
+            return isForTransaction && waiter.deadlineNanos() < subject.deadlineNanos();
         }
 
         List<WaitForEdge> findCycle() {
             collect();
             // The order matters: after the step limit no other result is valid.
-            if (!isSessionReached || isGivenUp() || isGranted(true) == isGranted(false) || isGivenUp()) {
+            if (!isOwnPartyReached || isGivenUp() || isGranted(true) == isGranted(false) || isGivenUp()) {
                 return List.of();
             }
             // The deadlock is certain. Finding the path takes at most the same number of steps again.
             steps = 0;
-            return shortestCycle();
+            List<WaitForEdge> cycle = shortestCycle();
+            // A transaction waits for itself only if it has lost or abandoned an earlier request, whose lease expires.
+            return isForTransaction && cycle.size() == 1 ? List.of() : cycle;
         }
 
         private boolean isStepOverLimit() {
@@ -169,7 +221,7 @@ final class DeadlockDetector {
         // ---- collecting the waiters
 
         private void collect() {
-            visit(newWaiter);
+            visit(subject);
             int nextLock = 0;
             int nextWaiter = 0;
             // Both lists grow during the loop.
@@ -190,7 +242,7 @@ final class DeadlockDetector {
                 if (isGivenUp()) {
                     return;
                 }
-                visit(hold.lease);
+                visitPartyOf(hold.lease);
             }
         }
 
@@ -201,42 +253,43 @@ final class DeadlockDetector {
                         return;
                     }
                     visit(ahead);
-                    visit(ahead.lease);
+                    visitPartyOf(ahead.lease);
                 }
                 QueuedWaiter own = sessionWaiterAhead(lock, waiter);
                 if (own != null) {
                     visit(own);
-                    isSessionReached = true;
+                    isOwnPartyReached = true;
                 }
             }
         }
 
         /**
          * The waiter of the session in the same queue, if it is ahead. It is no multi-waiter yet if the session waits
-         * only once.
+         * only once. A transaction needs none, because it is checked again when such a waiter has its lock.
          */
         private @Nullable QueuedWaiter sessionWaiterAhead(Lock lock, QueuedWaiter waiter) {
-            QueuedWaiter own = session.waitFor(lock.name);
+            QueuedWaiter own = ownParty instanceof LeaseState.OfSession session ? session.waitFor(lock.name) : null;
             return own != null && own.sequence < waiter.sequence ? own : null;
         }
 
-        private void visit(LeaseState lease) {
-            if (lease == session) {
-                isSessionReached = true;
-            } else if (lease.visitedBy != number) {
-                lease.visitedBy = number;
-                lease.blockedWaits = 0;
-                QueuedWaiter single = lease.singleWaiter();
+        private void visitPartyOf(LeaseState lease) {
+            LeaseState party = partyOf(lease);
+            if (party == ownParty) {
+                isOwnPartyReached = true;
+            } else if (party.visitedBy != number) {
+                party.visitedBy = number;
+                party.blockedWaits = 0;
+                QueuedWaiter single = isForTransaction ? null : party.singleWaiter();
                 if (single == null) {
-                    visitAllWaiters(lease);
+                    visitAllWaiters(party);
                 } else if (!isStepOverLimit()) {
                     visit(single);
                 }
             }
         }
 
-        private void visitAllWaiters(LeaseState lease) {
-            for (QueuedWaiter waiter : lease.waits()) {
+        private void visitAllWaiters(LeaseState party) {
+            for (QueuedWaiter waiter : waitsOf(party)) {
                 if (isStepOverLimit()) {
                     return;
                 }
@@ -245,7 +298,7 @@ final class DeadlockDetector {
         }
 
         private void visit(QueuedWaiter waiter) {
-            if (waiter.visitedBy != number) {
+            if (waiter.visitedBy != number && !isIgnored(waiter)) {
                 waiter.visitedBy = number;
                 waiters.add(waiter);
                 waiter.locks.forEach(this::visit);
@@ -263,14 +316,14 @@ final class DeadlockDetector {
 
         // ---- simulating the grants
 
-        /** Whether the new waiter can get its locks. Repeats until no further waiter can be granted. */
-        private boolean isGranted(boolean withSessionReleasing) {
-            sessionReleases = withSessionReleasing;
+        /** Whether the subject can get its locks. Repeats until no further waiter can be granted. */
+        private boolean isGranted(boolean withRelease) {
+            ownPartyReleases = withRelease;
             waiters.forEach(waiter -> {
                 waiter.isGrantable = false;
-                waiter.lease.blockedWaits = 0;
+                partyOf(waiter.lease).blockedWaits = 0;
             });
-            waiters.forEach(waiter -> waiter.lease.blockedWaits++);
+            waiters.stream().filter(this::blocksParty).forEach(waiter -> partyOf(waiter.lease).blockedWaits++);
             boolean hasChanged = true;
             while (hasChanged) {
                 hasChanged = false;
@@ -279,7 +332,7 @@ final class DeadlockDetector {
                     hasChanged |= grant(waiters.get(i));
                 }
             }
-            return newWaiter.isGrantable;
+            return subject.isGrantable;
         }
 
         private boolean grant(QueuedWaiter waiter) {
@@ -287,13 +340,21 @@ final class DeadlockDetector {
                 return false;
             }
             waiter.isGrantable = true;
-            waiter.lease.blockedWaits--;
+            if (blocksParty(waiter)) {
+                partyOf(waiter.lease).blockedWaits--;
+            }
             return true;
+        }
+
+        /** A session can have several threads, so a transaction does not rely on its waits. */
+        private boolean blocksParty(QueuedWaiter waiter) {
+            return !isForTransaction || waiter.lease.transactionId() != 0;
         }
 
         /** Whether this owner keeps its locks, as far as the simulation knows. */
         private boolean isBlocked(LeaseState lease) {
-            return lease == session ? !sessionReleases : lease.visitedBy == number && lease.blockedWaits > 0;
+            LeaseState party = partyOf(lease);
+            return party == ownParty ? !ownPartyReleases : party.visitedBy == number && party.blockedWaits > 0;
         }
 
         /** Returns the owners that prevent a waiter from getting one of its locks; empty if it can get all of them. */
@@ -323,11 +384,11 @@ final class DeadlockDetector {
                 if (isStepOverLimit()) {
                     return false;
                 }
-                if (isBlocked(ahead.lease)) {
+                if (isBlocked(ahead.lease) || (isForTransaction && ahead.isForSet())) {
                     return true;
                 }
             }
-            return !sessionReleases && sessionWaiterAhead(lock, waiter) != null;
+            return !ownPartyReleases && sessionWaiterAhead(lock, waiter) != null;
         }
 
         /** Simulates the grants of one lock in queue order, after all owners that are not blocked have released it. */
@@ -348,7 +409,7 @@ final class DeadlockDetector {
                 if (isStepOverLimit()) {
                     return List.of();
                 }
-                if (sessionReleases && waiter.lease == session) {
+                if (isIgnored(waiter) || (ownPartyReleases && partyOf(waiter.lease) == ownParty)) {
                     continue;
                 }
                 HoldMode mode = waiter.termsOf(lock.name).mode();
@@ -374,19 +435,20 @@ final class DeadlockDetector {
             Deque<PathStep> open = new ArrayDeque<>();
             NavigableSet<Long> seen = new TreeSet<>();
             NavigableSet<Long> seenOwners = new TreeSet<>();
-            open.add(new PathStep(newWaiter, null, null));
+            open.add(new PathStep(subject, null, null));
             for (PathStep step = open.poll(); step != null; step = open.poll()) {
                 for (Blocker blocker : blockers(step.waiter)) {
                     WaitForEdge edge = step.waiter.lease.waitsFor(blocker.lease, blocker.name, blocker.isHolder);
-                    if (blocker.lease == session) {
+                    LeaseState party = partyOf(blocker.lease);
+                    if (party == ownParty) {
                         return path(step, edge);
                     }
                     // An owner can block many waiters, and its own waiters count as steps only once.
-                    if (!seenOwners.add(blocker.lease.sequence)) {
+                    if (!seenOwners.add(party.sequence)) {
                         continue;
                     }
-                    for (QueuedWaiter next : blocker.lease.waits()) {
-                        if (seen.add(next.sequence)) {
+                    for (QueuedWaiter next : party.transactionId() == 0 ? party.waits() : waitsOf(party)) {
+                        if (!isIgnored(next) && seen.add(next.sequence)) {
                             open.add(new PathStep(next, step, edge));
                         }
                     }

@@ -104,6 +104,11 @@ abstract sealed class LeaseState extends Expirable {
         return "";
     }
 
+    /** The transaction that this lease belongs to; 0 if there is none. Each principal has its own ids. */
+    long transactionId() {
+        return 0;
+    }
+
     final OwnerKey ownerKey() {
         return new OwnerKey(keyspace(), owner());
     }
@@ -324,6 +329,13 @@ abstract sealed class LeaseState extends Expirable {
         private List<Hold> several = List.of();
         private @Nullable QueuedWaiter wait;
 
+        /** Creates the lease that an image describes. It stores the given label, which other leases can share. */
+        static OfHold of(OwnerImage.OneShot it, String label) {
+            return it.transactionId() == 0
+                    ? new OfHold(it.owner(), it.sequence(), it.deadlineNanos(), it.ttlNanos(), label, it.principal())
+                    : new InTransaction(it, label);
+        }
+
         OfHold(
                 LeaseOwner.OneShot owner,
                 long sequence,
@@ -342,7 +354,8 @@ abstract sealed class LeaseState extends Expirable {
 
         @Override
         OwnerImage ownerImage() {
-            return new OwnerImage.OneShot(owner(), sequence, deadlineNanos(), ttlNanos(), label(), principal());
+            return new OwnerImage.OneShot(
+                    owner(), sequence, deadlineNanos(), ttlNanos(), label(), principal(), transactionId());
         }
 
         @Override
@@ -405,6 +418,26 @@ abstract sealed class LeaseState extends Expirable {
         @Override
         void detach(QueuedWaiter removed) {
             wait = null;
+        }
+    }
+
+    /** The lease of a one-shot owner that holds its locks until a transaction ends. */
+    private static final class InTransaction extends OfHold {
+        private final long transactionId;
+
+        InTransaction(OwnerImage.OneShot it, String label) {
+            super(it.owner(), it.sequence(), it.deadlineNanos(), it.ttlNanos(), label, it.principal());
+            this.transactionId = it.transactionId();
+        }
+
+        @Override
+        long transactionId() {
+            return transactionId;
+        }
+
+        @Override
+        int bytesInRecord() {
+            return super.bytesInRecord() + HeapSizes.TRANSACTION;
         }
     }
 

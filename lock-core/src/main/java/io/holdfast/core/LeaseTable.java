@@ -3,6 +3,7 @@ package io.holdfast.core;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Event;
 import io.holdfast.core.command.Outcome;
+import io.holdfast.core.image.OwnerImage;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.EndReason;
 import io.holdfast.core.model.FeatureLevel;
@@ -127,22 +128,24 @@ final class LeaseTable {
 
     /** Returns the lease for a new hold or waiter: that of the session, or a new one for a one-shot owner. */
     LeaseState leaseFor(
-            LeaseOwner owner, LeaseState.@Nullable OfSession session, long ttlNanos, String label, String principal) {
+            LeaseOwner owner,
+            LeaseState.@Nullable OfSession session,
+            long ttlNanos,
+            String label,
+            String principal,
+            long transactionId) {
         return switch (owner) {
-            case LeaseOwner.OneShot oneShot -> openOneShot(oneShot, ttlNanos, label, principal);
+            case LeaseOwner.OneShot oneShot -> openOneShot(oneShot, ttlNanos, label, principal, transactionId);
             // Commands of a session that does not exist are refused earlier.
             case LeaseOwner.OfSession it -> Objects.requireNonNull(session);
         };
     }
 
-    private LeaseState openOneShot(LeaseOwner.OneShot owner, long ttlNanos, String label, String principal) {
-        LeaseState lease = new LeaseState.OfHold(
-                owner,
-                state.nextSequence(),
-                state.clockNanos() + ttlNanos,
-                ttlNanos,
-                state.labels.share(label),
-                principal);
+    private LeaseState openOneShot(
+            LeaseOwner.OneShot owner, long ttlNanos, String label, String principal, long transactionId) {
+        OwnerImage.OneShot image = new OwnerImage.OneShot(
+                owner, state.nextSequence(), state.clockNanos() + ttlNanos, ttlNanos, label, principal, transactionId);
+        LeaseState lease = LeaseState.OfHold.of(image, state.labels.share(label));
         add(lease);
         return lease;
     }

@@ -28,18 +28,21 @@ final class MultiLocks {
     private final LeaseTable leases;
     private final RequestHistory history;
     private final DeadlockDetector deadlocks;
+    private final Acquires acquires;
 
     MultiLocks(
             State state,
             GrantOperations grants,
             LeaseTable leases,
             RequestHistory history,
-            DeadlockDetector deadlocks) {
+            DeadlockDetector deadlocks,
+            Acquires acquires) {
         this.state = state;
         this.grants = grants;
         this.leases = leases;
         this.history = history;
         this.deadlocks = deadlocks;
+        this.acquires = acquires;
     }
 
     Outcome acquire(Command.AcquireAll all, LeaseState.@Nullable OfSession session) {
@@ -203,8 +206,7 @@ final class MultiLocks {
     }
 
     private Outcome queued(QueuedWaiter waiter) {
-        leases.renew(waiter.lease);
-        return new Outcome.Queued(blocker(waiter));
+        return acquires.renewOrRefuse(waiter).orElseGet(() -> new Outcome.Queued(blocker(waiter)));
     }
 
     /** The holder of the first lock that the waiter cannot get yet; empty if nobody holds that lock. */
@@ -218,7 +220,7 @@ final class MultiLocks {
     }
 
     private LeaseState leaseFor(Command.AcquireAll all, LeaseState.@Nullable OfSession session) {
-        return leases.leaseFor(all.owner(), session, all.ttlNanos(), all.label(), all.principal());
+        return leases.leaseFor(all.owner(), session, all.ttlNanos(), all.label(), all.principal(), all.transactionId());
     }
 
     private boolean isOpen(RequestedLock requested) {

@@ -39,7 +39,7 @@ final class Requests {
         this.leases = leases;
         this.history = history;
         this.acquires = new Acquires(state, grants, leases, history, deadlocks);
-        this.multiLocks = new MultiLocks(state, grants, leases, history, deadlocks);
+        this.multiLocks = new MultiLocks(state, grants, leases, history, deadlocks, acquires);
     }
 
     Outcome run(Command.Once command) {
@@ -359,7 +359,7 @@ final class Requests {
         }
         LeaseState lease = waiter != null
                 ? waiter.lease
-                : leases.leaseFor(handOff.to(), targetSession, handOff.ttlNanos(), handOff.label(), before);
+                : leases.leaseFor(handOff.to(), targetSession, handOff.ttlNanos(), handOff.label(), before, 0);
         FencingToken token =
                 grants.handOff(hold, lease, waiter, state.nextToken()).token();
         remember(handOff, context, FinishedRequest.Answer.HANDED_OFF, token);

@@ -101,6 +101,7 @@ final class State {
     int waiterCount;
 
     final WaitQueue.ByAge waiters = new WaitQueue.ByAge();
+    final WaitQueue.ByTransaction transactionWaiters = new WaitQueue.ByTransaction();
 
     /** Sessions, keys, and holds and waiters of one-shot owners. */
     int leaseCount;
@@ -501,6 +502,7 @@ final class State {
     void addWaiter(QueuedWaiter waiter) {
         waiterCount++;
         waiters.add(waiter);
+        transactionWaiters.add(waiter);
         waiter.lease.attach(waiter);
         locksByPrincipal.add(waiter.lease.principal(), waiter.requested.size());
         waiter.locks = waiter.requested.stream()
@@ -522,6 +524,7 @@ final class State {
         }
         waiterCount--;
         waiters.remove(waiter);
+        transactionWaiters.remove(waiter);
         waiter.lease.detach(waiter);
         locksByPrincipal.remove(waiter.lease.principal(), waiter.requested.size());
         if (waiter.lease.waitCount() == 1) {

@@ -241,13 +241,7 @@ final class StateRestorer {
                 yield session;
             }
             case OwnerImage.OneShot it -> {
-                LeaseState lease = new LeaseState.OfHold(
-                        it.owner(),
-                        it.sequence(),
-                        it.deadlineNanos(),
-                        it.ttlNanos(),
-                        state.labels.share(it.label()),
-                        it.principal());
+                LeaseState lease = LeaseState.OfHold.of(it, state.labels.share(it.label()));
                 addDeadline(lease);
                 yield lease;
             }

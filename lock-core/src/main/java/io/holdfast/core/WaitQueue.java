@@ -3,7 +3,9 @@ package io.holdfast.core;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.OwnerKey;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.SequencedCollection;
 import java.util.TreeMap;
@@ -106,6 +108,47 @@ final class WaitQueue {
         Collection<QueuedWaiter> of(String keyspace) {
             NavigableMap<Long, QueuedWaiter> waiters = byKeyspace.get(keyspace);
             return waiters == null ? List.of() : waiters.values();
+        }
+    }
+
+    /** The waiters that belong to transactions, by their transaction. It is not stored. */
+    static final class ByTransaction {
+        private final NavigableMap<Key, QueuedWaiter> waiters =
+                new TreeMap<>(Comparator.comparingLong(Key::transactionId)
+                        .thenComparing(Key::principal)
+                        .thenComparingLong(Key::sequence));
+
+        private record Key(long transactionId, String principal, long sequence) {
+            Key(LeaseState lease, long sequence) {
+                this(lease.transactionId(), lease.principal(), sequence);
+            }
+        }
+
+        void add(QueuedWaiter waiter) {
+            if (waiter.lease.transactionId() != 0) {
+                waiters.put(new Key(waiter.lease, waiter.sequence), waiter);
+            }
+        }
+
+        void remove(QueuedWaiter waiter) {
+            if (waiter.lease.transactionId() != 0) {
+                waiters.remove(new Key(waiter.lease, waiter.sequence));
+            }
+        }
+
+        /** {@return the oldest waiter of the transaction of a lease; null if it does not wait} */
+        @Nullable
+        QueuedWaiter oldestOf(LeaseState lease) {
+            Map.Entry<Key, QueuedWaiter> next = waiters.ceilingEntry(new Key(lease, 0));
+            return next != null && next.getKey().equals(new Key(lease, next.getKey().sequence))
+                    ? next.getValue()
+                    : null;
+        }
+
+        /** {@return the waiters of the transaction of a lease, the oldest first} */
+        Collection<QueuedWaiter> of(LeaseState lease) {
+            return waiters.subMap(new Key(lease, 0), new Key(lease, Long.MAX_VALUE))
+                    .values();
         }
     }
 }

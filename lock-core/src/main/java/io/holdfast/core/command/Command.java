@@ -28,6 +28,8 @@ public sealed interface Command {
             return FeatureLevel.LONG_LEASES;
         }
         return switch (this) {
+            case Acquire it when it.transactionId != 0 -> FeatureLevel.TRANSACTIONS;
+            case AcquireAll it when it.transactionId != 0 -> FeatureLevel.TRANSACTIONS;
             case Acquire it when ClientOrigin.isIn(it.label) -> FeatureLevel.CLIENT_ORIGINS;
             case AcquireAll it when ClientOrigin.isIn(it.label) -> FeatureLevel.CLIENT_ORIGINS;
             case OpenSession it when ClientOrigin.isIn(it.label) -> FeatureLevel.CLIENT_ORIGINS;
@@ -188,6 +190,8 @@ public sealed interface Command {
      *     from feature level 2 on
      * @param principal the principal for whose limits the lock of a one-shot owner counts; empty without credentials,
      *     and for a session, which has its own
+     * @param transactionId names the transaction of a one-shot owner, which releases none of its locks while it waits
+     *     for another one; 0 if there is none
      */
     record Acquire(
             LeaseOwner owner,
@@ -198,11 +202,26 @@ public sealed interface Command {
             String label,
             HoldTerms terms,
             boolean allowDeadlock,
-            String principal)
+            String principal,
+            long transactionId)
             implements Once {
         /** Refuses values that {@link Bounds} does not allow, and a negative wait. */
         public Acquire {
             RecordChecks.leaseRequest(owner, ttlNanos, waitNanos, label);
+        }
+
+        /** Creates the command without a transaction. */
+        public Acquire(
+                LeaseOwner owner,
+                LockName name,
+                RequestIdentity request,
+                long ttlNanos,
+                long waitNanos,
+                String label,
+                HoldTerms terms,
+                boolean allowDeadlock,
+                String principal) {
+            this(owner, name, request, ttlNanos, waitNanos, label, terms, allowDeadlock, principal, 0);
         }
 
         /** Creates the command for exclusive mode, without a value, a lock-delay and a principal. */
@@ -226,6 +245,7 @@ public sealed interface Command {
      * @param label a description of the owner for people; may be empty
      * @param allowDeadlock as in {@link Acquire}
      * @param principal as in {@link Acquire}
+     * @param transactionId as in {@link Acquire}
      */
     record AcquireAll(
             LeaseOwner owner,
@@ -235,7 +255,8 @@ public sealed interface Command {
             long waitNanos,
             String label,
             boolean allowDeadlock,
-            String principal)
+            String principal,
+            long transactionId)
             implements Once {
         /**
          * Sorts and copies the list. Refuses values that {@link Bounds} does not allow, a negative wait, and a
@@ -244,6 +265,19 @@ public sealed interface Command {
         public AcquireAll {
             locks = RecordChecks.lockSet(2, locks);
             RecordChecks.leaseRequest(owner, ttlNanos, waitNanos, label);
+        }
+
+        /** Creates the command without a transaction. */
+        public AcquireAll(
+                LeaseOwner owner,
+                List<RequestedLock> locks,
+                RequestIdentity request,
+                long ttlNanos,
+                long waitNanos,
+                String label,
+                boolean allowDeadlock,
+                String principal) {
+            this(owner, locks, request, ttlNanos, waitNanos, label, allowDeadlock, principal, 0);
         }
 
         /** {@return the first lock of the command} */

@@ -110,7 +110,8 @@ public sealed interface Outcome {
      * The session would wait for itself, which is a deadlock; nothing changed. The client can release its locks and try
      * again, or allow deadlocks. Retries get the same answer.
      *
-     * @param cycle the edges of the wait-for graph from the session back to itself, at most 100; empty for a retry
+     * @param cycle the edges of the wait-for graph from the session or transaction back to itself, at most 100; empty
+     *     for a retry
      */
     record Deadlock(List<WaitForEdge> cycle) implements Outcome {
         public Deadlock {

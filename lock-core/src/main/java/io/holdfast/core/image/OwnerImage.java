@@ -34,9 +34,16 @@ public sealed interface OwnerImage {
      * @param ttlNanos the TTL of the lease, 100 ms to 400 days, in ns
      * @param label who that is, for people; may be empty
      * @param principal the principal for whose limits its locks count; may be empty
+     * @param transactionId the transaction that the lease belongs to; 0 if there is none
      */
     record OneShot(
-            LeaseOwner.OneShot owner, long sequence, long deadlineNanos, long ttlNanos, String label, String principal)
+            LeaseOwner.OneShot owner,
+            long sequence,
+            long deadlineNanos,
+            long ttlNanos,
+            String label,
+            String principal,
+            long transactionId)
             implements OwnerImage {
         /** Refuses values that {@link Bounds} does not allow, and numbers out of range. */
         public OneShot {
@@ -44,6 +51,17 @@ public sealed interface OwnerImage {
             RecordChecks.atLeast(0, deadlineNanos, "deadline");
             RecordChecks.ttl(ttlNanos);
             RecordChecks.storedLabel(label);
+        }
+
+        /** Creates the image of a lease without a transaction. */
+        public OneShot(
+                LeaseOwner.OneShot owner,
+                long sequence,
+                long deadlineNanos,
+                long ttlNanos,
+                String label,
+                String principal) {
+            this(owner, sequence, deadlineNanos, ttlNanos, label, principal, 0);
         }
     }
 

@@ -20,6 +20,9 @@ public final class FeatureLevel {
     /** From this feature level on, the store refuses a wait that would cause a deadlock. */
     public static final int DEADLOCK_CHECK = 2;
 
+    /** From this feature level on, the locks of one transaction belong together in the search for deadlocks. */
+    public static final int TRANSACTIONS = 12;
+
     /** From this feature level on, a session can have metadata and a namespace. */
     public static final int SESSION_METADATA = 2;
 

@@ -16,6 +16,9 @@ public final class HeapSizes {
     /** The lease of a one-shot owner or of a key. */
     public static final int LEASE = 80;
 
+    /** What a lease needs more if it belongs to a transaction, including the entry of its waiter in an index. */
+    public static final int TRANSACTION = 96;
+
     /** A hold with its terms, and its entry in the map of a session. */
     public static final int HOLD = 120;
 

@@ -184,7 +184,8 @@ final class CommandCodec {
                 .setWaitNanos(acquire.waitNanos())
                 .setLabel(text(acquire.label()))
                 .setAllowDeadlock(acquire.allowDeadlock())
-                .setPrincipal(text(acquire.principal()));
+                .setPrincipal(text(acquire.principal()))
+                .setTransactionId(acquire.transactionId());
         // The first version wrote no terms. Plain terms are therefore left out.
         return acquire.terms().equals(HoldTerms.PLAIN) ? out : out.setTerms(terms(acquire.terms()));
     }
@@ -199,7 +200,8 @@ final class CommandCodec {
                 acquire.getLabel(),
                 acquire.hasTerms() ? terms(acquire.getTerms()) : HoldTerms.PLAIN,
                 acquire.getAllowDeadlock(),
-                acquire.getPrincipal());
+                acquire.getPrincipal(),
+                acquire.getTransactionId());
     }
 
     private static GiveUpRecord.Builder giveUp(Command.GiveUp giveUp) {
@@ -283,7 +285,8 @@ final class CommandCodec {
                 .setWaitNanos(all.waitNanos())
                 .setLabel(text(all.label()))
                 .setAllowDeadlock(all.allowDeadlock())
-                .setPrincipal(text(all.principal()));
+                .setPrincipal(text(all.principal()))
+                .setTransactionId(all.transactionId());
     }
 
     private static Command acquireAll(AcquireAllRecord all) {
@@ -295,7 +298,8 @@ final class CommandCodec {
                 all.getWaitNanos(),
                 all.getLabel(),
                 all.getAllowDeadlock(),
-                all.getPrincipal());
+                all.getPrincipal(),
+                all.getTransactionId());
     }
 
     private static GiveUpAllRecord.Builder giveUpAll(Command.GiveUpAll all) {

@@ -385,7 +385,8 @@ public final class ImageCodec {
                         .setDeadlineNanos(it.deadlineNanos())
                         .setTtlNanos(it.ttlNanos())
                         .setLabel(it.label())
-                        .setPrincipal(it.principal()));
+                        .setPrincipal(it.principal())
+                        .setTransactionId(it.transactionId()));
             case OwnerImage.OfKey it ->
                 out.setOneShot(OneShotRecord.newBuilder()
                         .setOwner(it.owner().id())
@@ -411,7 +412,8 @@ public final class ImageCodec {
                                 it.getDeadlineNanos(),
                                 it.getTtlNanos(),
                                 it.getLabel(),
-                                it.getPrincipal())
+                                it.getPrincipal(),
+                                it.getTransactionId())
                         : new OwnerImage.OfKey(
                                 it.getKeyspace(),
                                 id,

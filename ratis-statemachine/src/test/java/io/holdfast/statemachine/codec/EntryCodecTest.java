@@ -41,7 +41,8 @@ class EntryCodecTest {
             "/log-format-4.properties",
             "/log-format-5.properties",
             "/log-format-6.properties",
-            "/log-format-9.properties");
+            "/log-format-9.properties",
+            "/log-format-12.properties");
 
     static List<String> names() {
         return List.copyOf(SAMPLES.keySet());
@@ -97,7 +98,8 @@ class EntryCodecTest {
     void an_entry_is_written_in_the_lowest_format_that_supports_it(String name) throws IOException {
         EntryRecord written = EntryRecord.parseFrom(EntryCodec.encode(sample(name)));
 
-        assertThat(written.getFormat()).isEqualTo(name.matches("\\d-.*") ? name.charAt(0) - '0' : 1);
+        int format = name.matches("\\d+-.*") ? Integer.parseInt(name.substring(0, name.indexOf('-'))) : 1;
+        assertThat(written.getFormat()).isEqualTo(format);
     }
 
     @Test

@@ -41,7 +41,8 @@ class ImageCodecTest {
             "/snapshot-level-2.properties",
             "/snapshot-level-3.properties",
             "/snapshot-level-4.properties",
-            "/snapshot-level-6.properties");
+            "/snapshot-level-6.properties",
+            "/snapshot-level-12.properties");
 
     static List<String> names() {
         return List.copyOf(SAMPLES.keySet());

@@ -60,6 +60,13 @@ final class SampleEntries {
         Command sent =
                 new Command.FromPrincipal("shop", new Command.Release(OWNER, NAME, IDENTIFIED, Optional.empty()));
         entries.put("9-from-principal", new Entry(-2, 17 * SECOND, List.of(sent)));
+        List<RequestedLock> locks = List.of(
+                new RequestedLock(NAME, HoldTerms.PLAIN),
+                new RequestedLock(new LockName("orders/43"), HoldTerms.PLAIN));
+        Command one = new Command.Acquire(OWNER, NAME, IDENTIFIED, 10 * SECOND, 0, "", HoldTerms.PLAIN, false, "", -7);
+        Command all = new Command.AcquireAll(OWNER, locks, IDENTIFIED, 10 * SECOND, 0, "", false, "", 7);
+        entries.put("12-acquire-in-transaction", new Entry(-2, 17 * SECOND, List.of(one)));
+        entries.put("12-acquire-all-in-transaction", new Entry(-2, 17 * SECOND, List.of(all)));
         return entries;
     }
 

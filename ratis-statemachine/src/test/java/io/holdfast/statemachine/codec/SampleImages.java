@@ -199,6 +199,18 @@ final class SampleImages {
                         HoldTerms.PLAIN,
                         List.of()));
         images.put(
+                "waiter-of-transaction",
+                new Image.OfWaiter(
+                        NAME,
+                        12,
+                        new OwnerImage.OneShot(new LeaseOwner.OneShot("worker-7"), 11, 0, 10 * SECOND, "", "", -7),
+                        3,
+                        0,
+                        Bounds.WAIT_FOREVER,
+                        List.of(IDENTIFIED),
+                        HoldTerms.PLAIN,
+                        List.of()));
+        images.put(
                 "lock-by-key-of-principal",
                 byKey(new OwnerImage.OfKey("redis", new LeaseOwner.OneShot("redis:u"), 11, 0, 0, "", "shop")));
         OwnerImage request = new OwnerImage.OfKey(

@@ -94,7 +94,8 @@ public final class CommandMapper {
                 withOrigin(request.getOwnerLabel(), from),
                 terms(request.getTerms()),
                 request.getAllowDeadlock(),
-                principal(request.getOwner(), from));
+                principal(request.getOwner(), from),
+                transactionId(request.getTransactionId(), request.getOwner(), request.getAllowDeadlock()));
     }
 
     public Command.AcquireAll acquireAll(AcquireAllRequest request, RequestProperties from) {
@@ -119,7 +120,8 @@ public final class CommandMapper {
                 waitNanos(request.getWaitMs()),
                 withOrigin(request.getOwnerLabel(), from),
                 request.getAllowDeadlock(),
-                principal(request.getOwner(), from));
+                principal(request.getOwner(), from),
+                transactionId(request.getTransactionId(), request.getOwner(), request.getAllowDeadlock()));
     }
 
     public Command.GiveUp giveUp(GiveUpRequest request) {
@@ -375,6 +377,11 @@ public final class CommandMapper {
         return featureLevel.getAsInt() < FeatureLevel.CLIENT_ORIGINS
                 ? label
                 : ClientOrigin.attach(label, from.origin());
+    }
+
+    /** The id only serves the search for deadlocks, so a request is not refused where the store cannot use it. */
+    private long transactionId(long id, Owner owner, boolean allowsDeadlock) {
+        return owner.hasSessionId() || allowsDeadlock || featureLevel.getAsInt() < FeatureLevel.TRANSACTIONS ? 0 : id;
     }
 
     /** The locks of a session count for the principal that opened it. */
