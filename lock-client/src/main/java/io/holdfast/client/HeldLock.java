@@ -161,8 +161,8 @@ public final class HeldLock implements AutoCloseable, FencingHold {
      *
      * <p>A lock from {@link Locks#holdForTransaction} is not released here, but when its transaction ends. If a guard
      * was given another lock, and has written in a transaction of Spring that is still open, the lock ends for the
-     * application now, but the client renews it until that transaction ends, for 10 s at most. If it is a transaction
-     * of plain JDBC or JPA, the client releases the lock and logs a warning.
+     * application now, but the client renews it until that transaction ends. If it is a transaction of plain JDBC or
+     * JPA, the client releases the lock and logs a warning.
      *
      * <p>If no node answers, the client logs a warning, and the lock becomes free when its lease expires. That is not
      * an error, because the work is done.

@@ -206,8 +206,9 @@ public final class HoldfastClient implements AutoCloseable {
     /** Acquires a lock, with a result that can be undone. */
     LockAcquirer.Result send(LockRequest request, Duration search, Consumer<Holder> waiting)
             throws InterruptedException {
-        transactions.releaseBefore(Locks.wantsOf(request));
-        return acquirer.acquire(request, atMostTimeout(search), waiting);
+        return transactions.ask(
+                Locks.wantsOf(request),
+                transactionId -> acquirer.acquire(request, transactionId, atMostTimeout(search), waiting));
     }
 
     static Acquisition acquisition(LockAcquirer.Result result) {
@@ -252,8 +253,9 @@ public final class HoldfastClient implements AutoCloseable {
     /** Acquires several locks, with a result that can be undone. */
     LockAcquirer.Result sendAll(LockSetRequest request, Duration search, Consumer<Holder> waiting)
             throws InterruptedException {
-        transactions.releaseBefore(request.wants());
-        return acquirer.acquireAll(request, atMostTimeout(search), waiting);
+        return transactions.ask(
+                request.wants(),
+                transactionId -> acquirer.acquireAll(request, transactionId, atMostTimeout(search), waiting));
     }
 
     static LockSetAcquisition setAcquisition(LockAcquirer.Result result) {

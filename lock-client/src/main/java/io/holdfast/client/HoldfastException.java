@@ -1,5 +1,8 @@
 package io.holdfast.client;
 
+import java.util.List;
+import java.util.stream.Collectors;
+
 /** Why a call failed, and whether the request may have had an effect. */
 public abstract sealed class HoldfastException extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -55,8 +58,19 @@ public abstract sealed class HoldfastException extends RuntimeException {
          */
         public NotAcquired(String name, Acquisition.NotGranted why) {
             super(name + " was not granted: " + why.reason()
-                    + why.holder().map(it -> ", locked by " + it.description()).orElse(""));
+                    + why.holder().map(it -> ", locked by " + it.description()).orElse("") + describe(why.cycle()));
             this.why = why;
+        }
+
+        private static String describe(List<WaitEdge> cycle) {
+            return cycle.isEmpty()
+                    ? ""
+                    : cycle.stream()
+                            .map(WaitEdge::name)
+                            .collect(Collectors.joining(
+                                    ", ",
+                                    "; the holders of ",
+                                    " wait for each other. Release your locks or roll back, and try again"));
         }
 
         /** {@return the reason and the present holder} */

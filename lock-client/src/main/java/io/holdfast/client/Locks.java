@@ -301,7 +301,8 @@ public final class Locks {
      *
      * <p>If the transaction or its thread asks again, it gets the same lock at once, with the same token. If the lock
      * is lost, the commit fails with {@link HoldfastException.LeaseLost}, and Spring rolls back. Only a guard also
-     * refuses a holder that freezes during its commit.
+     * refuses a holder that freezes during its commit. If transactions wait for each other's locks, the call of one of
+     * them fails with the reason {@link Acquisition.Reason#DEADLOCK}.
      *
      * @param request as in {@link #hold(LockRequest)}
      * @return the lock. It need not be closed; {@link HeldLock#close} only reports a loss

@@ -6,11 +6,14 @@ import io.holdfast.guard.UncommittedWrites;
 import io.holdfast.guard.internal.ReportingTransaction;
 import io.holdfast.guard.internal.SpringTransactions;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -27,8 +30,11 @@ import org.slf4j.LoggerFactory;
  * a request, because it would wait for itself.
  */
 final class TransactionLocks {
-    /** How long a lock is kept after the application has closed it. The other clients have the same limit. */
-    static final Duration KEEP_LIMIT = Duration.ofSeconds(10);
+    /** How long another thread waits for a kept lock. The transaction can be waiting for that thread. */
+    private static final Duration WAIT_OF_OTHER_THREAD = Duration.ofMinutes(2);
+
+    /** How many names of its locks the warning about a transaction shows. */
+    private static final int MOST_NAMES = 5;
 
     private static final Logger LOG = LoggerFactory.getLogger(TransactionLocks.class);
 
@@ -40,13 +46,26 @@ final class TransactionLocks {
     /** The thread that has started the asynchronous call which the current thread runs. */
     private static final ThreadLocal<Thread> CALLER = new ThreadLocal<>();
 
-    private final Watchdog watchdog;
+    private final WaitingCalls waits;
+    private final Map<Thread, Locker> lockers = new ConcurrentHashMap<>();
     private final Map<Key, Explicit> explicit = new ConcurrentHashMap<>();
     private final Map<Key, Kept> kept = new ConcurrentHashMap<>();
     private final Set<String> warnedResources = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean hasWarnedOfSpring = new AtomicBoolean();
+    private final Set<String> warnedWaits = ConcurrentHashMap.newKeySet();
+    private volatile long minuteStartNanos;
 
     private record Key(String name, Thread thread) {}
+
+    /**
+     * A thread that has explicit locks or is taking one. The cluster sees its transactions as one, because an outer one
+     * cannot end while an inner one waits. Only that thread changes this object.
+     */
+    private static final class Locker {
+        final long transactionId = UUID.randomUUID().getLeastSignificantBits(); // never 0
+        final Set<String> names = ConcurrentHashMap.newKeySet();
+        boolean isTaking;
+    }
 
     private record Explicit(ReportingTransaction transaction, HeldLock handle) {
         /** {@return the lock, if it is held and covers a further request of the current transaction} */
@@ -61,7 +80,7 @@ final class TransactionLocks {
     }
 
     TransactionLocks(Watchdog watchdog) {
-        this.watchdog = watchdog;
+        this.waits = new WaitingCalls(watchdog, () -> !lockers.isEmpty() || !kept.isEmpty(), this::check);
     }
 
     /** {@return a call that asks for locks on behalf of the current thread, in whichever thread it runs} */
@@ -97,8 +116,56 @@ final class TransactionLocks {
 
     static HoldfastException.NotAcquired waitsForItself(List<Want> wants) {
         return new HoldfastException.NotAcquired(
-                wants.stream().map(Want::name).collect(Collectors.joining(", ")),
-                new Acquisition.NotGranted(Acquisition.Reason.DEADLOCK, Optional.empty()));
+                title(wants), new Acquisition.NotGranted(Acquisition.Reason.DEADLOCK, Optional.empty()));
+    }
+
+    private static String title(List<Want> wants) {
+        return wants.stream().map(Want::name).collect(Collectors.joining(", "));
+    }
+
+    // ---- requests
+
+    /** Asks the cluster for locks. The id is that of the transaction that will hold them, or 0. */
+    interface Asking<T> {
+        T ask(long transactionId) throws InterruptedException;
+    }
+
+    /** Runs a request for locks. Each request of the client passes here, so that the long waits are known. */
+    <T> T ask(List<Want> wants, Asking<T> asking) throws InterruptedException {
+        Thread caller = Objects.requireNonNullElse(CALLER.get(), Thread.currentThread());
+        keptOf(wants, caller)
+                .forEach(it -> it.releaseEarly(
+                        "the thread of that transaction asks for it in another form or transaction, or the"
+                                + " lock is lost or being revoked"));
+        Locker locker = lockers.get(Thread.currentThread());
+        try (WaitingCalls.Call call = waits.begin(wants, caller)) {
+            return asking.ask(locker != null && locker.isTaking ? locker.transactionId : 0);
+        }
+    }
+
+    /** Ends the kept locks that a transaction may be waiting for, and warns of the other waits that may never end. */
+    private void check(List<WaitingCalls.Call> longWaits) {
+        Set<Thread> threads = new HashSet<>();
+        Map<String, Duration> forName = new HashMap<>();
+        for (WaitingCalls.Call call : longWaits) {
+            threads.add(call.caller);
+            call.wants.forEach(it -> forName.merge(it.name(), call.waited(), TransactionLocks::longer));
+            Locker locker = call.isAsynchronous ? null : lockers.get(call.caller);
+            if (locker != null) {
+                warnOfTransactionsWait(call.wants, locker);
+            }
+        }
+        new HashSet<>(kept.values()).forEach(it -> it.endIfInTheWay(threads, forName));
+        if (!forName.isEmpty()) {
+            lockers.values().stream()
+                    .flatMap(it -> it.names.stream())
+                    .filter(forName::containsKey)
+                    .forEach(this::warnOfWaitFor);
+        }
+    }
+
+    private static Duration longer(Duration one, Duration other) {
+        return one.compareTo(other) >= 0 ? one : other;
     }
 
     // ---- explicit locks
@@ -120,16 +187,43 @@ final class TransactionLocks {
         if (present.isPresent()) {
             return present.get().requireFor(wants);
         }
-        HeldLock handle = taking.take().forTransaction();
-        Explicit entry = new Explicit(transaction, handle);
-        List<Key> keys = keys(handle.lock, Set.of(Thread.currentThread()));
-        keys.forEach(key -> explicit.put(key, entry));
-        transaction.beforeCommit(handle.lock::requireProtection);
-        transaction.afterEnd(() -> {
-            keys.forEach(key -> explicit.remove(key, entry));
-            handle.leave(false);
+        Thread thread = Thread.currentThread();
+        Locker locker = lockers.computeIfAbsent(thread, it -> new Locker());
+        try {
+            locker.isTaking = true;
+            waits.watch();
+            HeldLock handle = taking.take().forTransaction();
+            holdUntilEnd(new Explicit(transaction, handle), locker);
+            return handle;
+        } finally {
+            locker.isTaking = false;
+            removeIfUnused(thread, locker);
+        }
+    }
+
+    private void holdUntilEnd(Explicit entry, Locker locker) {
+        Thread thread = Thread.currentThread();
+        RenewedLock lock = entry.handle.lock;
+        List<Key> keys = keys(lock, Set.of(thread));
+        for (Key key : keys) {
+            explicit.put(key, entry);
+            locker.names.add(key.name);
+        }
+        entry.transaction.beforeCommit(lock::requireProtection);
+        entry.transaction.afterEnd(() -> {
+            for (Key key : keys) {
+                explicit.remove(key, entry);
+                locker.names.remove(key.name);
+            }
+            removeIfUnused(thread, locker);
+            entry.handle.leave(false);
         });
-        return handle;
+    }
+
+    private void removeIfUnused(Thread thread, Locker locker) {
+        if (locker.names.isEmpty()) {
+            lockers.remove(thread, locker);
+        }
     }
 
     /** An asynchronous call finds none, so it waits for the end of the transaction. */
@@ -165,26 +259,73 @@ final class TransactionLocks {
         // An inner transaction would not see what this one has written under the lock.
         private final Optional<ReportingTransaction> transaction = SpringTransactions.current();
         private final AtomicBoolean isOver = new AtomicBoolean();
-        private volatile Runnable cancelLimit = () -> {};
+        private final AtomicBoolean hasReportedLoss = new AtomicBoolean();
+        private final Set<Thread> threads;
+        private final long sinceNanos = waits.nanoTime();
+        private volatile boolean hasWarned;
 
         Kept(RenewedLock lock, UncommittedWrites writes, Set<Thread> threads) {
             this.lock = lock;
             this.writes = writes;
+            this.threads = threads;
             this.keys = keys(lock, threads);
         }
 
         void start() {
             lock.keepAlive.stopInterrupts();
             keys.forEach(key -> kept.putIfAbsent(key, this));
-            String late = "it was closed " + KEEP_LIMIT.toSeconds() + " s ago";
-            cancelLimit = watchdog.agenda()
-                    .after(KEEP_LIMIT.toNanos(), () -> watchdog.reports().start(() -> releaseEarly(late)));
+            waits.watch();
+            var unused = lock.keepAlive.lostFuture().thenAccept(loss -> reportLoss());
             writes.afterTransactions(() -> {
+                if (!lock.isValid()) {
+                    reportLoss(); // this process may have been frozen until now
+                }
                 if (end()) {
                     warnIfUncommitted(lock.first().name(), writes);
                     lock.leave(false);
                 }
             });
+        }
+
+        private void reportLoss() {
+            if (!isOver.get() && hasReportedLoss.compareAndSet(false, true)) {
+                LOG.error(
+                        "{} was lost before the transaction of its fenced write ended, so the next holder can read old"
+                                + " values. {}",
+                        lock.first().name(),
+                        REMEDY);
+            }
+        }
+
+        /**
+         * Releases the lock if its transaction may be waiting for it.
+         *
+         * @param waiting the threads that have waited long
+         * @param forName the longest of those waits for each name
+         */
+        void endIfInTheWay(Set<Thread> waiting, Map<String, Duration> forName) {
+            Duration age = waits.since(sinceNanos);
+            if (age.compareTo(WaitingCalls.LONG_WAIT) < 0) {
+                return;
+            }
+            Duration waited = keys.stream()
+                    .map(it -> forName.getOrDefault(it.name, Duration.ZERO))
+                    .reduce(Duration.ZERO, TransactionLocks::longer);
+            if (writes.hasOnlyMissingRows()) {
+                releaseEarly("the guard has found no row, and the lock was closed 10 s ago");
+            } else if (threads.stream().anyMatch(waiting::contains)) {
+                releaseEarly("the thread of that transaction has waited for another lock for 10 s");
+            } else if (waited.compareTo(WAIT_OF_OTHER_THREAD) >= 0 && age.compareTo(WAIT_OF_OTHER_THREAD) >= 0) {
+                releaseEarly("another thread of this client has waited for it for two minutes");
+            } else if (!waited.isZero() && !hasWarned) {
+                hasWarned = true;
+                LOG.warn(
+                        "A thread has waited for {} for 10 s. The lock is closed, but this client keeps it until the"
+                                + " transaction of its fenced write ends, or until the thread has waited for two"
+                                + " minutes. {}",
+                        lock.first().name(),
+                        REMEDY);
+            }
         }
 
         boolean isFor(List<Want> wants, Duration ttl) {
@@ -212,7 +353,6 @@ final class TransactionLocks {
         /** {@return whether the caller is now responsible for the lock} */
         boolean end() {
             keys.forEach(key -> kept.remove(key, this));
-            cancelLimit.run();
             return isOver.compareAndSet(false, true);
         }
     }
@@ -261,15 +401,37 @@ final class TransactionLocks {
         return Optional.empty();
     }
 
-    /** Releases the kept locks of the caller's thread for which its request to the cluster would wait. */
-    void releaseBefore(List<Want> wants) {
-        keptOf(wants, Objects.requireNonNullElse(CALLER.get(), Thread.currentThread()))
-                .forEach(it -> it.releaseEarly(
-                        "the thread of that transaction asks for it in another form or transaction, or the"
-                                + " lock is lost or being revoked"));
+    // ---- warnings
+
+    /** The cluster cannot see a cycle that passes through a row lock. */
+    private void warnOfTransactionsWait(List<Want> wants, Locker locker) {
+        if (isFirstInMinute("by a transaction " + title(wants))) {
+            String held = locker.names.stream().limit(MOST_NAMES).collect(Collectors.joining(", "));
+            LOG.warn(
+                    "A transaction{} has waited for {} for 10 s. If the holder of that lock waits for a row of this"
+                            + " transaction, neither can continue. Take all locks before the first statement",
+                    held.isEmpty() ? "" : " that holds " + held,
+                    title(wants));
+        }
     }
 
-    // ---- warnings
+    private void warnOfWaitFor(String name) {
+        if (isFirstInMinute("for a transaction " + name)) {
+            LOG.warn(
+                    "A call has waited for {} for 10 s, which this client holds until a transaction ends. If that"
+                            + " transaction waits for the call, neither can continue. Make the call in the thread of"
+                            + " the transaction, or after its end",
+                    name);
+        }
+    }
+
+    private boolean isFirstInMinute(String wait) {
+        if (waits.since(minuteStartNanos).toMinutes() >= 1 || warnedWaits.isEmpty()) {
+            warnedWaits.clear();
+            minuteStartNanos = waits.nanoTime();
+        }
+        return warnedWaits.size() < MOST_WARNINGS && warnedWaits.add(wait);
+    }
 
     /** Warns, once for each table or resource, if a lock is about to be released before the commit of its writes. */
     void warnIfUncommitted(String name, UncommittedWrites writes) {

@@ -109,7 +109,7 @@ final class FencedTransaction {
         try {
             PostgresFence.present(connection, resource, hold.token(), WritesPerGrant.MANY)
                     .orElseThrow();
-            forget = UncommittedWrites.record(hold, connection, resource);
+            forget = UncommittedWrites.record(hold, connection, resource, new WriteResult.Accepted());
             T result = work.call(connection);
             execute("RELEASE SAVEPOINT holdfast_fence");
             return result;

@@ -121,7 +121,7 @@ public final class FencedUpdate {
         hold.check();
         FencedUpdate permitted = allowing(UncommittedWrites.permitted(hold, () -> resource(parameters), writes));
         WriteResult result = permitted.new Execution(connection, hold, parameters).run();
-        var unused = UncommittedWrites.record(hold, connection, table);
+        var unused = UncommittedWrites.record(hold, connection, table, result);
         return result;
     }
 

@@ -325,7 +325,7 @@ public final class PostgresFence {
         hold.check();
         WriteResult result =
                 present(connection, resource, hold.token(), UncommittedWrites.permitted(hold, () -> resource, writes));
-        var unused = UncommittedWrites.record(hold, connection, resource);
+        var unused = UncommittedWrites.record(hold, connection, resource, result);
         return result;
     }
 

@@ -31,7 +31,7 @@ public final class UncommittedWrites {
     // What this block has written, if an earlier block had the same token; otherwise null.
     private final @Nullable Set<String> written;
 
-    private record Write(OpenTransaction transaction, String resource) {}
+    private record Write(OpenTransaction transaction, String resource, boolean isAccepted) {}
 
     /** Creates an empty set of writes. */
     public UncommittedWrites() {
@@ -60,19 +60,20 @@ public final class UncommittedWrites {
     }
 
     /**
-     * Records a write, if its connection is in a transaction. A refused write counts too, because the application can
-     * continue under the lock, for example to insert a missing row.
+     * Records a write, if its connection is in a transaction. A stale token has written nothing, and does not count. A
+     * missing row counts, because the application can insert it under the lock.
      *
      * @return removes the record, for a write that a rollback to a savepoint has undone
      */
-    static Runnable record(FencingHold hold, Connection connection, String resource) throws SQLException {
+    static Runnable record(FencingHold hold, Connection connection, String resource, WriteResult result)
+            throws SQLException {
         Optional<UncommittedWrites> writes = hold.uncommittedWrites();
-        if (writes.isEmpty()) {
+        if (writes.isEmpty() || result instanceof WriteResult.Stale) {
             return () -> {};
         }
         List<Runnable> removals = new ArrayList<>();
         for (OpenTransaction it : transactionsOf(connection)) {
-            removals.add(writes.get().add(new Write(it, resource)));
+            removals.add(writes.get().add(new Write(it, resource, result instanceof WriteResult.Accepted)));
         }
         return () -> removals.forEach(Runnable::run);
     }
@@ -98,9 +99,11 @@ public final class UncommittedWrites {
     }
 
     private synchronized Runnable add(Write write) {
-        // A lock can be held for millions of transactions, so only one write of each open transaction is stored.
+        // A lock can be held for millions of transactions, so only the first writes of each open one are stored.
         writes.removeIf(it -> it.transaction().hasEndedBefore(write.transaction()));
-        if (writes.stream().anyMatch(it -> it.transaction().equals(write.transaction()))) {
+        if (writes.stream()
+                .anyMatch(it ->
+                        it.transaction().equals(write.transaction()) && (it.isAccepted() || !write.isAccepted()))) {
             return () -> {};
         }
         writes.add(write);
@@ -126,7 +129,17 @@ public final class UncommittedWrites {
                 .filter(ReportingTransaction.class::isInstance)
                 .map(ReportingTransaction.class::cast)
                 .filter(ReportingTransaction::isOpen)
+                .distinct()
                 .toList();
+    }
+
+    /** {@return whether transactions that will report their end are open, and the guards have found no row in them} */
+    public boolean hasOnlyMissingRows() {
+        List<Write> open = all().stream()
+                .filter(it -> it.transaction() instanceof ReportingTransaction
+                        && it.transaction().isOpen())
+                .toList();
+        return !open.isEmpty() && open.stream().noneMatch(Write::isAccepted);
     }
 
     /** {@return the threads whose transactions are open and will report their end; empty if there is none} */

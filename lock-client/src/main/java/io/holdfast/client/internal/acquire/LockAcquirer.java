@@ -87,25 +87,26 @@ public final class LockAcquirer {
     /**
      * Acquires one lock.
      *
+     * @param transactionId the transaction for which the lock is held; 0 if there is none
      * @param search how long to search for a leader that answers
      * @param onWaiting receives the present holder each time that a node reports one
      */
-    public Result acquire(LockRequest request, Duration search, Consumer<Holder> onWaiting)
+    public Result acquire(LockRequest request, long transactionId, Duration search, Consumer<Holder> onWaiting)
             throws InterruptedException {
         List<String> names = List.of(request.name());
         return observed(names, request.requestId(), search, tag -> {
-            AcquireCalls one = new OneLockCalls(router, request, tag);
+            AcquireCalls one = new OneLockCalls(router, request, transactionId, tag);
             return new Attempt(one, request.owner(), names, request.ttl(), request.maxWait(), search).run(onWaiting);
         });
     }
 
     /** Acquires several locks, all or none. The parameters are those of {@link #acquire}. */
-    public Result acquireAll(LockSetRequest request, Duration search, Consumer<Holder> onWaiting)
+    public Result acquireAll(LockSetRequest request, long transactionId, Duration search, Consumer<Holder> onWaiting)
             throws InterruptedException {
         List<String> names =
                 request.wants().stream().map(LockSetRequest.Want::name).toList();
         return observed(names, request.requestId(), search, tag -> {
-            AcquireCalls set = new LockSetCalls(router, request, tag);
+            AcquireCalls set = new LockSetCalls(router, request, transactionId, tag);
             return new Attempt(set, request.owner(), names, request.ttl(), request.maxWait(), search).run(onWaiting);
         });
     }

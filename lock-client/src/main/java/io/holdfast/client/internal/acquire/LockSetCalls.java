@@ -25,7 +25,7 @@ final class LockSetCalls implements AcquireCalls {
     private final List<String> names;
     private final AcquireAllRequest request;
 
-    LockSetCalls(Router router, LockSetRequest wanted, RequestTag tag) {
+    LockSetCalls(Router router, LockSetRequest wanted, long transactionId, RequestTag tag) {
         this.router = router;
         this.names = wanted.wants().stream().map(LockSetRequest.Want::name).toList();
         AcquireAllRequest.Builder message = AcquireAllRequest.newBuilder()
@@ -34,7 +34,8 @@ final class LockSetCalls implements AcquireCalls {
                 .setTtlMs(LockAcquirer.ttlMillis(wanted.owner(), wanted.ttl()))
                 .setWaitMs(LockAcquirer.waitMillis(wanted.maxWait()))
                 .setOwnerLabel(ProcessLabel.or(wanted.label()))
-                .setAllowDeadlock(wanted.allowsDeadlock());
+                .setAllowDeadlock(wanted.allowsDeadlock())
+                .setTransactionId(transactionId);
         for (LockSetRequest.Want want : wanted.wants()) {
             message.addWants(Want.newBuilder()
                     .setName(RequestFields.text("name", want.name()))

@@ -23,7 +23,7 @@ final class OneLockCalls implements AcquireCalls {
     private final Router router;
     private final AcquireRequest request;
 
-    OneLockCalls(Router router, LockRequest wanted, RequestTag tag) {
+    OneLockCalls(Router router, LockRequest wanted, long transactionId, RequestTag tag) {
         this.router = router;
         this.request = AcquireRequest.newBuilder()
                 .setOwner(RequestFields.owner(wanted.owner()))
@@ -32,6 +32,7 @@ final class OneLockCalls implements AcquireCalls {
                 .setWaitMs(LockAcquirer.waitMillis(wanted.maxWait()))
                 .setOwnerLabel(ProcessLabel.or(wanted.label()))
                 .setAllowDeadlock(wanted.allowsDeadlock())
+                .setTransactionId(transactionId)
                 .setName(RequestFields.text("name", wanted.name()))
                 .setTerms(RequestFields.terms(wanted.terms()))
                 .build();
