@@ -35,7 +35,7 @@ export interface LockOptions {
   maxHoldMs?: number;
   /**
    * Holds the lock until the block and this open transaction have both ended. Pass the handle of the transaction, as
-   * for a guard. If the transaction asks again, it gets the same lock at once, with the same token.
+   * for a guard. If the transaction asks again, it gets the same lock, with the same token. Its blocks take turns.
    */
   until?: Handle;
 }
@@ -68,6 +68,8 @@ export class Waits {
 export class Acquire {
   readonly request: Request;
   readonly limits: HoldLimits;
+  /** Is set for a call with `until`. */
+  transaction?: { readonly id: string; readonly hasLocks: boolean };
   readonly #cancelled = new AbortController();
   readonly #body: Record<string, unknown>;
   /** Ends the present pause of a call that waits in this process. */
@@ -143,6 +145,10 @@ export class Acquire {
     await this.#rest(Math.max(this.#leftMs, timing.PAUSE_AFTER_ERROR_MS));
   }
 
+  wake(): void {
+    inTurn(() => this.#wake?.());
+  }
+
   wakeLaterCalls(): void {
     this.#laterCalls?.forEach((it) => inTurn(() => it.#wake?.()));
   }
@@ -190,7 +196,8 @@ export class Acquire {
       const releases = this.#end === Infinity ? [] : pendingReleases(this.request.names);
       await (releases.length > 0 && this.#awaitKept(releases));
       this.checkCancelled();
-      while (this.#leftMs && !place.hasTurn()) await this.#rest(this.#leftMs);
+      // The cluster finds a deadlock only among the waits that it knows.
+      while (this.#leftMs && !place.hasTurn() && !this.transaction?.hasLocks) await this.#rest(this.#leftMs);
       for (;;) {
         const grant = await this.#step();
         this.checkCancelled();
@@ -258,12 +265,15 @@ export class Acquire {
     const blockMs = isOpen ? timing.longPollTime(request.ttlMs, firstWithinMs) : timing.ANSWER_AT_ONCE_MS;
     const limitMs = timing.answerTime(request.ttlMs, nodes.settings.timeoutMs);
     const answerMs = timing.allowForDistance(limitMs, nodes.roundTripMs);
-    const body = { ...this.#body, tag: request.tag, blockMs };
+    const body = { ...this.#body, tag: request.tag, blockMs, transactionId: this.transaction?.id };
     const longPollMs = timing.timeoutExtension(blockMs, this.#leftMs, timeoutMs);
     return nodes.call(`${request.path}/acquire`, body, { timeoutMs, attemptMs: blockMs + answerMs, longPollMs, signal });
   }
 
-  #onError(error: unknown): Promise<void> {
+  #onError(error: unknown): Promise<void> | void {
+    if (this.transaction && error instanceof InvalidArgument && error.message.startsWith("transactionId ")) {
+      return (this.transaction = undefined); // a node of version 0.6.0 or older does not know the field
+    }
     if (error instanceof HoldfastError && error.reason === "TOO_LATE" && !this.#isOverdue) {
       this.request.tag = undefined; // it has no hold and no place, or it would have been recognized
     } else if (!(error instanceof Unavailable && this.#isQueued && this.#leftMs)) {
@@ -290,12 +300,17 @@ export class Acquire {
     this.request.tag = undefined; // this process was frozen or cut off, and has lost its place
   }
 
-  #refusal({ reason, holder, capacity, name: ofSet }: NonNullable<Body["notGranted"]>): HoldfastError {
+  #refusal({ reason, holder, capacity, cycle, name: ofSet }: NonNullable<Body["notGranted"]>): HoldfastError {
     const name = holder?.name || ofSet || this.request.title;
     if (reason === "HELD") {
       this.#holder = holder?.ownerLabel ?? "";
       if (this.options.waitMs !== 0) return this.#timedOut();
       return new NotAcquired(`${name} is locked by ${this.#holder || "another client"}`, reason);
+    }
+    if (reason === "DEADLOCK") {
+      const names = cycle?.map((it) => it.name).join(", ") ?? name;
+      const cause = `DEADLOCK; the holders of ${names} wait for each other. Roll back, and try again`;
+      return new NotAcquired(`${this.request.title} was not granted: ${cause}`, reason);
     }
     const kind = capacity ? `a semaphore with capacity ${capacity}` : "a lock";
     return new HoldfastError(reason === "OTHER_KIND" ? `${name} is in use as ${kind}` : `${name}: ${reason}`, reason);

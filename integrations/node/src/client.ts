@@ -8,7 +8,6 @@ import type { LeaseUse } from "./lease-use.js";
 import { LockCalls } from "./lock-calls.js";
 import { Nodes, callWithPermit, type Body, type Settings, type Transport } from "./nodes.js";
 import { warn } from "./request.js";
-import { callInTask, runInTask, type Caller } from "./tasks.js";
 import { admission } from "./turns.js";
 import { checkResult, checkWork } from "./work.js";
 
@@ -67,7 +66,7 @@ export class Client implements AsyncDisposable {
    * with which the end of a transaction releases it.
    */
   lock(name: string, options: LockOptions = {}): Promise<Held> {
-    return callInTask((caller) => this.#lock([name], options, caller));
+    return this.#lock([name], options);
   }
 
   /**
@@ -76,40 +75,36 @@ export class Client implements AsyncDisposable {
    * @deprecated Work runs without the lock if the result is not awaited and tested; even `await using` accepts null.
    * Use `tryWithLock`, or `lock` with `waitMs: 0`, which throws `NotAcquired`.
    */
-  tryLock(name: string, options: LockOptions = {}): Promise<Held | null> {
+  async tryLock(name: string, options: LockOptions = {}): Promise<Held | null> {
     // `await using` calls nothing for null, so the client cannot tell the unsafe form from the safe one.
     if (!hasWarnedOfTryLock) {
       hasWarnedOfTryLock = true;
       const problem = "tryLock is deprecated, because work runs without the lock unless you await and test its result";
       process.emitWarning(`${problem}; write \`locks.tryWithLock(name, work)\``, "DeprecationWarning");
     }
-    return callInTask(async (caller) => await orNull(this.#lock([name], withoutWait(options), caller)));
+    return orNull(this.#lock([name], withoutWait(options)));
   }
 
   /** Takes all of several locks or none, with one token. Such calls cannot deadlock each other. */
-  lockAll(names: readonly string[], options: LockOptions = {}): Promise<Held> {
-    return callInTask(async (caller) => await this.#lock(nameList(names), options, caller));
+  async lockAll(names: readonly string[], options: LockOptions = {}): Promise<Held> {
+    return this.#lock(nameList(names), options);
   }
 
   /** Runs work under one lock or several. Throws `LockLost` afterwards if the lock was lost meanwhile. */
   withLock<T>(name: Names, options: LockOptions, work: Work<T>): Promise<T>;
   withLock<T>(name: Names, work: Work<T>): Promise<T>;
-  withLock<T>(name: Names, second: LockOptions | Work<T>, third?: Work<T>): Promise<T> {
-    return callInTask(async (caller) => {
-      const [names, options, work] = blockArguments(name, second, third);
-      return runBlock(await this.#calls.hold(names, options, caller), work, caller);
-    });
+  async withLock<T>(name: Names, second: LockOptions | Work<T>, third?: Work<T>): Promise<T> {
+    const [names, options, work] = blockArguments(name, second, third);
+    return runBlock(await this.#calls.hold(names, options), work);
   }
 
   /** Like `withLock`, but does not wait by default. If another client holds the lock, it runs nothing and gives null. */
   tryWithLock<T>(name: Names, options: LockOptions, work: Work<T>): Promise<{ value: T } | null>;
   tryWithLock<T>(name: Names, work: Work<T>): Promise<{ value: T } | null>;
-  tryWithLock<T>(name: Names, second: LockOptions | Work<T>, third?: Work<T>): Promise<{ value: T } | null> {
-    return callInTask(async (caller) => {
-      const [names, options, work] = blockArguments(name, second, third);
-      const use = await orNull(this.#calls.hold(names, withoutWait(options), caller));
-      return use && { value: await runBlock(use, work, caller) };
-    });
+  async tryWithLock<T>(name: Names, second: LockOptions | Work<T>, third?: Work<T>): Promise<{ value: T } | null> {
+    const [names, options, work] = blockArguments(name, second, third);
+    const use = await orNull(this.#calls.hold(names, withoutWait(options)));
+    return use && { value: await runBlock(use, work) };
   }
 
   /** Takes a lock for `ttlMs`, without renewal or release. Returns its token, or null if the lock is held. */
@@ -179,9 +174,11 @@ export class Client implements AsyncDisposable {
     return (await callWithPermit(this.#nodes, `${path}?${new URLSearchParams(query)}`, null, { signal })).body;
   }
 
-  async #lock(names: readonly string[], options: LockOptions, caller: Caller): Promise<Held> {
-    const use = await this.#calls.hold(names, options, caller);
-    use.withoutBlock(caller);
+  async #lock(names: readonly string[], options: LockOptions): Promise<Held> {
+    const lacksTransaction = "until" in checkOptions(options) && options.until === undefined;
+    const use = await this.#calls.hold(names, options);
+    use.withoutBlock();
+    if (lacksTransaction) use.warnUnlessReleased();
     return new Held(use);
   }
 }
@@ -195,16 +192,17 @@ function blockArguments<T>(name: Names, second: LockOptions | Work<T>, third?: W
   return [Array.isArray(name) ? nameList(name) : [name as string], options, work] as const;
 }
 
-async function runBlock<T>(use: LeaseUse, work: Work<T>, caller: Caller): Promise<T> {
+async function runBlock<T>(use: LeaseUse, work: Work<T>): Promise<T> {
   let result: T;
   try {
     use.enter();
-    result = checkResult(await runInTask(caller, () => work(new Held(use))));
+    const run = () => work(new Held(use));
+    result = checkResult(await (use.block ? use.block.run(run) : run()));
   } catch (error) {
-    await use.endBlock(caller).catch(() => {}); // the error of the work is the cause
+    await use.endBlock().catch(() => {}); // the error of the work is the cause
     throw error;
   }
-  await use.endBlock(caller);
+  await use.endBlock();
   return result;
 }
 

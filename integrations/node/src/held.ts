@@ -74,7 +74,7 @@ export class Held implements AsyncDisposable {
   /**
    * Releases the lock, and throws `LockLost` if it was lost before. If no node answers, the lease expires. With the
    * option `until`, it only reports a loss, and the lock is held until its transaction ends. If a fenced write is not
-   * committed yet, the call returns at once, and the release is sent at the end of that transaction, or after 10 s.
+   * committed yet, the call returns at once, and the release is sent at the end of that transaction.
    */
   release(): Promise<void> {
     return this.#use.release();

@@ -1,17 +1,19 @@
 // What one call has of a lease, from the grant until the release or the end of its transaction.
+import type { Block } from "./blocks.js";
 import { LockLost, UsageError } from "./errors.js";
-import type { HoldLimits, Lease, Notice } from "./lease.js";
+import { endUses, type HoldLimits, type Lease, type Notice, type Use } from "./lease.js";
+import { warnEachMinute } from "./long-waits.js";
 import { warn, warnOnce } from "./request.js";
-import { callInTask, type Caller } from "./tasks.js";
+import { inLaterTurn } from "./turns.js";
 
-/** @internal The state behind one `Held`. A lease has several if a task or a transaction asks for its lock again. */
-export class LeaseUse {
+/** @internal The state behind one `Held`. A lease has several if a transaction asks for its lock again. */
+export class LeaseUse implements Use {
   notice?: Notice;
   isInBlock = false;
   /** Is set if the lease was taken back. Contains the rows and resources that this use has written. */
   written?: Set<string>;
-  /** The connections with open writes when a task got the lease back. Is removed at its first write on one of them. */
-  keptFor?: object[];
+  /** Its turn among the calls of a transaction. */
+  block?: Block;
   #end?: { cause: string; isLoss: boolean; error?: LockLost };
   // Signals and errors are expensive, so they are created when the program asks for them.
   #ended?: AbortController;
@@ -25,7 +27,7 @@ export class LeaseUse {
     readonly lease: Lease,
     readonly names: readonly string[],
     limits: HoldLimits,
-    private isUntil: boolean,
+    public isUntil: boolean,
   ) {
     lease.add(this, limits, isUntil);
   }
@@ -62,10 +64,12 @@ export class LeaseUse {
     if (this.#revoked) void this.revoked;
   }
 
-  /** Tells the program, unless this has happened before. A listener of one use sees that the others have ended too. */
-  static endAll(uses: readonly LeaseUse[], cause: string, isLoss: boolean): void {
-    uses.forEach((it) => (it.#end ??= { cause, isLoss }));
-    uses.forEach((it) => it.#ended?.abort(it.error));
+  markEnded(cause: string, isLoss: boolean): void {
+    this.#end ??= { cause, isLoss };
+  }
+
+  reportEnd(): void {
+    this.#ended?.abort(this.error);
   }
 
   /** Gives the lock to a block. It lasts at least until the end of that block. */
@@ -76,10 +80,18 @@ export class LeaseUse {
   }
 
   /** Hands the lock to a program that has no block for it yet. With `until`, it needs none. */
-  withoutBlock(caller: Caller): void {
-    if (!this.isUntil) return;
-    this.lease.keeper = caller;
-    void this.lease.suspend(this);
+  withoutBlock(): void {
+    this.block?.leaveUnlessUsed();
+    if (this.isUntil) void this.lease.suspend(this);
+  }
+
+  /** The option `until` was undefined, so the program may expect a transaction to release the lock. */
+  warnUnlessReleased(): void {
+    inLaterTurn(() => {
+      if (this.isInBlock || this.#released || this.#end) return;
+      const problem = `No transaction will release ${this.#title}, because \`until\` is undefined`;
+      warnEachMinute("until", `${problem}. Pass the transaction, or release the lock yourself and leave the option out`);
+    });
   }
 
   /**
@@ -90,6 +102,7 @@ export class LeaseUse {
     if (this.#disposals > 0) throw this.#usedTwice();
     if (!this.#released) {
       this.enter();
+      this.block?.enterWithCaller();
     } else if (!this.isUntil) {
       const form = "`await using` gets a lock that was released before, so its block is not protected";
       queueMicrotask(() => this.#disposals > 0 || warnOnce(`${form}; acquire ${this.#title} for each block`));
@@ -98,7 +111,7 @@ export class LeaseUse {
     return () => {
       if (!isCalled && this.#disposals++ > 0) return Promise.reject(this.#usedTwice());
       isCalled = true;
-      return this.#endInTask();
+      return this.endBlock();
     };
   }
 
@@ -120,7 +133,7 @@ export class LeaseUse {
     this.isUntil = false;
     if (this.isInBlock) return;
     this.#hasEndedWithTransaction = this.isHeld();
-    LeaseUse.endAll([this], "its transaction has ended", false);
+    endUses([this], "its transaction has ended", false);
     void this.lease.remove(this);
   }
 
@@ -131,19 +144,13 @@ export class LeaseUse {
 
   /** The release that the program calls. Before the end of the transaction of `until`, it only reports a loss. */
   release(): Promise<void> {
-    if (!this.isUntil) return this.#endInTask();
+    if (!this.isUntil) return this.endBlock();
     return this.isHeld() ? Promise.resolve() : Promise.reject(this.error);
   }
 
-  #endInTask(): Promise<void> {
-    // If the lock is kept, the program must not continue before its task is known.
-    if (this.lease.canBeKept) return callInTask((caller) => this.endBlock(caller).finally(() => caller.known));
-    return this.endBlock(undefined);
-  }
-
-  /** Releases the lock, unless a transaction needs it. In that case, the task of the caller can get it back. */
-  endBlock(caller: Caller | undefined): Promise<void> {
-    if (this.lease.lastUse === this || !this.#released) [this.lease.keeper, this.lease.lastUse] = [caller, this];
+  /** Releases the lock, unless a transaction needs it. */
+  endBlock(): Promise<void> {
+    this.block?.leave();
     return this.#released ? this.#released.catch(() => {}) : (this.#released = this.#release());
   }
 
@@ -151,7 +158,7 @@ export class LeaseUse {
     if (this.#hasEndedWithTransaction) return;
     const wasHeld = this.isHeld();
     this.isInBlock = false;
-    if (!this.isUntil) LeaseUse.endAll([this], "it was released", false);
+    if (!this.isUntil) endUses([this], "it was released", false);
     const wasKnown = await (this.isUntil ? this.lease.suspend(this) : this.lease.remove(this));
     if (!wasHeld) throw this.error;
     // After the deadline, the lease can have expired while its release waited behind many others.

@@ -1,18 +1,12 @@
 // One grant of the cluster: its deadline, the calls that use it, and its release.
 import { uptime } from "node:os";
-import { setImmediate } from "node:timers/promises";
-import type { Link } from "./guard/types.js";
 import { forgetGrant, releaseAtExit } from "./exit.js";
-import { isKept, keep, stopKeeping } from "./kept.js";
-import { LeaseUse } from "./lease-use.js";
-import type { Leases } from "./leases.js";
-import type { Answer, WireNotice } from "./nodes.js";
+import { isKept, keep, stopKeeping, type KeptLease } from "./kept.js";
+import type { Answer, Transport, WireNotice } from "./nodes.js";
 import { release, warn, type Request } from "./request.js";
-import type { Caller } from "./tasks.js";
 import * as timing from "./timing.js";
 
 const CLOCK_SLACK_MS = 1000; // some systems count their uptime in seconds
-const MAX_KEPT_MS = 10_000;
 const EXPLICIT_CALL =
   "To hold a lock until a transaction ends, write `locks.withLock(name, { until: transaction }, work)`";
 
@@ -38,29 +32,59 @@ function stricter(one: Limits, other: Limits): Limits {
   return { ...(one.holdUntil <= other.holdUntil ? one : other), progressWithinMs };
 }
 
-/** A connection, and the number of its fenced writes that are not committed. */
+/** @internal What a lease needs of the leases of its client. */
+export interface LeaseGroup {
+  readonly nodes: Transport;
+  /** The releases that have no answer yet. */
+  readonly releases: Set<Promise<unknown>>;
+  add(lease: Lease): void;
+  delete(lease: Lease): void;
+}
+
+/** @internal What a lease needs of each call that uses it. */
+export interface Use {
+  readonly isInBlock: boolean;
+  /** Whether it lasts until a transaction ends that is still open. */
+  readonly isUntil: boolean;
+  onNotice(notice: Notice): void;
+  /** Only the first end counts. */
+  markEnded(cause: string, isLoss: boolean): void;
+  reportEnd(): void;
+  close(): void;
+}
+
+/** @internal Tells the program. A listener of one use sees that the others have ended too. */
+export function endUses(uses: readonly Use[], cause: string, isLoss: boolean): void {
+  uses.forEach((it) => it.markEnded(cause, isLoss));
+  uses.forEach((it) => it.reportEnd());
+}
+
+/** @internal A fenced write that is not committed. */
+export interface OpenWrite {
+  /** Is called if the guard has accepted the write. */
+  accept(): void;
+  /** Is called at the end of the transaction, or if the write does not need the lock. */
+  end(): void;
+}
+
+/** The fenced writes of one connection that are not committed. */
 interface Writer {
-  readonly link: Link;
   open: number;
+  hasAccepted: boolean;
 }
 
 /** @internal A granted request. It is released when its uses and the transactions of its fenced writes have ended. */
-export class Lease {
+export class Lease implements KeptLease {
   readonly token: string;
   notice?: Notice;
   /** Why the lock was lost. A release is not a loss. */
   causeOfLoss?: string;
   progressedAt = performance.now();
   refusedAt?: number;
-  /** The call whose task gets the lease back while it is kept. */
-  keeper?: Caller;
-  /** The use whose block has ended last. */
-  lastUse?: LeaseUse;
   readonly #clusterId: string;
-  readonly #uses = new Set<LeaseUse>();
+  readonly #uses = new Set<Use>();
   /** The uses that the program has to end. The others end with their transaction. */
-  readonly #running = new Set<LeaseUse>();
-  /** The number of uncommitted fenced writes for each connection. */
+  readonly #running = new Set<Use>();
   #writes?: Map<object, Writer>;
   #limits = NO_LIMITS;
   /** The limits of the calls with `until`, which apply beyond their blocks. */
@@ -70,10 +94,9 @@ export class Lease {
   #isStopped = false;
   #freed?: Promise<boolean>;
   #timer?: NodeJS.Timeout;
-  #keptTimer?: NodeJS.Timeout;
 
   constructor(
-    readonly leases: Leases,
+    readonly leases: LeaseGroup,
     readonly request: Request,
     { body, sent, clusterId }: Answer,
   ) {
@@ -152,21 +175,22 @@ export class Lease {
     if (this.#isStopped) return;
     this.causeOfLoss = cause;
     const wasKept = isKept(this);
-    if (wasKept) this.#warnOfLoss(cause);
-    else forgetGrant(this.request);
+    if (wasKept || [...this.#uses].some((it) => it.isUntil)) this.#reportLoss(cause);
+    if (!wasKept) forgetGrant(this.request);
     this.#stop();
-    LeaseUse.endAll([...this.#uses], cause, true);
+    endUses([...this.#uses], cause, true);
     if (wasKept) void this.#free();
   }
 
-  #warnOfLoss(cause: string): void {
+  /** No library lets the client prevent the commit. */
+  #reportLoss(cause: string): void {
     const transaction = this.#lastingLimits === NO_LIMITS ? "the transaction of its fenced write" : "its transaction";
-    warn(`${this.request.title} was lost before ${transaction} ended: ${cause}`);
+    const effect = "If that transaction commits, another holder can have read old values";
+    warn(`${this.request.title} was lost before ${transaction} ended: ${cause}. ${effect}`, "HOLDFAST_LOCK_LOST");
   }
 
   #stop(): void {
     clearTimeout(this.#timer);
-    clearTimeout(this.#keptTimer);
     this.#isStopped = true;
     this.leases.delete(this);
   }
@@ -176,13 +200,12 @@ export class Lease {
     return !this.#freed && this.#uses.size > this.#running.size;
   }
 
-  /** Whether a transaction can need the lock after the end of a block. */
-  get canBeKept(): boolean {
-    return this.#lastingLimits !== NO_LIMITS || Boolean(this.#writes?.size);
+  get hasOnlyMissingRows(): boolean {
+    return [...(this.#writes?.values() ?? [])].every((it) => !it.hasAccepted);
   }
 
   /** Adds the use of a call. Its limits replace those of earlier calls, unless these had `until`. */
-  add(use: LeaseUse, limits: HoldLimits, isUntil: boolean): void {
+  add(use: Use, limits: HoldLimits, isUntil: boolean): void {
     this.progressedAt = performance.now();
     const own = { ...limits, holdUntil: this.progressedAt + limits.maxHoldMs };
     if (this.#uses.size === 0) this.#limits = this.#lastingLimits = NO_LIMITS;
@@ -195,21 +218,19 @@ export class Lease {
   }
 
   /** The program has to end this use. */
-  resume(use: LeaseUse): void {
+  resume(use: Use): void {
     this.#running.add(use);
-    clearTimeout(this.#keptTimer);
-    this.#keptTimer = undefined;
     stopKeeping(this);
   }
 
   /** This use lasts until its transaction ends. */
-  suspend(use: LeaseUse): Promise<boolean> {
+  suspend(use: Use): Promise<boolean> {
     this.#running.delete(use);
     return this.#releaseOrKeep();
   }
 
   /** Ends a use. Gives false if this has released the lock, and the cluster had ended it before. */
-  remove(use: LeaseUse): Promise<boolean> {
+  remove(use: Use): Promise<boolean> {
     this.#uses.delete(use);
     return this.suspend(use);
   }
@@ -218,30 +239,22 @@ export class Lease {
     return this.#writes?.has(connection) ?? false;
   }
 
-  /** The connections whose fenced writes are not committed. */
-  writers(): object[] {
-    return [...(this.#writes?.keys() ?? [])];
-  }
-
-  /** Waits until the statements are answered that the program has begun on these connections, such as a commit. */
-  async awaitWriters(): Promise<void> {
-    await setImmediate();
-    await Promise.allSettled([...(this.#writes?.values() ?? [])].map(({ link }) => link.isInTransaction()));
-  }
-
-  /** Delays the release until the returned function is called, at the end of the write's transaction. */
-  beginWrite(link: Link): () => void {
+  /** Delays the release until the write has ended. */
+  beginWrite(connection: object): OpenWrite {
     const writes = (this.#writes ??= new Map<object, Writer>());
-    const writer = writes.get(link.connection) ?? { link, open: 0 };
-    writes.set(link.connection, writer);
+    const writer = writes.get(connection) ?? { open: 0, hasAccepted: false };
+    writes.set(connection, writer);
     writer.open++;
     let isOpen = true;
-    return () => {
-      if (!isOpen) return;
-      isOpen = false;
-      if (--writer.open > 0) return;
-      writes.delete(link.connection);
-      void this.#releaseOrKeep();
+    return {
+      accept: () => void (writer.hasAccepted = true),
+      end: () => {
+        if (!isOpen) return;
+        isOpen = false;
+        if (--writer.open > 0) return;
+        writes.delete(connection);
+        void this.#releaseOrKeep();
+      },
     };
   }
 
@@ -250,12 +263,12 @@ export class Lease {
     if (this.#freed || (this.#uses.size === 0 && !this.#writes?.size) || !this.isLive()) return this.#free();
     keep(this);
     if (this.isUntil) this.#limits = this.#lastingLimits;
-    else this.#keptTimer ??= setTimeout(() => this.releaseEarly("its block ended 10 s ago"), MAX_KEPT_MS).unref();
     return true;
   }
 
   /** Releases a lock that the program has released, and that is kept for the transaction of a fenced write. */
   releaseEarly(cause: string): void {
+    if (this.#freed) return;
     const problem = `${this.request.title} is released although the transaction of its fenced write is still open`;
     warn(`${problem}, because ${cause}. ${EXPLICIT_CALL}`);
     void this.#free();
@@ -265,7 +278,7 @@ export class Lease {
   close(): void {
     const uses = [...this.#uses];
     if (uses.some((it) => it.isInBlock)) return this.lose("the client was closed");
-    LeaseUse.endAll(uses, "the client was closed", true);
+    endUses(uses, "the client was closed", true);
     uses.forEach((it) => it.close());
   }
 
@@ -274,7 +287,7 @@ export class Lease {
     const uses = [...this.#uses];
     if (uses.some((it) => it.isInBlock)) return undefined;
     this.#stop();
-    LeaseUse.endAll(uses, "the program ends", false);
+    endUses(uses, "the program ends", false);
     return this.token;
   }
 
@@ -291,7 +304,7 @@ export class Lease {
     this.leases.releases.delete(answer);
     forgetGrant(this.request);
     stopKeeping(this);
-    if (!wasKnown && isUnawaited) this.#warnOfLoss("the cluster has ended it");
+    if (!wasKnown && isUnawaited) this.#reportLoss("the cluster has ended it");
     return wasKnown;
   }
 }

@@ -1,7 +1,7 @@
 // The leases of a client, and their renewal.
 import { setTimeout as sleep } from "node:timers/promises";
 import { Unavailable } from "./errors.js";
-import type { Lease } from "./lease.js";
+import type { Lease, LeaseGroup } from "./lease.js";
 import type { Transport } from "./nodes.js";
 import { warn } from "./request.js";
 import * as timing from "./timing.js";
@@ -13,9 +13,8 @@ const MAX_CLOCK_SHIFT_MS = 500;
 type Route = Transport["route"];
 
 /** @internal */
-export class Leases {
+export class Leases implements LeaseGroup {
   readonly open = new Set<Lease>();
-  /** The releases that have no answer yet. */
   readonly releases = new Set<Promise<unknown>>();
   readonly #groups = new Map<number, RenewalGroup>();
   #checks?: NodeJS.Timeout;

@@ -1,17 +1,13 @@
-// Gives each call its lock: one that its transaction or its task has already, or a new one from the cluster.
+// Gives each call its lock: one that its transaction has already, or a new one from the cluster.
 import { Acquire, Waits, copyOptions, type LockOptions } from "./acquire.js";
-import { keptLeases } from "./kept.js";
+import { enclosingBlocks, type Block } from "./blocks.js";
+import { beginWait, keptLeases } from "./kept.js";
 import { LeaseUse } from "./lease-use.js";
 import { Lease } from "./lease.js";
 import type { Leases } from "./leases.js";
-import { warnOnce } from "./request.js";
-import type { Caller } from "./tasks.js";
-import { TransactionLocks, needsUntil, waitsForItself } from "./transaction-locks.js";
+import { onLongWait } from "./long-waits.js";
+import { TransactionLocks, waitsForItself, warnIfHeldForTransaction } from "./transaction-locks.js";
 import { admission, inTurn } from "./turns.js";
-
-const TAKEN_BACK =
-  "A task has got back a lock that was kept for an open transaction, so it protects only writes in that transaction." +
-  " Name the transaction with `until`";
 
 /** @internal The calls of one client that take locks. */
 export class LockCalls {
@@ -25,10 +21,10 @@ export class LockCalls {
   ) {}
 
   /** Takes a lock that is renewed. */
-  hold(names: readonly string[], options: LockOptions, caller: Caller): Promise<LeaseUse> {
-    return this.#admit(names, options, (acquire) =>
-      acquire.options.until === undefined ? this.#forBlock(acquire, caller) : this.#forTransaction(acquire, caller),
-    );
+  hold(names: readonly string[], options: LockOptions): Promise<LeaseUse> {
+    if (options?.until === undefined) return this.#admit(names, options, (acquire) => this.#forBlock(acquire));
+    const around = enclosingBlocks();
+    return this.#admit(names, options, (acquire) => this.#forTransaction(acquire, around));
   }
 
   /** Takes a lock that is neither renewed nor released, and returns its token. */
@@ -55,24 +51,46 @@ export class LockCalls {
     return admission()?.then(start) ?? start();
   }
 
-  #forBlock(acquire: Acquire, caller: Caller): Promise<LeaseUse> {
-    const { request, limits } = acquire;
-    const use = (lease: Lease) => new LeaseUse(lease, request.names, limits, false);
-    const takeBack = async () => {
-      await caller.known;
-      const isOwn = (it: Lease) => Boolean(caller.task) && it.keeper?.task === caller.task;
-      // Another task can be committing, as when this one is the worker of a queue. This call then waits as usual.
-      await Promise.all(keptLeases(request.names).filter(isOwn).map((it) => it.awaitWriters()));
-      return this.#takeBack(acquire, isOwn, use);
-    };
-    const hasKept = keptLeases(request.names).length > 0;
-    return acquire.run((grant) => use(new Lease(this.leases, request, grant)), hasKept ? takeBack : undefined);
+  /** Asks the cluster, unless `reuse` gives a result. */
+  async #ask(
+    acquire: Acquire,
+    use: (lease: Lease) => LeaseUse,
+    transaction?: TransactionLocks,
+    reuse?: () => Promise<LeaseUse | undefined>,
+  ): Promise<LeaseUse> {
+    const { request } = acquire;
+    const endWait = beginWait(request);
+    const stopWatching = onLongWait(() => {
+      transaction?.warnOfWait(request);
+      warnIfHeldForTransaction(request);
+    });
+    try {
+      return await acquire.run((grant) => use(new Lease(this.leases, request, grant)), reuse);
+    } finally {
+      endWait();
+      stopWatching();
+    }
   }
 
-  async #forTransaction(acquire: Acquire, caller: Caller): Promise<LeaseUse> {
-    const { request, limits, options } = acquire;
+  #forBlock(acquire: Acquire): Promise<LeaseUse> {
+    return this.#ask(acquire, (lease) => new LeaseUse(lease, acquire.request.names, acquire.limits, false));
+  }
+
+  async #forTransaction(acquire: Acquire, around: readonly Block[]): Promise<LeaseUse> {
+    const { request, options } = acquire;
     const transaction = await TransactionLocks.of(options.until, this.#transactions);
-    await caller.known; // the program must not continue before its task is known
+    const use = await this.#takeFor(transaction, acquire);
+    try {
+      use.block = await transaction.awaitTurn(request, around, [this.closed, ...(options.signal ? [options.signal] : [])]);
+      return use;
+    } catch (error) {
+      void use.lease.suspend(use);
+      throw error;
+    }
+  }
+
+  async #takeFor(transaction: TransactionLocks, acquire: Acquire): Promise<LeaseUse> {
+    const { request, limits } = acquire;
     const use = (lease: Lease) => {
       const it = new LeaseUse(lease, request.names, limits, true);
       transaction.add(it);
@@ -82,28 +100,26 @@ export class LockCalls {
       for (let earlier; (earlier = transaction.earlierCall(acquire)); ) await acquire.awaitEarlier(earlier);
       acquire.checkCancelled();
       const lease = transaction.leaseFor(acquire);
-      return lease ? use(lease) : this.#takeBack(acquire, (it) => it.hasWriteOn(transaction.connection), use);
+      return lease ? use(lease) : this.#takeBack(acquire, transaction.connection, use);
     };
     transaction.join(acquire);
     try {
-      return await acquire.run((grant) => use(new Lease(this.leases, request, grant)), takeAgain);
+      return await this.#ask(acquire, use, transaction, takeAgain);
     } finally {
       transaction.leave(acquire);
       acquire.wakeLaterCalls();
     }
   }
 
-  /** Takes a lease that is kept for the task or the transaction of the call, which would otherwise wait for itself. */
-  #takeBack(acquire: Acquire, isOwn: (lease: Lease) => boolean, use: (lease: Lease) => LeaseUse) {
-    acquire.checkCancelled();
+  /** Takes a lease that is kept for the transaction of the call, which would otherwise wait for itself. */
+  #takeBack(acquire: Acquire, connection: object, use: (lease: Lease) => LeaseUse): LeaseUse | undefined {
     const { request } = acquire;
     for (const lease of keptLeases(request.names)) {
-      if (lease.leases !== this.leases || !isOwn(lease) || !lease.isLive()) continue;
-      // One task can serve several transactions, as the worker of a queue does. So the call must name its own.
-      if (lease.isUntil) throw acquire.options.until ? waitsForItself(acquire, lease) : needsUntil(acquire);
+      if (!(lease instanceof Lease) || lease.leases !== this.leases) continue;
+      if (!lease.hasWriteOn(connection) || !lease.isLive()) continue;
+      if (lease.isUntil) throw waitsForItself(acquire, lease);
       if (lease.request.equals(request) && !lease.notice) {
-        if (!acquire.options.until) warnOnce(TAKEN_BACK);
-        return Object.assign(use(lease), { written: new Set<string>(), keptFor: lease.writers() });
+        return Object.assign(use(lease), { written: new Set<string>() });
       }
       lease.releaseEarly(lease.notice ? "it is being revoked" : `the program asks for ${request.title} in another way`);
     }

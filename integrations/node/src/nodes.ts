@@ -53,7 +53,7 @@ export interface Body {
   term?: string;
   granted?: Hold & { holds?: Hold[] };
   waiting?: { holder?: Hold };
-  notGranted?: { reason: string; holder?: Hold; name?: string; capacity?: number };
+  notGranted?: { reason: string; holder?: Hold; name?: string; capacity?: number; cycle?: { name: string }[] };
   ended?: { how: string };
   notHeld?: object;
   goneHolds?: number[];

@@ -6,7 +6,7 @@ import { urgentAdmission } from "./turns.js";
 
 export const newId = (): string => randomBytes(16).toString("base64");
 
-export const warn = (message: string): void => process.emitWarning(message, "HoldfastWarning");
+export const warn = (message: string, code?: string): void => process.emitWarning(message, "HoldfastWarning", code);
 
 const MAX_WARNINGS = 1000;
 const warned = new Set<string>();

@@ -1,21 +1,32 @@
 // The locks that one client holds until one transaction ends.
+import { randomBytes } from "node:crypto";
 import type { Acquire } from "./acquire.js";
+import { Block, type RunningBlocks } from "./blocks.js";
 import { LockLost, UsageError } from "./errors.js";
 import { RECIPE, adapt } from "./guard/handles.js";
 import type { LeaseUse } from "./lease-use.js";
 import type { Lease } from "./lease.js";
+import { warnEachMinute } from "./long-waits.js";
+import type { Request } from "./request.js";
+
+const MAX_SHOWN_NAMES = 5;
 
 /** Concurrent calls share one question, because `pg` warns of concurrent statements. */
 const probes = new WeakMap<object, Promise<boolean>>();
+/** The number of the open transactions of this process that hold each name. */
+const holders = new Map<string, number>();
 
 /** @internal */
 export class TransactionLocks {
+  /** Tells the cluster that the locks belong together. */
+  readonly id = String(randomBytes(8).readBigInt64BE() | 1n);
   readonly #leases = new Map<string, Lease>();
   /** The calls that are asking the cluster, by name. */
   readonly #asking = new Map<string, Acquire>();
   readonly #calls = new Set<Acquire>();
   readonly #uses: LeaseUse[] = [];
-  #hasEnded = false;
+  readonly #blocks: RunningBlocks = new Map();
+  readonly #ended = new AbortController();
 
   private constructor(readonly connection: object) {}
 
@@ -44,7 +55,8 @@ export class TransactionLocks {
 
   /** Registers a call, so that the end of the transaction cancels it. */
   join(acquire: Acquire): void {
-    if (this.#hasEnded) throw hasEnded(acquire);
+    if (this.#ended.signal.aborted) throw hasEnded(acquire.request);
+    acquire.transaction = this;
     this.#calls.add(acquire);
   }
 
@@ -70,12 +82,44 @@ export class TransactionLocks {
 
   add(use: LeaseUse): void {
     this.#uses.push(use);
-    use.lease.request.names.forEach((name) => this.#leases.set(name, use.lease));
+    const wasFirst = !this.hasLocks;
+    for (const name of use.lease.request.names) {
+      if (!this.#leases.has(name)) holders.set(name, (holders.get(name) ?? 0) + 1);
+      this.#leases.set(name, use.lease);
+    }
+    if (wasFirst) this.#calls.forEach((it) => it.wake());
+  }
+
+  get hasLocks(): boolean {
+    return this.#leases.size > 0;
+  }
+
+  /** Waits until no other block of this transaction uses the locks of a call. The signals cancel that. */
+  async awaitTurn(request: Request, around: readonly Block[], signals: AbortSignal[]): Promise<Block> {
+    const [block, { signal }] = [new Block(this.#blocks, request, around), this.#ended];
+    await block.awaitTurn([signal, ...signals])?.catch((error: unknown) => {
+      throw signal.aborted ? hasEnded(request) : error;
+    });
+    return block;
+  }
+
+  /** The cluster cannot see a cycle that passes through a row lock. */
+  warnOfWait({ title }: Request): void {
+    const held = [...this.#leases.keys()].slice(0, MAX_SHOWN_NAMES).join(", ");
+    warnEachMinute(
+      `by a transaction ${title}`,
+      `A transaction${held && ` that holds ${held}`} has waited for ${title} for 10 s. If the holder of that lock waits` +
+        " for a row of this transaction, neither can continue. Take all locks before the first statement",
+    );
   }
 
   #end(): void {
-    this.#hasEnded = true;
-    this.#calls.forEach((it) => it.cancel(hasEnded(it)));
+    this.#ended.abort();
+    this.#calls.forEach((it) => it.cancel(hasEnded(it.request)));
+    for (const name of this.#leases.keys()) {
+      if (holders.get(name) === 1) holders.delete(name);
+      else holders.set(name, holders.get(name)! - 1);
+    }
     this.#uses.splice(0).forEach((it) => it.onTransactionEnd());
   }
 }
@@ -88,12 +132,17 @@ export function waitsForItself({ request }: Acquire, lease: Lease): UsageError {
 }
 
 /** @internal */
-export function needsUntil({ request }: Acquire): UsageError {
-  const problem = `${request.title} was not taken, because this task holds it until the end of a transaction`;
-  return new UsageError(`${problem}; give this call its transaction too, with \`until\``);
+export function warnIfHeldForTransaction({ names }: Request): void {
+  const name = names.find((it) => holders.has(it));
+  if (name === undefined) return;
+  warnEachMinute(
+    `for a transaction ${name}`,
+    `A call has waited for ${name} for 10 s, which this process holds until a transaction ends. If that transaction` +
+      " waits for the call, neither can continue. Give the call its transaction too, with `until`",
+  );
 }
 
-function hasEnded({ request }: Acquire): UsageError {
+function hasEnded(request: Request): UsageError {
   const problem = `${request.title} was not taken, because the transaction of \`until\` has ended during the call`;
   return new UsageError(`${problem}; await the call inside the transaction`);
 }

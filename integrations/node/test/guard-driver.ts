@@ -1,7 +1,7 @@
 // Runs the programs of GuardScenariosIT and BankIT, which describe the steps. Reads and writes lines of JSON.
 import { createInterface } from "node:readline";
 import { connect, fencedTransaction, fencedUpdate, type FencedUpdate, type Handle, type Held } from "holdfast";
-import { InvalidArgument, LockLost, RowMissing, StaleToken, UsageError } from "holdfast";
+import { InvalidArgument, LockLost, NotAcquired, RowMissing, StaleToken, UsageError } from "holdfast";
 import { openLibrary, type Library } from "./libraries.js";
 
 type Step =
@@ -9,9 +9,9 @@ type Step =
   | ["lock-until", string[], number, number, Step[]]
   | ["token" | "fenced", string, Step[]]
   | ["fenced-commit", string, boolean, Step[]]
-  | ["transaction" | "unknown-handle" | "try", Step[]]
+  | ["transaction" | "unknown-handle" | "try" | "together", Step[]]
   | ["release" | "fail" | "pause" | "report-token" | "check"]
-  | ["sql", string]
+  | ["sql" | "lock-until-nothing", string]
   | ["claim" | "read", number]
   | ["write" | "store", number, number]
   | ["add", string, unknown, number, boolean];
@@ -25,9 +25,10 @@ interface Scope {
 
 class Failed extends Error {}
 
-const ERRORS = { LockLost, StaleToken, RowMissing, InvalidArgument, UsageError, Failed };
+const ERRORS = { LockLost, NotAcquired, StaleToken, RowMissing, InvalidArgument, UsageError, Failed };
 const locks = connect([], { timeoutMs: 60_000 });
 const libraries = new Map<string, Promise<Library>>();
+const unreleased: Held[] = [];
 const paused = new Map<number, () => void>();
 const print = (line: object) => console.log(JSON.stringify(line));
 
@@ -59,6 +60,10 @@ class Program {
         const options = { ttlMs: step[2], maxHoldMs: step[3] || undefined, until: database };
         return locks.withLock(step[1], options, (it) => this.run(step[4], { ...scope, held: it }));
       }
+      case "lock-until-nothing":
+        return unreleased.push(await locks.lock(step[1], { until: undefined }));
+      case "together":
+        return Promise.all(step[1].map((it) => this.#step(it, scope)));
       case "report-token":
         return this.tokens.push(String(typeof held === "bigint" ? held : held.token));
       case "check":
@@ -124,7 +129,9 @@ async function run({ id, library: name, url, steps }: { id: number; library: str
   print(result);
 }
 
-process.on("warning", ({ name, message }) => name === "HoldfastWarning" && print({ warning: message }));
+process.on("warning", ({ name, message, code }: NodeJS.ErrnoException) => {
+  if (name === "HoldfastWarning") print({ warning: message, isError: code === "HOLDFAST_LOCK_LOST" });
+});
 for await (const line of createInterface({ input: process.stdin })) {
   const command = JSON.parse(line);
   if ("continue" in command) paused.get(command.continue)!();

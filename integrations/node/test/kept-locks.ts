@@ -1,4 +1,4 @@
-// A lock that a guard keeps for an open transaction. tasks.ts tests who gets it back.
+// A lock that a guard keeps for an open transaction. TransactionScenariosIT tests how long.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fencedUpdate, present, type Held } from "holdfast";
@@ -6,25 +6,25 @@ import type { Client } from "pg";
 import { add, cluster, count, inTransaction, locks, newCounter, other } from "./postgres.js";
 import { ttlMs, until, warningsOf } from "./support.js";
 
-test("a task gets its kept lock back with a new handle, and keeps it again without a write", async () => {
+test("a transaction gets its kept lock back with a new handle", async () => {
   const id = await newCounter();
   const warnings = await warningsOf(() =>
     inTransaction(async (client) => {
       const first = await locks.withLock(id, { ttlMs }, (held) => add(client, held, id).then(() => held));
-      await locks.withLock(id, { waitMs: 0 }, (held) => {
+      await locks.withLock(id, { until: client, waitMs: 0 }, (held) => {
         assert.deepEqual([held.token, held.isHeld, first.isHeld], [first.token, true, false]);
       });
       assert.ok(await other.check(id, first.token));
     }),
   );
-  assert.deepEqual([warnings.filter((it) => !/has got back/.test(it)), await other.get(id)], [[], null]);
+  assert.deepEqual([warnings, await other.get(id)], [[], null]);
 });
 
 test("a lock that was taken back lasts until the end of its block, after the commit", async () => {
   const id = await newCounter();
   await inTransaction(async (client) => {
     await locks.withLock(id, { ttlMs }, (held) => add(client, held, id));
-    await locks.withLock(id, async (held) => {
+    await locks.withLock(id, { until: client }, async (held) => {
       await client.query("COMMIT");
       assert.ok(await other.check(id, held.token));
     });
@@ -36,8 +36,8 @@ test("the limits of a call that takes a lock back replace the earlier ones", asy
   const id = await newCounter();
   await inTransaction(async (client) => {
     await locks.withLock(id, { ttlMs, maxHoldMs: 60_000 }, (held) => add(client, held, id));
-    await locks.withLock(id, (held) => assert.ok(held.remainingMs > 60_000));
-    const late = locks.withLock(id, { maxHoldMs: 20 }, (held) => until(() => !held.isHeld));
+    await locks.withLock(id, { until: client }, (held) => assert.ok(held.remainingMs > 60_000));
+    const late = locks.withLock(id, { until: client, maxHoldMs: 20 }, (held) => until(() => !held.isHeld));
     assert.match(String(await late.catch(String)), /^LockLost.*maxHoldMs \(20\)/);
   });
 });
@@ -53,12 +53,12 @@ test("each block can write a row or a resource once", async () => {
       }
       return held.token;
     }
-    assert.equal(await locks.withLock(id, block), await locks.withLock(id, block));
+    assert.equal(await locks.withLock(id, block), await locks.withLock(id, { until: client }, block));
   });
   assert.equal(await count(id), 2);
 });
 
-test("a task that cannot use its kept lock releases it at once, with a warning", async () => {
+test("a transaction that cannot use its kept lock releases it at once, with a warning", async () => {
   for (const form of ["names", "mode", "revoked"]) {
     const id = await newCounter();
     const warnings = await warningsOf(() =>
@@ -66,29 +66,22 @@ test("a task that cannot use its kept lock releases it at once, with a warning",
         const token = await locks.withLock(id, { ttlMs }, (held) => add(client, held, id).then(() => held.token));
         if (form === "revoked") cluster.revoke(id, ttlMs);
         const [names, shared] = [form === "names" ? [id, `${id}/b`] : id, form === "mode"];
-        await locks.withLock(names, { shared, waitMs: 0 }, (held) => assert.ok(held.token > token));
+        await locks.withLock(names, { until: client, shared, waitMs: 0 }, (held) => assert.ok(held.token > token));
       }),
     );
     assert.match(String(warnings), /is released although .* because (the program|it is being).*until: transaction/);
   }
 });
 
-test("a kept lock is released 10 s after its last block, although nobody waits", async (context) => {
+test("a call without until waits for the commit, also in the function that has kept the lock", async () => {
   const id = await newCounter();
-  const warnings = await warningsOf(() =>
-    inTransaction(async (client) => {
-      context.mock.timers.enable({ apis: ["setTimeout"] });
-      await locks.withLock(id, { ttlMs }, (held) => add(client, held, id));
-      context.mock.timers.tick(9_000);
-      await locks.withLock(id, () => context.mock.timers.tick(40_000));
-      context.mock.timers.tick(9_999);
-      assert.ok(await other.get(id));
-      context.mock.timers.tick(1);
-      context.mock.timers.reset();
-      assert.equal(await other.get(id), null);
-    }),
-  );
-  assert.match(String(warnings), /its block ended 10 s ago.*until: transaction/);
+  await inTransaction(async (client) => {
+    const token = await locks.withLock(id, { ttlMs }, (held) => add(client, held, id).then(() => held.token));
+    const second = locks.withLock(id, async (held) => [held.token > token, await count(id)]);
+    await until(async () => (await other.get(id))?.waiters === 1);
+    await client.query("COMMIT");
+    assert.deepEqual(await second, [true, 1]);
+  });
 });
 
 test("a queue's worker loses no update of transactions that others commit", async () => {

@@ -2,12 +2,20 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { drizzle } from "drizzle-orm/node-postgres";
 import type { Handle, LockOptions } from "holdfast";
 import { openLibrary } from "./libraries.js";
 import { add, cluster, count, database, inTransaction, locks, newCounter, other } from "./postgres.js";
 import { url, withKnex, withTypeOrm } from "./postgres.js";
 import { ttlMs, until as eventually, warningsOf } from "./support.js";
+
+/** Returns a function whose calls all return when there are this many. */
+function barrier(count: number): () => Promise<void> {
+  let open = () => {};
+  const opened = new Promise<void>((resolve) => (open = resolve));
+  return () => (--count === 0 && open(), opened);
+}
 
 for (const name of ["pg", "knex", "drizzle", "typeorm"]) {
   test(`a lock ends with the commit or the rollback, but not with a savepoint: ${name}`, async (context) => {
@@ -82,6 +90,71 @@ test("concurrent and nested calls of one transaction share a lock, and another t
   });
 });
 
+test("blocks take turns also with `await using` and inside another block, unless they are shared", async () => {
+  await inTransaction(async (until) => {
+    let [inside, most] = [0, 0];
+    async function work() {
+      most = Math.max(most, ++inside);
+      await sleep(5);
+      inside--;
+    }
+    async function mostAtOnce(block: (name: string, i: number) => Promise<unknown>, name: string = randomUUID()) {
+      most = 0;
+      await Promise.all([0, 1, 2].map((i) => block(name, i)));
+      return most;
+    }
+    async function using(name: string, i: number) {
+      await sleep(2 * i);
+      await using held = await locks.lock(name, { ttlMs, until });
+      await using inner = await locks.lock(held.name, { until });
+      await locks.withLock(inner.name, { until }, work);
+    }
+    const plain = (name: string) => locks.withLock(name, { ttlMs, until, waitMs: 0 }, work);
+    const allInside = barrier(3);
+
+    assert.equal(await mostAtOnce(using), 1);
+    assert.equal(await locks.withLock(randomUUID(), { until }, (held) => mostAtOnce(plain, held.name)), 1);
+    await mostAtOnce((name) => locks.withLock(name, { until, shared: true }, allInside));
+  });
+});
+
+test("blocks with different locks overlap, and one of two that wait for each other is refused", async () => {
+  const [a, b, bothInside] = [randomUUID(), randomUUID(), barrier(2)];
+  await inTransaction(async (until) => {
+    const nested = (outer: string, inner: string) =>
+      locks.withLock(outer, { ttlMs, until }, () => bothInside().then(() => locks.withLock(inner, { until }, () => "ok")));
+    const [refused, other] = (await Promise.all([nested(a, b).catch(String), nested(b, a).catch(String)])).sort();
+    assert.match(refused!, new RegExp(`^NotAcquired.*wait for each other; take (${a}, ${b}|${b}, ${a}) with one call`));
+    assert.equal(other, "ok");
+  });
+});
+
+test("a signal or the end of the transaction ends the wait for a turn", async () => {
+  const [name, stop, bothEnded] = [randomUUID(), new AbortController(), barrier(2)];
+  await inTransaction(async (until) => {
+    const first = locks.withLock(name, { ttlMs, until }, bothEnded);
+    const [cancelled, late] = [stop.signal, undefined].map((signal) =>
+      locks.withLock(name, { until, signal }, () => assert.fail()).catch(String),
+    );
+    await eventually(async () => (await other.get(name)) !== null);
+    stop.abort(new RangeError());
+    assert.equal(await cancelled, "RangeError");
+    await until.query("ROLLBACK");
+    assert.match((await late)!, /^UsageError.*has ended during the call/);
+    await Promise.all([bothEnded(), first]);
+  });
+  assert.equal(await other.get(name), null);
+});
+
+test("an undefined until causes no warning if a block releases the lock", async () => {
+  const warnings = await warningsOf(async () => {
+    await locks.withLock(randomUUID(), { until: undefined }, () => sleep(5));
+    await using held = await locks.lock(randomUUID(), { until: undefined });
+    await sleep(5, held);
+  });
+  assert.deepEqual(warnings, []);
+});
+
 test("another transaction of the same task does not get the lock", async () => {
   const [name, second] = [randomUUID(), await database.connect()];
   await second.query("BEGIN");
@@ -116,11 +189,11 @@ test("a transaction gets what its lock covers, and is refused what would wait fo
   });
 });
 
-test("a call with until takes a kept lock back, and a call without it is told to name its transaction", async () => {
+test("a call with until takes a kept lock back, and a call without it does not get the lock", async () => {
   const [first, second] = [await newCounter(), await newCounter()];
   await inTransaction(async (until) => {
     const token = await locks.withLock(first, { ttlMs, until }, (held) => held.token);
-    assert.match(String(await locks.lock(first, { waitMs: 0 }).catch(String)), /UsageError.*with `until`/);
+    await assert.rejects(locks.lock(first, { waitMs: 0 }), { name: "NotAcquired" });
     assert.ok(await other.check(first, token));
     const write = () => locks.withLock(second, { ttlMs }, (held) => add(until, held, second).then(() => held.token));
     const [kept] = await Promise.all([write()]);
@@ -148,13 +221,10 @@ test("maxHoldMs and an expiry end the lock after its block, and the transaction 
   }
 });
 
-test("the limit of a kept lock does not apply, nor does closing the client free the lock", async (context) => {
+test("closing the client does not free the lock", async () => {
   const [id, own] = [await newCounter(), cluster.connect()];
   await inTransaction(async (until) => {
-    context.mock.timers.enable({ apis: ["setTimeout"] });
     const held = await own.withLock(id, { ttlMs, until }, (it) => add(until, it, id).then(() => it));
-    context.mock.timers.tick(60_000);
-    context.mock.timers.reset();
     assert.ok(held.isHeld);
     await own.close();
     assert.deepEqual([held.isHeld, await other.check(id, held.token)], [false, true]);

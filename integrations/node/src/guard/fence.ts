@@ -32,10 +32,10 @@ export class Fence {
   }
 
   /**
-   * Checks the hold and sends a statement. The lock lasts until the end of its transaction, also after a refusal,
-   * because the program can continue under the lock, for example to insert a missing row.
+   * Runs the statements of one guarded write, and lets the lock last until the end of their transaction. A missing row
+   * counts too, because the program can insert it under the lock. A refused token has written nothing.
    */
-  async write<T>(link: Link, resource: string, send: () => Promise<T>): Promise<T> {
+  async write(link: Link, resource: string, send: () => Promise<void>): Promise<void> {
     if (this.#use && !link.onEnd && (await link.isInTransaction())) {
       warnOnce(
         `The write to ${resource} is in a transaction whose end the guard cannot see, so the lock can be released` +
@@ -43,17 +43,17 @@ export class Fence {
       );
     }
     this.check(resource);
-    const onEnd = this.#use?.lease.beginWrite(link) ?? (() => {});
-    let isPending = false;
+    const write = this.#use?.lease.beginWrite(link.connection);
+    let needsLock = true;
     try {
-      const result = await send();
-      if (link.onEnd) {
-        link.onEnd(onEnd);
-        isPending = true;
-      }
-      return result;
+      await send();
+      write?.accept();
+    } catch (error) {
+      needsLock = error instanceof RowMissing;
+      throw error;
     } finally {
-      if (!isPending) onEnd();
+      if (write && needsLock && link.onEnd) link.onEnd(write.end);
+      else write?.end();
     }
   }
 
@@ -72,20 +72,6 @@ export class Fence {
       if (error instanceof RowMissing || error instanceof HoldEnded) written.delete(key);
       throw error;
     }
-  }
-
-  /**
-   * One task can serve several transactions. If it has got back the lock of another one, it may have read before that
-   * one's commit. So its first write must be in the transaction for which the lock was kept.
-   */
-  requireKeptFor(connection: object, resource: string): void {
-    if (!this.#use?.keptFor) return;
-    if (!this.#use.keptFor.includes(connection)) {
-      const cause = "its lock was kept for another transaction, so this one may have read old values";
-      const remedy = "Take the lock with `until`, or commit inside its block";
-      throw new HoldEnded(`the write to ${resource} was refused: ${cause}. ${remedy}`, this.token);
-    }
-    this.#use.keptFor = undefined;
   }
 
   refusal(resource: string, newest: bigint): StaleToken {

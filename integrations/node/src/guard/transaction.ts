@@ -69,7 +69,7 @@ export async function fencedTransaction<T>(
   presentation.check();
 
   async function run(link: Link, block: Block, handle: unknown, isOwn: boolean): Promise<T> {
-    await presentation.send(link, adapter.kind === "pool" ? adapter : link.connection);
+    await presentation.send(link);
     link.onEnd?.(() => (block.hasEnded = true));
     const result = checkResult(await withNestedTransactions(link, () => work(handle as never)));
     await checkStillOpen(link, block);
@@ -106,7 +106,7 @@ export async function present(database: Handle, held: Held | bigint, options: Pr
       const form = "pass the handle of an open transaction, or use fencedTransaction";
       throw new InvalidArgument(`the database is not in a transaction, so the token would protect nothing; ${form}`);
     }
-    await presentation.send(link, link.connection);
+    await presentation.send(link);
   });
 }
 
@@ -133,17 +133,15 @@ class Presentation {
     this.#fence.checkBeforeCommit(this.#resources.join(", "));
   }
 
-  /** `handle` is the connection, or the pool, which can hand out the connection of an earlier transaction again. */
-  async send(link: Link, handle: object): Promise<void> {
+  async send(link: Link): Promise<void> {
     const fence = this.#fence;
-    fence.requireKeptFor(handle, this.#resources.join(", "));
     for (const name of this.#resources) {
       const sql = "SELECT holdfast.present($1, $2, $3)::text AS newest";
-      await fence.withOnce(this.#once, () => JSON.stringify(name), async (once) => {
-        const send = async () => (await link.execute(sql, [name, fence.token, !once])).rows[0]!.newest;
-        const newest = await fence.write(link, name, send);
+      const present = async (once: boolean) => {
+        const { newest } = (await link.execute(sql, [name, fence.token, !once])).rows[0]!;
         if (newest !== null) throw fence.refusal(name, BigInt(newest as string));
-      });
+      };
+      await fence.withOnce(this.#once, () => JSON.stringify(name), (once) => fence.write(link, name, () => present(once)));
     }
   }
 }

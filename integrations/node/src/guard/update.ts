@@ -48,11 +48,9 @@ export async function fencedUpdate(
   const [fence, adapter] = [new Fence(held), adapt(database)];
   fence.check(table);
   await fence.withOnce(once, () => rowKey(table, column, where), (once) =>
-    adapter.borrow((link) => {
-      // A pool can hand out the connection of the earlier transaction again.
-      fence.requireKeptFor(adapter.kind === "pool" ? adapter : link.connection, table);
-      return new RowUpdate(link, fence, table, { set, add, where, once, column }).run();
-    }),
+    adapter.borrow((link) =>
+      fence.write(link, table, () => new RowUpdate(link, fence, table, { set, add, where, once, column }).run()),
+    ),
   );
 }
 
@@ -97,7 +95,8 @@ class RowUpdate {
     for (let tries = 0; tries < MAX_TRIES; tries++) {
       // MySQL can count only the rows that have changed, and a row that has this token already can stay the same.
       const canBeUnchanged = this.#isMysql && before === token;
-      const { rows, rowCount } = await this.fence.write(this.link, this.table, () => this.#write());
+      this.fence.check(this.table);
+      const { rows, rowCount } = await this.#write();
       if (rowCount > 1) throw this.#severalRows(`${rowCount} were written`, true);
       if (rowCount === 1) return token > MAX_INT ? this.#checkStored(rows) : undefined;
       before = await this.#checkRow();
@@ -127,14 +126,12 @@ class RowUpdate {
     return this.link.execute(`${sql} AND ${LIMIT_WAIT} AND ${isOnly}${returning}`, values);
   }
 
-  /** Keeps the lock after a refusal too. MySQL reports an open transaction only for a statement without rows. */
+  /** MySQL reports an open transaction only for a statement without rows. */
   async #lockRow(): Promise<bigint> {
     try {
       return await this.#checkRow();
     } catch (error) {
-      if (error instanceof RowMissing || error instanceof StaleToken) {
-        await this.fence.write(this.link, this.table, () => this.link.execute("DO 0", []));
-      }
+      if (error instanceof RowMissing) await this.link.execute("DO 0", []);
       throw error;
     }
   }
