@@ -15,15 +15,17 @@ import sys
 import threading
 import traceback
 import types
+from concurrent.futures import ThreadPoolExecutor
 
 from libraries import LIBRARIES
 
 import holdfast
 import holdfast.aio
 
-ERRORS = "LockLost", "StaleToken", "RowMissing", "InvalidArgument", "UsageError"
+ERRORS = "LockLost", "NotAcquired", "StaleToken", "RowMissing", "InvalidArgument", "UsageError"
 locks, async_locks = holdfast.connect(timeout=60), holdfast.aio.connect(timeout=60)
 libraries, pauses, output = {}, {}, threading.Lock()
+unreleased = []
 
 
 class Failed(Exception):
@@ -83,6 +85,18 @@ class Program:
             return inside(self.locks.lock_all(names, **options), lambda it: self.run(body, held=it, database=database))
 
         return self.connected(work)
+
+    async def lock_until_nothing(self, name):
+        unreleased.append(await result(self.locks.lock(name, until=None)))
+
+    async def together(self, steps):
+        if self.library.is_async:
+            await asyncio.gather(*(self.run([it]) for it in steps))
+        elif hasattr(self.database, "vendor"):  # a transaction of Django has one thread
+            await self.run(steps)
+        else:
+            with ThreadPoolExecutor(len(steps)) as threads:
+                list(threads.map(lambda it: run_without_loop(self.run([it])), steps))
 
     async def report_token(self):
         self.tokens.append(str(self.held.token))
@@ -167,7 +181,7 @@ def run_without_loop(coroutine):
 
 class Warnings(logging.Handler):
     def emit(self, record):
-        say(warning=record.getMessage())
+        say(warning=record.getMessage(), isError=record.levelno >= logging.ERROR)
 
 
 async def main():

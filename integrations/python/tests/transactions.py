@@ -63,6 +63,12 @@ def no_warning():
     warning.assert_not_called()
 
 
+@contextlib.contextmanager
+def short_waits():
+    with mock.patch("holdfast._kept.LONG_WAIT", 0.5), mock.patch("holdfast._long_waits.LONG_WAIT", 0.5):
+        yield
+
+
 def setUpModule():
     admin("CREATE TABLE IF NOT EXISTS counters (id int PRIMARY KEY, n int, last_fencing_token bigint)")
 
@@ -291,11 +297,11 @@ class Until(WithDatabase):
             self.assertLess(second.token, self.block(shared=True).token)
         self.assertEqual(["ends before its commit" in it for it in logged.output], [True, True])
 
-    def test_a_kept_lock_has_a_limit_unless_the_transaction_then_names_it(self):
+    def test_only_the_lock_for_a_missing_row_has_a_limit(self):
         with self.begin():
             first = self.block()
             self.assertEqual(self.lock().token, first.token)
-            with mock.patch("holdfast._kept._MAX_KEPT_SECONDS", 0), self.assertLogs("holdfast") as logged:
+            with mock.patch("holdfast._kept.LONG_WAIT", 0), self.assertLogs("holdfast") as logged:
                 with self.assertRaises(RowMissing), self.locks.lock("b", ttl=TTL) as held:
                     self.write(held, row=3)
                 until(lambda: not self.is_locked("b"))
@@ -369,7 +375,7 @@ class SqlAlchemy(Until, Commits):
 
     def test_a_call_that_names_a_second_transaction_does_not_get_the_kept_lock(self):
         first = self.block()
-        with contextlib.closing(self.connect()) as second, mock.patch("holdfast._kept._MAX_KEPT_SECONDS", 0.5):
+        with contextlib.closing(self.connect()) as second, short_waits():
             self.assertGreater(self.locks.lock("a", until=second).token, first.token)
 
     def test_another_thread_with_the_same_handle_gets_a_kept_lock_back(self):

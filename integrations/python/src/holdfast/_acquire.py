@@ -175,6 +175,7 @@ class Acquire:
             "owner": self.request.owner,
             "ownerLabel": f"Python process {socket.gethostname()} {os.getpid()}" if label is None else label,
             "ttlMs": round(self.request.ttl * 1000),
+            **({"transactionId": transaction.id()} if transaction else {}),
         }
 
     def run(self) -> Hold:
@@ -205,9 +206,11 @@ class Acquire:
             queue[self] = None
             is_first = len(queue) <= _MAX_WAITS_PER_LOCK
         try:
-            if is_first or process.is_closed:
+            # The cluster finds a deadlock only among the waits that it knows.
+            if is_first or process.is_closed or (self._ask.transaction and self._ask.transaction.leases):
                 self.begin_turn()
-            yield
+            with process.kept.waiting(self._ask):
+                yield
         finally:
             with process.lock:
                 del queue[self]
@@ -306,6 +309,8 @@ class Acquire:
         return nodes.call(route, path, body, timeout, open_for + answer_within, self._is_over, extension)
 
     def _on_error(self, error: HoldfastError) -> None:
+        if str(error).startswith("transactionId ") and self._body.pop("transactionId", None):
+            return  # a node of version 0.6.0 or older does not know the field
         if isinstance(error, Unavailable) and self._is_over():
             raise self._cancellation(error.may_have_happened) from error
         if error.reason == "TOO_LATE" and not self._is_overdue():
@@ -347,6 +352,10 @@ class Acquire:
             self._holder = refusal.get("holder", {}).get("ownerLabel", "")
             held = NotAcquired(f"{name} is locked by {self._holder or 'another client'}", reason)
             return self._timed_out() if self._max_wait else held
+        if reason == "DEADLOCK":
+            names = ", ".join(it["name"] for it in refusal.get("cycle", []))
+            cause = f"DEADLOCK; the holders of {names} wait for each other. Roll back, and try again"
+            return NotAcquired(f"{self.request.title} was not granted: {cause}", reason)
         kind = f"a semaphore with capacity {refusal['capacity']}" if refusal.get("capacity") else "a lock"
         return HoldfastError(f"{name} is in use as {kind}" if reason == "OTHER_KIND" else f"{name}: {reason}", reason)
 

@@ -9,7 +9,7 @@ import os
 import ssl
 import sys
 import weakref
-from collections.abc import Coroutine, Iterable, Iterator
+from collections.abc import Callable, Coroutine, Iterable, Iterator
 from contextlib import suppress
 from typing import TYPE_CHECKING, Any, NamedTuple, TypedDict, cast
 from urllib.parse import urlencode
@@ -17,15 +17,17 @@ from urllib.parse import urlencode
 from ._acquire import Acquire, ElectOptions, Options, Process, Seconds, TryOptions, name_list, seconds
 from ._errors import LockLost, NotAcquired, Unavailable, UsageError
 from ._held import Held
+from ._kept import warn_unless_released
 from ._mutex import BoundAtEntry, F, MutexState, Owner, is_attempt, too_late, works_later
 from ._nodes import Json, Nodes, parse_endpoints, setting, tls_context
-from ._transactions import transaction_of
+from ._transactions import Transaction, transaction_of
 from ._workers import log
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
 
 _clients: weakref.WeakSet[Client] = weakref.WeakSet()
+_NOT_GIVEN = object()  # for `until`, because None can come from a variable that lacks its transaction
 
 
 class Leader(NamedTuple):
@@ -178,7 +180,7 @@ class Client:
         label: str | None = None,
         progress_within: Seconds | None = None,
         max_hold: Seconds | None = None,
-        until: object = None,
+        until: object = _NOT_GIVEN,
     ) -> Held:
         """Takes a lock now, and renews it until it is released. Use the result in one `with` statement.
 
@@ -191,10 +193,18 @@ class Client:
         progress_within: renews the lock only while `Held.progress` is called at least this often, in seconds.
         max_hold: the seconds after which the lock is lost, so that work that never ends does not keep it.
         until: a Session or Connection of SQLAlchemy, or a connection of Django. The lock then lasts until their
-            transaction and its own block, if it has one, have both ended. That transaction can take the lock again.
+            transaction and its own block, if it has one, have both ended. That transaction can take the lock again,
+            and its blocks take turns.
         """
         options = ttl, wait, shared, capacity, permits, value, label, progress_within, max_hold
-        return Held(Acquire(self._process(), [name], True, transaction_of(until), None, None, *options).run())
+        return self._hold(until, lambda it: Acquire(self._process(), [name], True, it, None, None, *options))
+
+    @staticmethod
+    def _hold(until: object, acquire: Callable[[Transaction | None], Acquire]) -> Held:
+        hold = acquire(None if until is _NOT_GIVEN else transaction_of(until)).run()
+        if until is None:
+            warn_unless_released(hold)
+        return Held(hold)
 
     def try_lock(self, name: str, *, wait: Seconds = 0, **options: Unpack[TryOptions]) -> Held | None:
         """Like `lock`, but does not wait by default, and returns None if another client holds the lock.
@@ -211,8 +221,8 @@ class Client:
         """Takes all of several locks or none, with one token. Such calls cannot deadlock each other."""
         wanted = name_list(names)
         others: dict[str, Any] = dict(options)
-        transaction = transaction_of(others.pop("until", None))
-        return Held(Acquire(self._process(), wanted, True, transaction, **others).run())
+        until = others.pop("until", _NOT_GIVEN)
+        return self._hold(until, lambda it: Acquire(self._process(), wanted, True, it, **others))
 
     def mutex(self, name: str, **options: Unpack[Options]) -> Mutex:
         """Returns a reusable lock, which is also a decorator. It acquires nothing yet."""

@@ -121,7 +121,10 @@ class Held(HeldState):
         self._hold.begin_release()()
 
     def __enter__(self) -> Held:  # noqa: PYI034 (Self needs Python 3.11)
-        self._hold.enter("`with locks.lock(name):`")
+        with self._hold.turn() as pauses:
+            for signal, pause in pauses:
+                signal.wait(pause)
+            self._hold.enter("`with locks.lock(name):`")
         return self
 
     def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:

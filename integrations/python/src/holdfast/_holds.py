@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Callable, Hashable
+from collections.abc import Callable, Hashable, Iterator
+from contextlib import contextmanager
 from typing import NamedTuple
 
 from ._errors import LockLost, UsageError
 from ._leases import Lease, Limits, Use
+from ._threads import Signal
 from ._timing import now
 from ._transactions import Transaction
 from ._workers import Worker, log
@@ -29,6 +31,8 @@ class FencedWrite(NamedTuple):
     """Identifies the connection of the transaction."""
     can_change_worker: bool = False
     """Whether the program can continue the transaction elsewhere, while the worker that wrote serves another one."""
+    is_accepted: bool = True
+    """Is false if the guard has found no row."""
 
 
 class Hold(Use):
@@ -67,6 +71,11 @@ class Hold(Use):
 
     def can_end_with_program(self) -> bool:
         return self.worker is not None or not self.is_in_block
+
+    @contextmanager
+    def turn(self) -> Iterator[Iterator[tuple[Signal, float]]]:
+        """Gives the pauses that must come before `enter`, which is the last statement of this block."""
+        yield iter(())
 
     def enter(self, right_form: str) -> None:
         """Gives the lock to a block, which must be the only one."""

@@ -3,17 +3,23 @@
 from __future__ import annotations
 
 import functools
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from itertools import islice
 from typing import NamedTuple
 
+from ._blocks import Block
 from ._errors import UsageError
 from ._holds import CLOSED, FencedWrite, Hold
 from ._leases import Lease, Leases, Limits, Request, Use
-from ._threads import Poller
+from ._long_waits import LONG_WAIT, waits
+from ._threads import Poller, Signal
 from ._timing import now
-from ._transactions import Transaction
+from ._transactions import Transaction, release_after_end, report_loss
 from ._workers import Caller, current_caller, log
 
-_MAX_KEPT_SECONDS = 10  # after the end of the block
+_MAX_SHOWN_NAMES = 5
+_TIME_FOR_BLOCK = 1  # in seconds, from the grant to the `with` statement
 _FIRST_POLL, _MAX_POLL = 0.002, 0.05
 _EXPLICIT_FORM = "write `locks.lock(name, until=session)`, or commit inside the block of the lock"
 
@@ -36,6 +42,21 @@ class _TransactionHold(Hold):
     def __init__(self, locks: KeptLocks, lease: Lease, limits: Limits, ask: Ask, transaction: Transaction) -> None:
         super().__init__(lease, limits, ask.request.names, locks.keep)
         self.transaction, self.caller, self._locks = transaction, ask.caller, locks
+        self._request = ask.request
+        self._block: Block | None = None
+
+    @contextmanager
+    def turn(self) -> Iterator[Iterator[tuple[Signal, float]]]:
+        if self._block or self.lease.leases.route.is_inherited:  # `enter` refuses both
+            yield iter(())
+            return
+        block = Block(self, self._request, self.lease.leases.lock)
+        try:
+            yield block.pauses()
+            self._block = block
+        except BaseException:
+            block.leave()
+            raise
 
     def begin(self) -> None:
         self.transaction.require(self)
@@ -50,8 +71,17 @@ class _TransactionHold(Hold):
     def _on_release(self) -> None:
         self.settle()
 
+    def begin_release(self) -> Callable[[], None]:
+        finish = super().begin_release()
+        if self._block and not self.lease.leases.route.is_inherited:
+            self._block.leave()
+        return finish
+
     def settle(self) -> None:
-        if not self.is_in_block and not self.transaction.is_open():
+        is_open = self.transaction.is_open()
+        if not self.transaction.checks_commit and (is_open or not self.is_in_block) and self.loss():
+            report_loss(self.lease, self.cause)
+        if not self.is_in_block and not is_open:
             self._pass_on()
             self.leave()
 
@@ -79,12 +109,19 @@ class _Kept(Use):
         return any(it.is_open() and ((is_keeper and not it.can_change_worker) or it.is_callers()) for it in self.writes)
 
     def settle(self) -> None:
-        if not self.is_needed():
+        if self.loss():
+            report_loss(self.lease, self.cause)
+        if not self.is_needed() or not self.is_live():
             self.leave()
-        elif not self.is_live():
-            self.give_up(str(self.error()))
-        elif now() - self._since >= _MAX_KEPT_SECONDS:
-            self.give_up(f"the transaction of its fenced write is still open {_MAX_KEPT_SECONDS} s after its block")
+        elif now() - self._since >= LONG_WAIT:
+            self._give_up_if_in_the_way()
+
+    def _give_up_if_in_the_way(self) -> None:
+        """The client cannot tell whether the transaction waits for a call. If it does, only this lets both continue."""
+        if not any(it.is_accepted and it.is_open() for it in self.writes):
+            self.give_up(f"the guard has found no row, and the block ended {LONG_WAIT} s ago")
+        elif wanted := waits.long_wait(self.lease.request.names, self._since):
+            self.give_up(f"a call of this process has waited for {wanted} for {LONG_WAIT} s")
 
     def give_up(self, cause: str) -> None:
         with self.lease.lock:
@@ -116,7 +153,7 @@ class KeptLocks:
     def __init__(self, leases: Leases) -> None:
         self._leases = leases
         self._by_name: dict[str, set[Lease]] = {}
-        # No library reports each end of a transaction after it has happened.
+        # A library can end a transaction without an event, as Django does at a rollback, so this thread looks.
         self._poller = Poller("holdfast-commit", _FIRST_POLL, _MAX_POLL)
 
     def new_hold(self, lease: Lease, ask: Ask, limits: Limits) -> Hold:
@@ -163,7 +200,7 @@ class KeptLocks:
                     return False
                 self._forget(lease)
                 return True
-        self._leases.releases.submit(lease.release).add_done_callback(lambda _: self._forget(lease))
+        self._leases.releases.submit(lambda: release_after_end(lease)).add_done_callback(lambda _: self._forget(lease))
         return True
 
     def _forget(self, lease: Lease) -> None:
@@ -233,12 +270,59 @@ class KeptLocks:
         hold.begin()
         return hold
 
+    @contextmanager
+    def waiting(self, ask: Ask) -> Iterator[None]:
+        """Notes that a call waits. If a transaction is involved, a long wait causes a warning."""
+        with waits.during(ask.request):
+            if ask.transaction or self.has_any(ask.request.names):
+                self._leases.workers.add(functools.partial(self._warn_if_long, ask))
+            yield
+
+    def _warn_if_long(self, ask: Ask) -> bool:
+        started, title = waits.started.get(ask.request), ask.request.title
+        if started is None or now() - started < LONG_WAIT:
+            return started is None
+        if ask.transaction:  # the cluster cannot see a cycle that passes through a row lock
+            held = ", ".join(it.request.title for it in islice(ask.transaction.leases.copy(), _MAX_SHOWN_NAMES))
+            waits.warn_each_minute(
+                f"by a transaction {title}",
+                "A transaction%s has waited for %s for 10 s. If the holder of that lock waits for a row of this"
+                " transaction, neither can continue. Take all locks before the first statement",
+                *(held and f" that holds {held}", title),
+            )
+        if any(isinstance(it, _TransactionHold) for lease in self._overlapping(ask) for it in list(lease.uses)):
+            waits.warn_each_minute(
+                f"for a transaction {title}",
+                "A call has waited for %s for 10 s, which this client holds until a transaction ends. If that"
+                " transaction waits for the call, neither can continue. Give the call its transaction too, with `until`",
+                title,
+            )
+        return True
+
     def obstacles(self, ask: Ask) -> list[Obstacle]:
         """Must run in the calling thread or task."""
         return [
             Obstacle(lease, [it for it in list(lease.uses) if isinstance(it, _Kept) and it.belongs_to(ask)])
             for lease in self._overlapping(ask)
         ]
+
+
+def warn_unless_released(hold: Hold) -> None:
+    """The option `until` was None, so the program may expect a transaction to release the lock."""
+    granted = now()
+
+    def check() -> bool:
+        if hold.needs_release() and now() - granted >= _TIME_FOR_BLOCK:
+            waits.warn_each_minute(
+                "until",
+                "No transaction will release %s, because `until` is None. Pass the transaction, or release the lock"
+                " yourself and leave the option out",
+                hold.lease.request.title,
+            )
+            return True
+        return not hold.needs_release()
+
+    hold.lease.leases.workers.add(check)
 
 
 def _hold_for(lease: Lease, transaction: Transaction | None) -> _TransactionHold | None:

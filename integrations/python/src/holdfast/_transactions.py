@@ -2,19 +2,24 @@
 
 from __future__ import annotations
 
+import os
 import sys
 import weakref
 from collections.abc import Callable
 from concurrent import futures
 from contextlib import suppress
+from functools import partial
 from typing import Any
 
 from ._drivers import describe, is_async, packages_of
 from ._errors import InvalidArgument, UsageError
-from ._leases import Lease, Use
-from ._workers import as_task, current_worker
+from ._leases import RELEASED, Lease, Use
+from ._timing import now
+from ._workers import as_task, current_worker, log
 
 _COMMIT_INSIDE = "take the lock first, and commit inside its block"
+
+_reported: weakref.WeakSet[Lease] = weakref.WeakSet()
 
 
 class Transaction:
@@ -22,12 +27,23 @@ class Transaction:
 
     belongs_to_thread = False
     """Whether each statement of its thread is part of it."""
+    checks_commit = False
+    """Whether the library lets the commit fail after the loss of a lock."""
 
     def __init__(self, is_open: Callable[[], bool]) -> None:
         self.is_open = is_open
         """Any thread can call it."""
         self.leases: set[Lease] = set()
         self._required: list[Use] = []
+        self._id = 0
+
+    def id(self) -> str:
+        """Returns the number that tells the cluster that the locks belong together."""
+        parts = self.parts()
+        number = next((it._id for it in parts if it._id), 0) or int.from_bytes(os.urandom(7), "big") + 1
+        for it in parts:
+            it._id = number
+        return str(number)
 
     def parts(self) -> list[Transaction]:
         """Returns this transaction, and for a session those of its connections."""
@@ -52,16 +68,36 @@ class Transaction:
         """Is called after the end, so that the locks are free when the commit returns."""
         done = [it for it in list(self.leases) if not it.leases.route.is_inherited and it.settle()]
         if not as_task(current_worker()):
-            others = [it.leases.releases.submit(it.release) for it in done[1:]]
+            others = [it.leases.releases.submit(partial(release_after_end, it)) for it in done[1:]]
             for lease in done[:1]:
-                lease.release()
+                release_after_end(lease)
             futures.wait(others)
             return
-        for release in [it.leases.releases.submit(it.release) for it in done]:
+        for release in [it.leases.releases.submit(partial(release_after_end, it)) for it in done]:
             self._await_in_task(release)
 
     def _await_in_task(self, release: futures.Future[bool]) -> None:
         """Does nothing, because an event loop must not wait for the cluster."""
+
+
+def release_after_end(lease: Lease) -> bool:
+    """Releases a lock for which no block waits, so only the log can report that the cluster had ended it."""
+    was_known = lease.release()
+    if not was_known and lease.cause == RELEASED and now() < lease.ends_at():
+        report_loss(lease, "the cluster has ended it")
+    return was_known
+
+
+def report_loss(lease: Lease, cause: str) -> None:
+    with lease.lock:
+        if lease in _reported:
+            return
+        _reported.add(lease)
+    log.error(
+        "%s was lost before its transaction ended: %s. If that transaction commits, another holder can have read old"
+        " values",
+        *(lease.request.title, cause),
+    )
 
 
 def transaction_of(until: Any) -> Transaction | None:
@@ -186,6 +222,8 @@ def _is_active(transaction: Any) -> bool:
 class _ConnectionTransaction(Transaction):
     """The events of a `Connection` come before the commit, so only polling notices the end."""
 
+    checks_commit = True
+
     def __init__(self, root: Any) -> None:
         reference = weakref.ref(root)
         super().__init__(lambda: _is_active(reference()))
@@ -249,6 +287,8 @@ def _required_in_connection(connection: Any) -> Transaction:
 
 
 class _SessionTransaction(Transaction):
+    checks_commit = True
+
     def __init__(self, root: Any) -> None:
         super().__init__(self._is_open)
         self._root = weakref.ref(root)

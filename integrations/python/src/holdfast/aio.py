@@ -28,6 +28,7 @@ from ._errors import (
 )
 from ._held import HeldState
 from ._holds import Hold
+from ._kept import warn_unless_released
 from ._loops import Admission, in_loop, wait_for_signal
 from ._mutex import BoundAtEntry, F, MutexState, Owner, is_attempt, too_late, works_later
 from ._threads import Pool, Signal
@@ -219,7 +220,10 @@ class Held(HeldState):
         return self._threads.run(self._hold.begin_release(), is_urgent=True)
 
     async def __aenter__(self) -> Held:  # noqa: PYI034 (Self needs Python 3.11)
-        self._hold.enter("`async with locks.lock(name):`")
+        with self._hold.turn() as pauses:
+            for signal, pause in pauses:
+                await wait_for_signal(signal, pause)
+            self._hold.enter("`async with locks.lock(name):`")
         return self
 
     async def __aexit__(self, kind: type[BaseException] | None, *_: object) -> None:
@@ -346,7 +350,10 @@ class Client:
             options = {**options, "until": own_session(options["until"])}
 
         async def start(**changes: object) -> Held:
-            return Held(await self._acquire(names, {**options, **changes}, caller, True), self._threads)
+            hold = await self._acquire(names, {**options, **changes}, caller, True)
+            if options.get("until", True) is None:
+                warn_unless_released(hold)
+            return Held(hold, self._threads)
 
         return start
 

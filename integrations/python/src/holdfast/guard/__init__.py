@@ -55,10 +55,11 @@ def present(database: Database, held: HeldState | int, resource: str | None = No
 
 
 def _write(handle: Handle, fence: Fence, resource: str, steps: Steps) -> None:
-    """Keeps the lock after a refusal too, because the program can continue, for example to insert a missing row."""
+    """Keeps the lock for a missing row too, because the program can insert it under the lock."""
     try:
         handle.run(steps)
-    except (RowMissing, StaleToken):
+    except RowMissing:
+        fence.has_found_row = False
         if fence.is_held():
             handle.keep_lock(fence, resource)
         raise

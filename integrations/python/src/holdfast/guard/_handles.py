@@ -451,7 +451,8 @@ def add_write(fence: Fence, write: FencedWrite) -> None:
             # One write is enough for a warning, so the new write replaces the earlier ones of its transaction. It also
             # replaces those without a transaction, whose driver does not say which transaction is open.
             others = [it for it in hold.writes if it.transaction not in (None, write.transaction) and it.is_open()]
-            hold.writes = [*others, write]
+            earlier = [it.is_accepted for it in hold.writes if it.transaction is write.transaction]
+            hold.writes = [*others, write._replace(is_accepted=fence.has_found_row or any(earlier))]
         if write.transaction:
             write.transaction.leases.add(hold.lease)
 

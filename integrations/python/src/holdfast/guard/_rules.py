@@ -90,6 +90,7 @@ class Fence:
         if type(token) is not int or token < 1:
             raise InvalidArgument(f"held is {held!r}; it must be a held lock or its token")
         self.token = token
+        self.has_found_row = True
         # The child of a fork can work for its parent, and does not know whether that still holds the lock.
         self.hold = held._hold if isinstance(held, HeldState) and not held._lease.leases.route.is_inherited else None
 
@@ -222,7 +223,7 @@ class Update:
         """Locks the row first. A subquery would take a shared lock, and two writers would deadlock."""
         try:
             self._judge((yield self._read()))
-        except (RowMissing, StaleToken):
+        except RowMissing:
             if self.fence.hold:
                 # PyMySQL notices the transaction only after a statement without rows, and mysqlclient after a row.
                 yield Query("DO 0")

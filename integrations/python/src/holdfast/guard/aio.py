@@ -61,7 +61,8 @@ async def _write(handle: _Handle, fence: Fence, resource: str, steps: Steps) -> 
     """Like `holdfast.guard._write`."""
     try:
         await handle.run(steps)
-    except (RowMissing, StaleToken):
+    except RowMissing:
+        fence.has_found_row = False
         if fence.is_held():
             await handle.keep_lock(fence, resource)
         raise
