@@ -216,8 +216,8 @@ class GuardScenariosIT extends GuardScenarios {
     @Test
     void the_recipe_of_the_manual_debits_while_the_balance_allows_it() throws Exception {
         createAccountOfRecipes(70);
-        String[] python = {GuardDriver.PYTHON, GuardDriver.INTEGRATIONS + "/python/examples/debit.py"};
-        String[] node = {"node", GuardDriver.INTEGRATIONS + "/node/target/tests/examples/debit.js"};
+        String[] python = {GuardDriver.PYTHON, GuardDriver.INTEGRATIONS + "/python/examples/debit_until.py"};
+        String[] node = {"node", GuardDriver.INTEGRATIONS + "/node/target/tests/examples/debit-until.js"};
 
         for (String expected : List.of("debited", "declined")) {
             assertThat(servers.runWithServers(python)).isEqualTo(expected);
@@ -226,14 +226,6 @@ class GuardScenariosIT extends GuardScenarios {
 
         assertThat(servers.number(Server.POSTGRESQL, "SELECT balance FROM accounts WHERE id = 1"))
                 .isEqualTo(10);
-
-        servers.execute(Server.POSTGRESQL, "UPDATE accounts SET balance = 70 WHERE id = 1");
-        python[1] = python[1].replace("debit.py", "debit_until.py");
-        node[1] = node[1].replace("debit.js", "debit-until.js");
-        for (String expected : List.of("debited", "declined")) {
-            assertThat(servers.runWithServers(python)).isEqualTo(expected);
-            assertThat(servers.runWithServers(node)).isEqualTo(expected);
-        }
     }
 
     private void createAccountOfRecipes(int balance) {

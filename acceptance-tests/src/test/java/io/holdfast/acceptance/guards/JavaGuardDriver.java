@@ -79,7 +79,9 @@ final class JavaGuardDriver {
         AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
             @Override
             protected void append(ILoggingEvent event) {
-                answers.println(JSON.createObjectNode().put("warning", event.getFormattedMessage()));
+                answers.println(JSON.createObjectNode()
+                        .put("warning", event.getFormattedMessage())
+                        .put("isError", event.getLevel() == Level.ERROR));
             }
         };
         appender.start();
@@ -154,6 +156,7 @@ final class JavaGuardDriver {
                         runAll(body, library, lock);
                     }
                 }
+                case "together" -> runAll(body, library, hold);
                 case "check" -> Objects.requireNonNull(hold).check();
                 case "report-token" ->
                     tokens.add(Long.toString(Objects.requireNonNull(hold).token()));
@@ -281,6 +284,7 @@ final class JavaGuardDriver {
                 "error",
                 switch (error) {
                     case HoldfastException.LeaseLost lost -> "LockLost";
+                    case HoldfastException.NotAcquired refused -> "NotAcquired";
                     case StaleTokenException stale -> "StaleToken";
                     case NoSuchElementException missing -> "RowMissing";
                     case Failed failed -> "Failed";

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
@@ -46,6 +47,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import javax.sql.DataSource;
@@ -303,7 +305,7 @@ class JavaGuardsIT {
         TransactionStatus transaction = begin();
         HeldLock lock = writeAndClose();
 
-        holdfast.clock().advance(ofSeconds(9));
+        holdfast.clock().advance(ofSeconds(180));
 
         assertThat(isLocked(NAME)).isTrue();
         assertThat(List.of(lock.isHeld(), lock.grants().getFirst().isHeld())).containsOnly(false);
@@ -350,6 +352,8 @@ class JavaGuardsIT {
         assertThat(lock.lostFuture()).isDone();
         assertThat(Thread.interrupted()).isFalse();
         spring.commit(transaction);
+        Awaitility.await().until(() -> !log.list.isEmpty());
+        assertThat(log.list).singleElement().returns(Level.ERROR, ILoggingEvent::getLevel);
         assertThat(value(Server.POSTGRESQL, "balance")).isEqualTo(71);
     }
 
@@ -369,23 +373,31 @@ class JavaGuardsIT {
     }
 
     @Test
-    void the_limit_of_a_kept_lock_counts_from_the_end_of_its_last_block() throws Exception {
+    void another_thread_that_waits_for_a_kept_lock_causes_a_warning_and_gets_it_after_two_minutes() throws Exception {
         var unusedTransaction = begin();
-        long token = writeAndClose().token();
-        holdfast.clock().advance(ofSeconds(9));
-        HoldfastLock again = client.lock(NAME);
-        assertThat(again.tryLock()).isTrue();
-        holdfast.clock().advance(ofSeconds(60));
-        assertThat(again.token()).isEqualTo(token);
-        again.unlock();
+        var unusedLock = writeAndClose();
+        holdfast.clock().advance(ofSeconds(300));
+        long start = holdfast.clock().nanoTime();
 
-        holdfast.clock().advance(ofSeconds(9));
-        assertThat(isLocked(NAME)).isTrue();
-        assertThat(warnings()).isEmpty();
-        holdfast.clock().advance(ofSeconds(2));
+        FutureTask<Long> grantedAt = new FutureTask<>(() -> {
+            try (HeldLock lock = client.locks().hold(LockRequest.of(NAME).withMaxWait(LockRequest.FOREVER))) {
+                return holdfast.clock().nanoTime();
+            }
+        });
+        Thread.ofPlatform().daemon().start(grantedAt);
+        Awaitility.await()
+                .pollInSameThread()
+                .pollInterval(ofMillis(1))
+                .atMost(ofSeconds(60))
+                .until(() -> {
+                    holdfast.clock().advance(ofMillis(250));
+                    return grantedAt.isDone();
+                });
 
-        assertThat(isLocked(NAME)).isFalse();
-        assertThat(warnings()).singleElement().asString().contains("10 s", "holdForTransaction");
+        assertThat(grantedAt.get() - start)
+                .isGreaterThanOrEqualTo(ofSeconds(120).toNanos());
+        assertThat(warnings()).hasSize(2).allMatch(it -> it.contains("holdForTransaction"));
+        assertThat(warnings().getFirst()).startsWith("A thread has waited for " + NAME + " for 10 s");
     }
 
     @Test

@@ -44,6 +44,16 @@ final class Steps {
         return List.of("lock-until", names, ttl.toMillis(), maxHold.toMillis(), List.of(body));
     }
 
+    /** {@return a call whose option {@code until} has no value. The program keeps the hold, and never releases it} */
+    static Object lockUntilNothing(String name) {
+        return List.of("lock-until-nothing", name);
+    }
+
+    /** {@return steps that run at the same time in one transaction. A transaction of Java has one thread} */
+    static Object together(Object... steps) {
+        return List.of("together", List.of(steps));
+    }
+
     static Object token(long token, Object... body) {
         return List.of("token", Long.toString(token), List.of(body));
     }

@@ -13,7 +13,11 @@ import static io.holdfast.acceptance.guards.Steps.fencedWithCommit;
 import static io.holdfast.acceptance.guards.Steps.ignoringErrors;
 import static io.holdfast.acceptance.guards.Steps.lock;
 import static io.holdfast.acceptance.guards.Steps.lockUntilEnd;
+import static io.holdfast.acceptance.guards.Steps.lockUntilNothing;
+import static io.holdfast.acceptance.guards.Steps.read;
 import static io.holdfast.acceptance.guards.Steps.record;
+import static io.holdfast.acceptance.guards.Steps.store;
+import static io.holdfast.acceptance.guards.Steps.together;
 import static io.holdfast.acceptance.guards.Steps.token;
 import static io.holdfast.acceptance.guards.Steps.transaction;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -25,7 +29,7 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -73,7 +77,7 @@ class TransactionScenariosIT extends GuardScenarios {
         String name = newName(guard);
         Object block = lockUntilEnd(name, REPORT_TOKEN, lockUntilEnd(name, REPORT_TOKEN));
 
-        assertGetsLockAgain(guard, name, block, 4);
+        assertGetsLockAgain(guard, name, block, block, 4);
     }
 
     @ForEachReportingLibrary
@@ -89,19 +93,74 @@ class TransactionScenariosIT extends GuardScenarios {
         assertThat(servers.isLocked(name + "b")).isFalse();
     }
 
+    @ForEachReportingLibrary
+    void the_blocks_of_one_transaction_take_turns(Combination guard) {
+        int account = newAccount(guard);
+        String name = newName(guard);
+        Object debit = lockUntilEnd(name, read(account), lockUntilEnd(name, store(account, -10)));
+
+        run(guard, transaction(together(debit, debit, debit, debit, debit))).succeeds();
+
+        assertThat(change(guard, account)).isEqualTo(-50);
+    }
+
+    @ForEachReportingLibrary
+    void one_of_two_transactions_that_wait_for_each_other_is_refused(Combination guard) {
+        String name = newName(guard);
+        String a = name + "a";
+        String b = name + "b";
+        Run first = run(guard, transaction(lockUntilEnd(a), PAUSE, lockUntilEnd(b, record(a))))
+                .awaitPause();
+        Run second = run(guard, transaction(lockUntilEnd(b), PAUSE, lockUntilEnd(a, record(b))))
+                .awaitPause();
+        first.proceed();
+        await(() -> servers.waiters(b) == 1);
+
+        Ending refusal = second.proceed().ends("NotAcquired");
+
+        assertThat(refusal.message()).contains("DEADLOCK", "the holders of " + a + ", " + b + " wait for each other");
+        first.succeeds();
+        assertThat(servers.ledger(guard.server(), name)).containsExactly(a);
+        await(() -> !servers.isLocked(a) && !servers.isLocked(b));
+    }
+
     @Test
-    void an_explicit_lock_obeys_its_longest_hold_time() {
-        Map<String, Run> runs = new HashMap<>();
+    void a_loss_before_the_commit_prevents_the_commit_or_is_logged_as_an_error() {
+        List<Runnable> checks = new ArrayList<>();
         for (Combination guard : Combination.reporting()) {
             String name = newName(guard);
-            Object block = lockUntilEnd(List.of(name), Duration.ofSeconds(3), Duration.ofSeconds(1));
-            runs.put(name, run(guard, transaction(block, PAUSE, block)).awaitPause());
+            Object block = lockUntilEnd(List.of(name), Duration.ofSeconds(3), Duration.ofSeconds(2));
+            Object again = lockUntilEnd(List.of(name + "again"), Duration.ofSeconds(3), Duration.ofSeconds(2));
+            Run committing = run(guard, transaction(block, record(name), PAUSE)).awaitPause();
+            Run asking = run(guard, transaction(again, PAUSE, again)).awaitPause();
+            boolean canPrevent = guard.library().matches("spring|sqlalchemy.*");
+            checks.add(() -> {
+                await(() -> !servers.isLocked(name) && !servers.isLocked(name + "again"));
+                var unused = asking.proceed().ends("LockLost");
+                unused = committing.proceed().ends(canPrevent ? "LockLost" : "");
+                assertThat(servers.ledger(guard.server(), name)).hasSize(canPrevent ? 0 : 1);
+                await(() -> canPrevent
+                        || driverOf(guard).errors.stream().anyMatch(it -> it.contains(name + " was lost before")));
+            });
         }
 
-        runs.forEach((name, run) -> {
-            await(() -> !servers.isLocked(name));
-            var unused = run.proceed().ends("LockLost");
-        });
+        checks.forEach(Runnable::run);
+    }
+
+    @Test
+    void a_lock_whose_transaction_is_missing_causes_a_warning() {
+        Map<Language, Combination> guards = new EnumMap<>(Language.class);
+        // In Java, the call takes no argument for its transaction, and is refused without one.
+        Combination.reporting().stream()
+                .filter(it -> it.language() != Language.JAVA)
+                .forEach(it -> guards.put(it.language(), it));
+        for (Combination guard : guards.values()) {
+            String name = newName(guard);
+
+            run(guard, lockUntilNothing(name)).succeeds();
+
+            awaitWarning(guard, "No transaction will release " + name, "`until` is");
+        }
     }
 
     // ---- a guard keeps the lock by itself
@@ -161,15 +220,16 @@ class TransactionScenariosIT extends GuardScenarios {
     @ForEachReportingLibrary
     void a_transaction_gets_its_kept_lock_back_while_another_one_waits(Combination guard) {
         String name = newName(guard);
+        Object[] body = {claim(newAccount(guard)), REPORT_TOKEN};
 
-        assertGetsLockAgain(guard, name, lock(name, claim(newAccount(guard)), REPORT_TOKEN), 2);
+        assertGetsLockAgain(guard, name, lock(name, body), lockAgain(guard, name, body), 2);
     }
 
     @ForEachReportingLibrary
     void a_lock_that_was_taken_back_is_kept_again_without_a_new_write(Combination guard) {
         String name = newName(guard);
 
-        Run open = run(guard, transaction(lock(name, claim(newAccount(guard))), lock(name), PAUSE))
+        Run open = run(guard, transaction(lock(name, claim(newAccount(guard))), lockAgain(guard, name), PAUSE))
                 .awaitPause();
 
         assertThat(servers.isLocked(name)).isTrue();
@@ -183,49 +243,100 @@ class TransactionScenariosIT extends GuardScenarios {
         String name = newName(guard);
         Object once = addWhere("id", account, 1, true);
 
-        run(guard, transaction(lock(name, once), lock(name, once, ignoringErrors(once))))
+        run(guard, transaction(lock(name, once), lockAgain(guard, name, once, ignoringErrors(once))))
                 .succeeds();
 
         assertThat(change(guard, account)).isEqualTo(2);
     }
 
-    /** Two transactions wait for each other's kept lock, and a third one idles. */
-    @Test
-    void a_kept_lock_has_a_limit_of_time_and_an_explicit_one_has_none() {
-        List<Run> crossing = new ArrayList<>();
-        List<Run> idle = new ArrayList<>();
-        List<String> names = new ArrayList<>();
-        for (Combination guard : Combination.reporting()) {
-            String name = newName(guard);
-            names.add(name);
-            Object kept = lock(name + "kept", claim(newAccount(guard)));
-            idle.add(run(guard, transaction(lockUntilEnd(name + "explicit"), kept, PAUSE))
-                    .awaitPause());
-            for (List<String> order : List.of(List.of("a", "b"), List.of("b", "a"))) {
-                Object first = lock(name + order.get(0), claim(newAccount(guard)));
-                crossing.add(run(guard, transaction(first, PAUSE, lock(name + order.get(1))))
-                        .awaitPause());
-            }
-        }
+    @ForEachReportingLibrary
+    void a_refused_write_keeps_no_lock(Combination guard) {
+        int account = newAccount(guard);
+        String name = newName(guard);
+        run(guard, token(TOKEN, claim(account))).succeeds();
 
-        crossing.forEach(Run::proceed);
-        crossing.forEach(Run::succeeds);
+        Run idle = run(guard, transaction(lock(name, ignoringErrors(claim(account))), PAUSE))
+                .awaitPause();
 
-        for (int i = 0; i < names.size(); i++) {
-            String name = names.get(i);
-            Combination guard = Combination.reporting().get(i);
-            String explicitCall = guard.language() == Language.JAVA ? "holdForTransaction" : "until";
-            await(() -> !servers.isLocked(name + "kept"));
-            await(() -> driverOf(guard).warnings.stream()
-                    .anyMatch(it -> it.contains(name + "kept") && it.contains(explicitCall)));
-            assertThat(servers.isLocked(name + "explicit")).isTrue();
-        }
-        idle.forEach(it -> it.proceed().succeeds());
+        assertThat(servers.isLocked(name)).isFalse();
+        idle.proceed().succeeds();
     }
 
-    /** Runs a block twice in one transaction. In between, another transaction of the process begins to wait. */
-    private void assertGetsLockAgain(Combination guard, String name, Object block, int tokens) {
-        Run first = run(guard, transaction(block, PAUSE, block, PAUSE)).awaitPause();
+    /** All parts take 10 s, so they run at once. The slow transactions have a process in which no call waits. */
+    @Test
+    void a_kept_lock_lasts_unless_its_process_waits_and_each_long_wait_causes_a_warning() {
+        Map<Language, GuardDriver> quiet = new EnumMap<>(Language.class);
+        try {
+            List<Runnable> checks = new ArrayList<>();
+            for (Combination guard : Combination.reporting()) {
+                checks.add(slowTransaction(
+                        guard, quiet.computeIfAbsent(guard.language(), it -> new GuardDriver(it, servers))));
+            }
+            for (Combination guard : Combination.reporting()) {
+                checks.add(waitForExplicitLock(guard));
+                checks.add(transactionsThatWaitForKeptLocks(guard));
+            }
+            checks.reversed().forEach(Runnable::run);
+        } finally {
+            quiet.values().forEach(GuardDriver::close);
+        }
+    }
+
+    /** {@return the checks for the time when 10 s are over} */
+    private Runnable slowTransaction(Combination guard, GuardDriver driver) {
+        String name = newName(guard);
+        Object written = lock(name + "written", claim(newAccount(guard)));
+        Object missing = lock(name + "missing", ignoringErrors(claim(-1)));
+        Run slow = driver.start(guard, transaction(written, missing, PAUSE)).awaitPause();
+        return () -> {
+            await(() -> !servers.isLocked(name + "missing"));
+            assertThat(servers.isLocked(name + "written")).as("%s", guard).isTrue();
+            slow.proceed().succeeds();
+            await(() -> !servers.isLocked(name + "written"));
+            assertThat(driver.warnings).noneMatch(it -> it.contains(name + "written"));
+        };
+    }
+
+    private Runnable transactionsThatWaitForKeptLocks(Combination guard) {
+        String name = newName(guard);
+        List<Run> crossing = new ArrayList<>();
+        for (List<String> order : List.of(List.of("a", "b"), List.of("b", "a"))) {
+            Object first = lock(name + order.get(0), claim(newAccount(guard)));
+            crossing.add(run(guard, transaction(first, PAUSE, lock(name + order.get(1))))
+                    .awaitPause());
+        }
+        crossing.forEach(Run::proceed);
+        return () -> {
+            crossing.forEach(Run::succeeds);
+            awaitWarning(guard, name, guard.language() == Language.JAVA ? "holdForTransaction" : "until");
+        };
+    }
+
+    private Runnable waitForExplicitLock(Combination guard) {
+        String name = newName(guard);
+        Run holder = run(guard, transaction(lockUntilEnd(name + "b"), PAUSE)).awaitPause();
+        Run waiter = run(guard, transaction(lockUntilEnd(name + "a"), lockUntilEnd(name + "b")));
+        return () -> {
+            awaitWarning(guard, "A transaction that holds " + name + "a has waited for " + name + "b", "row");
+            awaitWarning(guard, "A call has waited for " + name + "b", "holds until a transaction ends");
+            assertThat(servers.waiters(name + "b")).isOne();
+            holder.proceed().succeeds();
+            waiter.succeeds();
+        };
+    }
+
+    private void awaitWarning(Combination guard, String subject, String remedy) {
+        await(() -> driverOf(guard).warnings.stream().anyMatch(it -> it.contains(subject) && it.contains(remedy)));
+    }
+
+    /** {@return a block that gets a kept lock back. In Node.js, it must name its transaction for that} */
+    private static Object lockAgain(Combination guard, String name, Object... body) {
+        return guard.language() == Language.NODE ? lockUntilEnd(name, body) : lock(name, body);
+    }
+
+    /** Runs two blocks in one transaction. In between, another transaction of the process begins to wait. */
+    private void assertGetsLockAgain(Combination guard, String name, Object block, Object again, int tokens) {
+        Run first = run(guard, transaction(block, PAUSE, again, PAUSE)).awaitPause();
         Run second = run(guard, transaction(block));
         await(() -> servers.waiters(name) == 1);
 
