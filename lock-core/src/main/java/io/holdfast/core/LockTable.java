@@ -552,7 +552,7 @@ public final class LockTable {
     public Optional<LockName> visitHoldAges(Optional<LockName> after, int maxLocks, Consumer<HoldAge> visitor) {
         return visit(after, maxLocks, lock -> {
             Hold oldest = lock.holders.first();
-            if (oldest != null) {
+            if (oldest != null && !oldest.name().isPeriodMarker()) {
                 long held = heldNanos(oldest);
                 HoldAge.Kind kind = HoldAge.Kind.of(oldest.terms, held, oldest.lease.shownTtlNanos());
                 visitor.accept(new HoldAge(oldest.lease.keyspace(), kind, held));

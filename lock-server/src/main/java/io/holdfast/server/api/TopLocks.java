@@ -54,7 +54,8 @@ final class TopLocks {
     record Ranked(LockName name, long value) {}
 
     /**
-     * The first locks of each ranking, the greatest value first.
+     * The first locks of each ranking, the greatest value first. The markers of periods are neither long holds nor
+     * faults, so they are left out.
      *
      * @param waiters by the number of their waiters
      * @param held by the time since the grant, in ns
@@ -93,7 +94,7 @@ final class TopLocks {
                             waiters.add(name, queue);
                         }
                         // 0 is the value of a lock that the last log entry has granted.
-                        if (nanos >= 0) {
+                        if (nanos >= 0 && !name.isPeriodMarker()) {
                             held.add(name, nanos);
                         }
                     }))
@@ -111,7 +112,9 @@ final class TopLocks {
         while (part instanceof EventsAfter.Some some && !some.events().isEmpty()) {
             for (LoggedEvent one : some.events()) {
                 firstWallTimeMillis = firstWallTimeMillis == 0 ? one.wallTimeMillis() : firstWallTimeMillis;
-                if (one.event() instanceof Event.HoldEnded ended && ended.how() == EndReason.EXPIRED) {
+                if (one.event() instanceof Event.HoldEnded ended
+                        && ended.how() == EndReason.EXPIRED
+                        && !ended.name().isPeriodMarker()) {
                     counts.merge(ended.name(), 1, Integer::sum);
                 }
             }

@@ -24,6 +24,7 @@ public final class ReplicaMeters {
     private final Counter sessionsOpened;
     private final Counter overQuota;
     private final Counter deadlocks;
+    private final Counter periodsEnded;
     private final Map<EndReason, Counter> holdsEnded = new EnumMap<>(EndReason.class);
     private final Map<EndReason, Counter> waitsEnded = new EnumMap<>(EndReason.class);
     private final Map<EndReason, Counter> sessionsEnded = new EnumMap<>(EndReason.class);
@@ -48,6 +49,10 @@ public final class ReplicaMeters {
             waitsEnded.put(how, counter(registry, "holdfast.waits.ended", "Waiters that left without the lock", how));
             sessionsEnded.put(how, counter(registry, "holdfast.sessions.ended", "Sessions that ended", how));
         }
+        periodsEnded = Counter.builder("holdfast.holds.ended")
+                .description("Holds that ended")
+                .tag("how", "period_ended")
+                .register(registry);
         gauge(registry, "holdfast.applied.index", "Log index of the last entry applied", TableState::appliedIndex);
         gauge(registry, "holdfast.leases", "Live sessions, and holds and waits of one-shot owners", TableState::leases);
         gauge(registry, "holdfast.locks", "Locks with a holder, a waiter or a lock-delay", TableState::locks);
@@ -94,6 +99,8 @@ public final class ReplicaMeters {
             case Event.Revoking revoking -> {}
             case Event.PermitsReleased released -> {}
             case Event.ValueChanged changed -> {}
+            case Event.HoldEnded ended
+            when ended.how() == EndReason.EXPIRED && ended.name().isPeriodMarker() -> periodsEnded.increment();
             case Event.HoldEnded ended -> increment(holdsEnded, ended.how());
             case Event.Queued waits -> queued.increment();
             case Event.LeftQueue left -> increment(waitsEnded, left.how());

@@ -130,6 +130,25 @@ class InspectTest {
         assertThat(top(ListTopLocksRequest.Ranking.WAITERS).getLocksList()).isEmpty();
     }
 
+    @Test
+    void the_markers_of_periods_are_neither_long_holds_nor_expiries() {
+        hold("report@1d@2027-01-03T00:00", "A");
+        hold("user@example.com", "A");
+        door.store.passTo(60_000_000_000L);
+        for (int i = 0; i <= 100; i++) { // more than a ranking has
+            hold("job" + i + "@90s@2027-01-04T00:01:30Z", "A");
+        }
+        door.store.passTo(60_000_000_001L);
+        hold("hung", "B");
+
+        assertThat(top(ListTopLocksRequest.Ranking.HELD_LONGEST).getLocksList())
+                .extracting(it -> it.getLock().getName())
+                .containsExactly("hung");
+        assertThat(top(ListTopLocksRequest.Ranking.EXPIRIES).getLocksList())
+                .extracting(it -> it.getLock().getName())
+                .containsExactly("user@example.com");
+    }
+
     private ListTopLocksResponse top(ListTopLocksRequest.Ranking by) {
         return inspect().listTopLocks(ListTopLocksRequest.newBuilder().setBy(by).build());
     }

@@ -100,7 +100,16 @@ class NodeHealthIT {
         String age = "holdfast_oldest_hold_seconds{kind=\"%s\",protocol=\"holdfast\"}";
         try (Started started = start("")) {
             started.post("/v1/lock/acquire", "{'name': 'job', 'owner': 'A', 'ttl': '1h'}");
+            // The markers of periods count neither as holds of any kind nor as expired.
+            started.post("/v1/lock/acquire", "{'name': 'job@1m@2027-01-04T00:00Z', 'owner': 'A', 'ttl': '100ms'}");
+            started.post(
+                    "/v1/lock/acquire",
+                    "{'name': 'job@1d@2027-01-04T00:00', 'owner': 'A', 'ttl': '1h', 'terms': {'value': 'a'}}");
             await().atMost(PATIENCE).until(() -> started.metric(age.formatted("within_ttl")) > 2);
+            assertThat(started.metric("holdfast_holds_ended_total{how=\"expired\"}"))
+                    .isZero();
+            assertThat(started.metric("holdfast_holds_ended_total{how=\"period_ended\"}"))
+                    .isOne();
             assertThat(started.metric(age.formatted("renewed"))).isZero();
             assertThat(started.metric(age.formatted("election"))).isZero();
 
