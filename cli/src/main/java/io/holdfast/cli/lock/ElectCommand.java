@@ -3,6 +3,7 @@ package io.holdfast.cli.lock;
 import io.holdfast.cli.options.ClientOptions;
 import io.holdfast.cli.options.CommandWords;
 import io.holdfast.cli.options.LeaseOptions;
+import io.holdfast.cli.options.LingerOption;
 import io.holdfast.cli.options.NameConverter;
 import io.holdfast.cli.options.OutputOptions;
 import io.holdfast.cli.output.CommandFailure;
@@ -89,13 +90,17 @@ public final class ElectCommand implements Callable<Integer> {
             description = "The owner, 1 to 256 bytes (default: a random UUID).")
     private @Nullable String owner;
 
+    @Mixin
+    private LingerOption leftovers = new LingerOption();
+
     @Override
     public Integer call() throws InterruptedException {
         LockRequest request =
                 LockedRun.request(name, owner, lease).withMaxWait(wait).withValue(value);
         if (!command.isEmpty()) {
             LockedRun.Refusal refusal = new LockedRun.Refusal(ExitCode.NO.code(), false);
-            return new LockedRun(request, command, LockedRun.Rules.usual(lease.ttl())).run(cluster, refusal, refusal);
+            return new LockedRun(request, command, LockedRun.Rules.usual(lease.ttl(), leftovers.linger()))
+                    .run(cluster, refusal, refusal);
         }
         try (HoldfastClient client = cluster.client()) {
             // One scope for both steps, so that a signal directly after the grant also releases the lock.

@@ -46,20 +46,30 @@ final class LockedRun {
      * When the command runs, and when it is stopped.
      *
      * @param grace the time between SIGTERM and SIGKILL
+     * @param linger how long the processes that the command leaves behind may continue
      * @param period present if the command runs only once in each period
      * @param recordsFailure whether a failure becomes the value of the hold, so that the history shows it
+     * @param isQuiet whether to leave out warnings, and the report of a skipped start
      */
     record Rules(
             Supervisor.OnLost onLost,
             Duration grace,
             Optional<Duration> maxTime,
+            Duration linger,
             Optional<OncePerPeriod> period,
-            boolean recordsFailure) {
+            boolean recordsFailure,
+            boolean isQuiet) {
 
         /** {@return the rules for a command that runs for as long as it has the lock} */
-        static Rules usual(Duration ttl) {
+        static Rules usual(Duration ttl, Duration linger) {
             return new Rules(
-                    Supervisor.OnLost.KILL, Supervisor.usualGrace(ttl), Optional.empty(), Optional.empty(), false);
+                    Supervisor.OnLost.KILL,
+                    Supervisor.usualGrace(ttl),
+                    Optional.empty(),
+                    linger,
+                    Optional.empty(),
+                    false,
+                    false);
         }
     }
 
@@ -118,41 +128,72 @@ final class LockedRun {
         }
         try (HoldfastClient client = cluster.client();
                 Supervisor supervisor = Supervisor.prepare(request.name(), this::tell)) {
-            CommandSignals signals = new CommandSignals(supervisor);
-            WaitingLine waiting = new WaitingLine(request.name());
-            Optional<Acquisition> acquisition;
             try {
-                acquisition = signals.interrupting(() -> rules.period().isPresent()
-                        ? rules.period().get().acquire(client, request, waiting)
-                        : Optional.of(client.acquire(request, waiting::show)));
-            } catch (InterruptedException e) {
-                tell("stopped waiting");
-                return signals.exitCode();
-            }
-            if (acquisition.isEmpty()) {
-                return ifPeriodTaken.report(
-                        () -> InvisibleCharacters.showName(request.name()) + ": another run has this period");
-            }
-            return switch (acquisition.get()) {
-                case Acquisition.Granted it -> run(client, it.grant(), supervisor);
-                case Acquisition.NotGranted no -> {
-                    Acquisition.NotGranted known = ifLocked.isQuiet() ? no : waiting.withHolder(client, no);
-                    yield ifLocked.report(() -> "not obtained: " + LockText.whyNotGranted(request.name(), known));
+                return acquireAndRun(client, supervisor, ifLocked);
+            } catch (OncePerPeriod.Skipped e) {
+                if (e.isSameStart() ? !ifPeriodTaken.isQuiet() : !rules.isQuiet()) {
+                    tell(String.valueOf(e.getMessage()));
                 }
-            };
+                return ifPeriodTaken.exitCode();
+            } finally {
+                if (rules.period().isPresent()) {
+                    rules.period().get().end(client, supervisor.hasStarted(), this::tell);
+                }
+            }
         } catch (IOException e) {
             throw new CommandFailure(ExitCode.INTERNAL, "CANNOT_RUN", "", "cannot run the command: " + e.getMessage());
         }
     }
 
-    private int run(HoldfastClient client, Grant grant, Supervisor supervisor)
-            throws InterruptedException, IOException {
+    private int acquireAndRun(HoldfastClient client, Supervisor supervisor, Refusal ifLocked)
+            throws InterruptedException, IOException, OncePerPeriod.Skipped {
+        CommandSignals signals = new CommandSignals(supervisor);
+        WaitingLine waiting = new WaitingLine(request.name());
+        try {
+            Acquisition acquisition = signals.interrupting(() -> rules.period().isPresent()
+                    ? rules.period().get().acquire(client, waiting)
+                    : client.acquire(request, waiting::show));
+            return switch (acquisition) {
+                case Acquisition.Granted it -> run(client, it.grant(), supervisor, signals);
+                case Acquisition.NotGranted no -> {
+                    Acquisition.NotGranted known = ifLocked.isQuiet() ? no : waiting.withHolder(client, no);
+                    yield ifLocked.report(() -> "not obtained: " + LockText.whyNotGranted(request.name(), known));
+                }
+            };
+        } catch (InterruptedException e) {
+            if (supervisor.hasStarted()) {
+                throw e;
+            }
+            tell("stopped waiting");
+            return signals.exitCode();
+        }
+    }
+
+    private int run(HoldfastClient client, Grant grant, Supervisor supervisor, CommandSignals signals)
+            throws InterruptedException, IOException, OncePerPeriod.Skipped {
         Optional<String> failure = Optional.empty();
         KeepAlive renewing = client.keepAlive(grant, new Listener(supervisor));
         try {
+            if (rules.period().isPresent()) {
+                boolean isHeld = signals.interrupting(() -> {
+                    rules.period().get().begin(client);
+                    return grant.isHeld();
+                });
+                if (!isHeld && rules.onLost() == Supervisor.OnLost.KILL) {
+                    tell("lock lost before the start of the command");
+                    return ExitCode.LOST.code();
+                }
+            }
             Supervisor.Outcome outcome = supervisor.run(
                     new GrantLease(grant),
-                    new Supervisor.Order(command, environment(grant), rules.onLost(), rules.grace(), rules.maxTime()));
+                    new Supervisor.Order(
+                            command,
+                            environment(grant),
+                            rules.onLost(),
+                            rules.grace(),
+                            rules.maxTime(),
+                            rules.linger(),
+                            rules.isQuiet()));
             int exitCode = exitCode(outcome);
             if (exitCode != 0) {
                 failure = Optional.of("run failed with exit code " + exitCode);
@@ -175,7 +216,7 @@ final class LockedRun {
 
     private void recordSuccess(HoldfastClient client, OncePerPeriod period) throws InterruptedException {
         try {
-            period.succeeded(client, request);
+            period.succeeded(client);
         } catch (HoldfastException e) {
             tell("the success of the command was not recorded, so another host may repeat it: " + e.getMessage());
         }
@@ -280,7 +321,10 @@ final class LockedRun {
 
         @Override
         public void atRisk(Grant grant, Duration remaining) {
-            tell("the lease cannot be renewed at the moment; it expires in " + Durations.text(remaining));
+            // Each change of the leader can cause this, and cron sends a mail for any output.
+            if (!rules.isQuiet() && Printer.isWatched()) {
+                tell("the lease cannot be renewed at the moment; it expires in " + Durations.text(remaining));
+            }
         }
 
         @Override

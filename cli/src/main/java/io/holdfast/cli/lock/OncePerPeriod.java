@@ -2,107 +2,222 @@ package io.holdfast.cli.lock;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.holdfast.cli.lock.PeriodMarkers.OtherRun;
+import io.holdfast.cli.options.LeaseOptions;
 import io.holdfast.cli.output.CommandFailure;
+import io.holdfast.cli.output.Durations;
+import io.holdfast.cli.output.LocalTimes;
 import io.holdfast.client.Acquisition;
 import io.holdfast.client.Grant;
+import io.holdfast.client.Holder;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
+import io.holdfast.client.KeepAlive;
 import io.holdfast.client.LockRequest;
+import io.holdfast.client.Owner;
+import io.holdfast.client.Renewal;
+import io.holdfast.protocol.InvisibleCharacters;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.UUID;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Lets only one of the runs of a period start its command.
+ * Lets only one of the runs of a period start its command. Used by one thread, for one run.
  *
- * <p>A period is taken while its <i>marker</i> exists: a second lock with the name {@code NAME@PERIOD}, which is never
- * renewed and outlasts the period. Usually a run takes the marker before the lock of the job, so the command runs at
- * most once. If a failed command is repeated, the runs wait for the lock of the job, and the first one that succeeds
- * takes the marker before it releases that lock.
+ * <p>A period is taken while its <i>marker</i> exists: a second lock with the name {@code NAME@PERIOD}. Usually a run
+ * reserves the marker with a short lease, takes the lock of the job, and extends the marker beyond the period directly
+ * before the command starts. So the command runs at most once, and a run that fails earlier leaves the period open. If
+ * a failed command is repeated, the runs wait for the lock of the job, and the first one that succeeds takes the marker
+ * before it releases that lock.
  */
 final class OncePerPeriod {
     private static final int MAX_NAME_BYTES = 512;
-
-    // A marker lasts for one more period, within these limits, for hosts whose clocks are behind.
-    private static final Duration MIN_MARGIN = Duration.ofMinutes(1);
-    private static final Duration MAX_MARGIN = Duration.ofDays(1);
+    private static final long MAX_PAUSE_MILLIS = 1_000;
 
     private final JobPeriod period;
-    private final String marker;
+    private final PeriodMarkers markers;
+    private final LockRequest job;
     private final boolean repeatsFailed;
+    private final String owner = UUID.randomUUID().toString();
+    private final long startNanos = System.nanoTime();
 
-    OncePerPeriod(JobPeriod period, String lock, boolean repeatsFailed) {
+    private @Nullable Grant reservation;
+    private @Nullable KeepAlive renewing;
+    private boolean mayBeUsed;
+
+    /** Another run has the period. The message says which. */
+    static final class Skipped extends Exception {
+        private static final long serialVersionUID = 1;
+
+        private final boolean isSameStart;
+
+        private Skipped(String message, boolean isSameStart) {
+            super(message);
+            this.isSameStart = isSameStart;
+        }
+
+        /** {@return whether the other run is the same scheduled start, so that no start is lost} */
+        boolean isSameStart() {
+            return isSameStart;
+        }
+    }
+
+    OncePerPeriod(JobPeriod period, LockRequest job, boolean repeatsFailed) {
         this.period = period;
-        this.marker = lock + "@" + period.id();
+        this.markers = new PeriodMarkers(period);
+        this.job = job;
         this.repeatsFailed = repeatsFailed;
         int most = MAX_NAME_BYTES - 1 - period.id().length();
-        int bytes = lock.getBytes(UTF_8).length;
+        int bytes = job.name().getBytes(UTF_8).length;
         if (bytes > most) {
             throw CommandFailure.usage(
                     "name", "NAME has " + bytes + " bytes; with --once-per, it can have at most " + most);
         }
     }
 
-    /** {@return the answer to the request for the lock of the job; empty if another run has this period} */
-    Optional<Acquisition> acquire(HoldfastClient client, LockRequest job, WaitingLine waiting)
-            throws InterruptedException {
-        return repeatsFailed ? acquireUnlessDone(client, job, waiting) : acquireWithMarker(client, job, waiting);
-    }
-
-    /** Records that the command has succeeded. The caller still holds the lock of the job. */
-    void succeeded(HoldfastClient client, LockRequest job) throws InterruptedException {
-        if (repeatsFailed) {
-            var unused = takeMarker(client, job);
+    /** {@return the answer to the request for the lock of the job}. The caller must call {@link #end} in any case. */
+    Acquisition acquire(HoldfastClient client, WaitingLine waiting) throws InterruptedException, Skipped {
+        if (!repeatsFailed) {
+            reserve(client);
+            return client.acquire(job, waiting::show);
         }
-    }
-
-    private Optional<Acquisition> acquireWithMarker(HoldfastClient client, LockRequest job, WaitingLine waiting)
-            throws InterruptedException {
-        if (!(takeMarker(client, job) instanceof Acquisition.Granted taken)) {
-            return Optional.empty();
-        }
-        Acquisition acquisition = null;
-        try {
-            acquisition = client.acquire(job, waiting::show);
-            return Optional.of(acquisition);
-        } finally {
-            if (!(acquisition instanceof Acquisition.Granted)) {
-                giveBack(client, taken.grant()); // the command has not run, so another host may try
-            }
-        }
-    }
-
-    private Optional<Acquisition> acquireUnlessDone(HoldfastClient client, LockRequest job, WaitingLine waiting)
-            throws InterruptedException {
         // After the period, the marker can have expired.
         Duration wait = job.maxWait().compareTo(period.remaining()) < 0 ? job.maxWait() : period.remaining();
         Acquisition acquisition = client.acquire(job.withMaxWait(wait), waiting::show);
         if (acquisition instanceof Acquisition.NotGranted) {
             // The holder can be a run of another period, so only the marker shows that this one is done.
-            return client.get(marker, false).isPresent() ? Optional.empty() : Optional.of(acquisition);
+            requireNoMarker(client);
         }
-        boolean isDone = true;
+        return acquisition;
+    }
+
+    /** Uses the period for the command, which starts next. The caller holds the lock of the job. */
+    void begin(HoldfastClient client) throws InterruptedException, Skipped {
+        if (repeatsFailed) {
+            requireNoMarker(client);
+        }
+        Optional<OtherRun> neighbour = markers.acrossBorder(other -> read(client, other));
+        if (neighbour.isPresent()) {
+            throw skipped(neighbour.get());
+        }
+        while (reservation != null) {
+            stopRenewing();
+            mayBeUsed = true;
+            OptionalLong token = OptionalLong.of(reservation.token());
+            if (client.renew(name(period), owner, token, Optional.of(markers.ttl())) instanceof Renewal.Renewed) {
+                return;
+            }
+            mayBeUsed = false;
+            reservation = null;
+            reserve(client); // it has expired, as during a failure of the network
+        }
+    }
+
+    /** Records that the command has succeeded. The caller still holds the lock of the job. */
+    void succeeded(HoldfastClient client) throws InterruptedException {
+        if (repeatsFailed) {
+            var unused = takeMarker(client, markers.ttl());
+        }
+    }
+
+    /** Opens the period again if the command has not started, so that another run may try. */
+    void end(HoldfastClient client, boolean hasStarted, Consumer<String> messages) throws InterruptedException {
+        stopRenewing();
+        if (reservation == null || hasStarted) {
+            return;
+        }
         try {
-            isDone = client.get(marker, false).isPresent();
-            return isDone ? Optional.empty() : Optional.of(acquisition);
-        } finally {
-            if (isDone) {
-                giveBack(client, ((Acquisition.Granted) acquisition).grant());
+            var unused = client.release(reservation);
+        } catch (HoldfastException e) {
+            if (mayBeUsed) { // otherwise its short lease expires
+                messages.accept("the command has not started, but its period may count as used;"
+                        + " to run it in this period, leave out --once-per");
             }
         }
     }
 
-    private Acquisition takeMarker(HoldfastClient client, LockRequest job) throws InterruptedException {
-        long margin = Math.clamp(period.length().toMillis(), MIN_MARGIN.toMillis(), MAX_MARGIN.toMillis());
-        return client.acquire(LockRequest.of(marker)
-                .withTtl(period.remaining().plusMillis(margin))
+    /** Takes the marker with a short lease. If another run has done that, waits to see whether its command starts. */
+    private void reserve(HoldfastClient client) throws InterruptedException, Skipped {
+        for (long pause = 20; ; pause = Math.min(2 * pause, MAX_PAUSE_MILLIS)) {
+            switch (takeMarker(client, PeriodMarkers.RESERVATION_TTL)) {
+                case Acquisition.Granted it -> {
+                    reservation = it.grant();
+                    renewing = client.keepAlive(it.grant(), (grant, reason) -> {}); // begin() notices a loss
+                    return;
+                }
+                case Acquisition.NotGranted no -> {
+                    Holder marker =
+                            no.holder().orElseThrow(() -> new Skipped("skipped: another run has this period", false));
+                    // A reservation that has been renewed belongs to a run that waits for the lock of the job.
+                    if (!PeriodMarkers.isReservation(marker)
+                            || marker.held().compareTo(marker.ttl().multipliedBy(2)) > 0) {
+                        throw skipped(marker);
+                    }
+                }
+            }
+            Thread.sleep(pause);
+        }
+    }
+
+    private void stopRenewing() {
+        if (renewing != null) {
+            renewing.close();
+            renewing = null;
+        }
+    }
+
+    private Acquisition takeMarker(HoldfastClient client, Duration ttl) throws InterruptedException {
+        return client.acquire(LockRequest.of(name(period))
+                .withOwner(new Owner.OneShot(owner))
+                .withTtl(ttl)
                 .withLabel(job.label()));
     }
 
-    private static void giveBack(HoldfastClient client, Grant grant) throws InterruptedException {
-        try {
-            var unused = client.release(grant);
-        } catch (HoldfastException e) {
-            return; // its lease expires, and the caller has a more useful result or error
+    private void requireNoMarker(HoldfastClient client) throws InterruptedException, Skipped {
+        Optional<Holder> marker = read(client, period);
+        if (marker.isPresent()) {
+            throw skipped(marker.get());
         }
+    }
+
+    private Optional<Holder> read(HoldfastClient client, JobPeriod of) throws InterruptedException {
+        return client.get(name(of), false)
+                .flatMap(lock -> lock.holders().stream().findFirst());
+    }
+
+    private String name(JobPeriod of) {
+        return job.name() + "@" + of.id();
+    }
+
+    private Skipped skipped(Holder marker) {
+        boolean isOwnHost =
+                marker.ownerLabel().equals(job.label()) && job.label().equals(LeaseOptions.userAtHost());
+        return skipped(markers.inThisPeriod(marker, waited(), isOwnHost));
+    }
+
+    private Skipped skipped(OtherRun other) {
+        if (other.isSameStart()) {
+            return new Skipped("another run has this period", true);
+        }
+        String label = other.marker().ownerDescription();
+        Duration age = other.age();
+        return new Skipped(
+                "skipped: " + (label.isEmpty() ? "another host" : InvisibleCharacters.escape(label))
+                        + " started this job at "
+                        + LocalTimes.text(Instant.now().minus(waited()).minus(age)) + ", "
+                        + Durations.text(age.abs()) + (age.isNegative() ? " after" : " before")
+                        + " this start (marker "
+                        + InvisibleCharacters.showName(other.marker().name())
+                        + "). To run it again, leave out --once-per. If both starts are scheduled, set TZ to the zone"
+                        + " of the schedule, and --once-per to at most the time between them",
+                false);
+    }
+
+    private Duration waited() {
+        return Duration.ofNanos(System.nanoTime() - startNanos);
     }
 }

@@ -3,6 +3,7 @@ package io.holdfast.cli.lock;
 import io.holdfast.cli.options.ClientOptions;
 import io.holdfast.cli.options.CommandWords;
 import io.holdfast.cli.options.LeaseOptions;
+import io.holdfast.cli.options.LingerOption;
 import io.holdfast.cli.options.NameConverter;
 import io.holdfast.cli.options.TermsOptions;
 import io.holdfast.cli.output.CommandFailure;
@@ -32,7 +33,7 @@ import picocli.CommandLine.Parameters;
             "",
             "All words from CMD on belong to CMD. It inherits environment, files, terminal and signals, and sees"
                     + " $HOLDFAST_NAME, $HOLDFAST_TOKEN and $HOLDFAST_OWNER. Processes that it leaves behind are"
-                    + " stopped; setsid prevents that.",
+                    + " stopped after --linger; setsid prevents that.",
             "Exit code: that of CMD (128 + n after signal n, 126 or 127 if it cannot start), -E not obtained, 0 another"
                     + " run has this period, 2 bad input, 3 no leader, 4 lease lost, 70 internal error, 124 --max-time"
                     + " is over.",
@@ -103,6 +104,9 @@ public final class RunCommand implements Callable<Integer> {
             description = "Stop CMD after this time (default: no limit).")
     private @Nullable Duration maxTime;
 
+    @Mixin
+    private LingerOption leftovers = new LingerOption();
+
     @Option(
             names = "--once-per",
             paramLabel = "DURATION",
@@ -121,7 +125,7 @@ public final class RunCommand implements Callable<Integer> {
 
     @Option(
             names = {"-q", "--quiet"},
-            description = "Print nothing if the lock is not obtained.")
+            description = "Print no warnings, and nothing if CMD is not run.")
     private boolean isQuiet;
 
     @Override
@@ -148,8 +152,10 @@ public final class RunCommand implements Callable<Integer> {
                 onLost,
                 grace == null ? Supervisor.usualGrace(lease.ttl()) : grace,
                 Optional.ofNullable(maxTime),
+                leftovers.linger(),
                 oncePerPeriod(request),
-                request.terms().value().isEmpty());
+                request.terms().value().isEmpty(),
+                isQuiet);
         return new LockedRun(request, command, rules).run(cluster, refusal(ExitCode.NO), refusal(ExitCode.YES));
     }
 
@@ -161,9 +167,14 @@ public final class RunCommand implements Callable<Integer> {
             throw CommandFailure.usage(
                     "repeat-failed", "--repeat-failed needs an exclusive lock; leave out --shared and --permits");
         }
-        return Optional.ofNullable(period)
-                .map(length -> new OncePerPeriod(
-                        JobPeriod.at(ZonedDateTime.now(ZoneId.systemDefault()), length), name, repeatsFailed));
+        if (period == null) {
+            return Optional.empty();
+        }
+        JobPeriod present = JobPeriod.at(ZonedDateTime.now(ZoneId.systemDefault()), period);
+        if (!isQuiet) {
+            present.warning().ifPresent(warning -> Printer.note("holdfast: " + warning));
+        }
+        return Optional.of(new OncePerPeriod(present, request, repeatsFailed));
     }
 
     private LockedRun.Refusal refusal(ExitCode usual) {

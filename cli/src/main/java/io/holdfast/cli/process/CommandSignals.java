@@ -26,12 +26,18 @@ public final class CommandSignals {
         });
         ParentShell.current().ifPresent(shell -> {
             shell.onDeath(this::parentDied);
-            shell.onSignal(supervisor::signalled);
+            shell.onSignal(supervisor::signalled, supervisor::noticed);
         });
     }
 
+    /** Work that can be interrupted, and can fail with an exception of its own. */
+    public interface Wait<T, E extends Exception> {
+        /** Does the work. */
+        T run() throws InterruptedException, E;
+    }
+
     /** Does work on this thread, which a signal that stops a process interrupts. */
-    public <T> T interrupting(GracefulStop.Work<T> work) throws InterruptedException {
+    public <T, E extends Exception> T interrupting(Wait<T, E> work) throws InterruptedException, E {
         setWaiting(Thread.currentThread());
         try {
             return work.run();

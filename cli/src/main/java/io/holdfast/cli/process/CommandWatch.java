@@ -3,6 +3,7 @@ package io.holdfast.cli.process;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import io.holdfast.cli.output.Durations;
+import io.holdfast.cli.output.ExitCode;
 import io.holdfast.cli.process.Supervisor.Event;
 import io.holdfast.cli.process.Supervisor.OnLost;
 import io.holdfast.cli.process.Supervisor.Outcome;
@@ -21,6 +22,11 @@ final class CommandWatch implements AutoCloseable {
 
     /** The time between SIGTERM and SIGKILL for processes that the command has left running. */
     private static final Duration LEFTOVER_GRACE = Duration.ofSeconds(1);
+
+    private static final long FIRST_LINGER_PAUSE_NANOS = 10_000_000;
+
+    /** The signals with which a person or a service manager asks for the end of a command. */
+    private static final Set<String> STOP_SIGNALS = Set.of("TERM", "INT", "HUP", "QUIT");
 
     /** If the cluster reports that the lock is lost, another client may hold it already. */
     private static final long GONE_GRACE_NANOS = 250_000_000;
@@ -48,6 +54,9 @@ final class CommandWatch implements AutoCloseable {
     private boolean isInGracePeriod;
     private boolean hasNotice;
     private boolean isOverTime;
+    private @Nullable String stopSignal;
+    private boolean hasEnded;
+    private boolean isLingering;
     private boolean hasSurvivors;
 
     private enum Phase {
@@ -61,6 +70,11 @@ final class CommandWatch implements AutoCloseable {
     /** Starts another warden if the first was killed. */
     interface WardenStart {
         Warden start() throws IOException;
+    }
+
+    /** An order that the warden answers, unless it was killed. */
+    private interface Question<T> {
+        Optional<T> to(Warden warden) throws InterruptedException;
     }
 
     CommandWatch(
@@ -87,30 +101,82 @@ final class CommandWatch implements AutoCloseable {
     Outcome awaitEnd(BlockingQueue<Event> events) throws InterruptedException, IOException {
         Event event;
         do {
-            event = handleNext(events);
+            event = handleNext(events, CHECK_NANOS);
         } while (!(event instanceof Event.Ended));
-        Warden.Swept swept = sweep(
-                lost == null && !isOverTime ? LEFTOVER_GRACE : Duration.ofNanos(Math.max(0, killAt - clock.now())));
-        if (lost != null || isOverTime) {
+        hasEnded = true;
+        int exitCode = ((Event.Ended) event).exitCode();
+        if (exitCode == Job.UNKNOWN_EXIT_CODE) {
+            messages.accept("the command has ended, but its exit code is unknown: its parent was killed or frozen");
+            exitCode = ExitCode.INTERNAL.code();
+        }
+        if (exitCode == 0) {
+            stopSignal = null; // the command has handled it, as an interactive program handles Ctrl-C
+        }
+        if (isStopping() || !awaitLeftovers(events) || isStopping()) {
+            stopLeftovers(events);
+            if (exitCode == 0 && stopSignal != null) {
+                exitCode = Signals.exitCode(stopSignal); // the signal has cut off a part of the work
+            }
+        }
+        warden.dismiss();
+        return new Outcome(exitCode, Optional.ofNullable(lost), isOverTime);
+    }
+
+    private boolean isStopping() {
+        return lost != null || isOverTime;
+    }
+
+    /** {@return whether all processes that the command has left have ended by themselves in their time} */
+    private boolean awaitLeftovers(BlockingQueue<Event> events) throws InterruptedException, IOException {
+        long end = Math.min(overTimeAt, clock.now() + order.linger().toNanos());
+        isLingering = true;
+        try {
+            for (long pause = FIRST_LINGER_PAUSE_NANOS;
+                    ask(Warden::countLeftovers) > 0;
+                    pause = Math.min(2 * pause, CHECK_NANOS)) {
+                if (stopSignal != null || isStopping() || clock.now() >= end) {
+                    return false;
+                }
+                var unused = handleNext(events, Math.min(pause, end - clock.now()));
+            }
+            return true;
+        } finally {
+            isLingering = false;
+        }
+    }
+
+    private void stopLeftovers(BlockingQueue<Event> events) throws InterruptedException, IOException {
+        Duration grace = isStopping() ? Duration.ofNanos(Math.max(0, killAt - clock.now())) : LEFTOVER_GRACE;
+        Warden.Swept swept = ask(it -> it.sweep(grace));
+        if (isStopping()) {
             job.killTree();
         }
         if (swept.survivors() > 0) {
             awaitSurvivors(events);
-        } else if (lost == null && !isOverTime && swept.found() > 0) {
-            messages.accept("stopped processes that the command had left running: " + swept.found());
+        } else if (!isStopping() && swept.found() > 0) {
+            messages.accept("stopped processes that the command had left running: " + swept.found()
+                    + (stopSignal != null
+                            ? ""
+                            : "; give them more time with --linger, or start a daemon with 'setsid -f'"));
         }
-        warden.dismiss();
-        return new Outcome(((Event.Ended) event).exitCode(), Optional.ofNullable(lost), isOverTime);
     }
 
     /** Waits for an event or for the time to act, and handles it. The end of the command is left to the caller. */
-    private @Nullable Event handleNext(BlockingQueue<Event> events) throws InterruptedException, IOException {
-        Event event = events.poll(Math.min(CHECK_NANOS, nextAct() - clock.now()), NANOSECONDS);
+    private @Nullable Event handleNext(BlockingQueue<Event> events, long maxNanos)
+            throws InterruptedException, IOException {
+        Event event = events.poll(Math.min(maxNanos, nextAct() - clock.now()), NANOSECONDS);
         if (event instanceof Event.Ended) {
             return event;
         }
         if (event instanceof Event.Signalled signal) {
+            if (STOP_SIGNALS.contains(signal.name())) {
+                stopSignal = signal.name();
+            }
             warden.signal(signal.name());
+        }
+        if (event instanceof Event.Noticed signal && STOP_SIGNALS.contains(signal.name())) {
+            stopSignal = signal.name();
+            warden.noticeSignal();
         }
         if (event instanceof Event.Orphaned && order.onLost() == OnLost.KILL) {
             lose("the holdfast process was killed", Math.min(clock.now() + ORPHAN_GRACE_NANOS, times.killAt()));
@@ -134,8 +200,8 @@ final class CommandWatch implements AutoCloseable {
                 hasReportedExpiry = true;
                 messages.accept("processes of the command still run, and another client may get the lock now");
             }
-            var unused = handleNext(events);
-        } while (sweep(Duration.ZERO).survivors() > 0);
+            var unused = handleNext(events, CHECK_NANOS);
+        } while (ask(it -> it.sweep(Duration.ZERO)).survivors() > 0);
         messages.accept("the last process of the command has ended");
     }
 
@@ -148,6 +214,9 @@ final class CommandWatch implements AutoCloseable {
             warden.ignoreLease();
         } else {
             warden.lease(times);
+        }
+        if (order.isQuiet()) {
+            warden.beQuiet();
         }
         lease.forStandby().ifPresent(warden::allowStandby);
         String program = order.command().getFirst();
@@ -194,7 +263,7 @@ final class CommandWatch implements AutoCloseable {
         } else if (phase == Phase.RUNNING && clock.now() >= times.termAt()) {
             lose(lease.revocation().orElse("its lease could not be renewed in time"), times.killAt());
         }
-        if ((phase == Phase.RUNNING || phase == Phase.CONTINUING) && clock.now() >= overTimeAt) {
+        if ((phase == Phase.RUNNING || phase == Phase.CONTINUING) && !isLingering && clock.now() >= overTimeAt) {
             isOverTime = true;
             terminate(clock.now() + order.grace().toNanos());
             messages.accept("--max-time of " + Durations.text(order.maxTime().orElseThrow()) + " is over" + stopping());
@@ -203,7 +272,7 @@ final class CommandWatch implements AutoCloseable {
             phase = Phase.KILLED;
             warden.kill();
             // After its end, the pid of the command can belong to another process.
-            if (!hasSurvivors) {
+            if (!hasEnded) {
                 job.killTree();
             }
         }
@@ -229,7 +298,7 @@ final class CommandWatch implements AutoCloseable {
     private void terminate(long deadline) {
         phase = Phase.TERMINATING;
         killAt = deadline;
-        if (!hasSurvivors) {
+        if (!hasEnded) {
             job.findDescendants();
         }
         warden.terminate();
@@ -257,17 +326,17 @@ final class CommandWatch implements AutoCloseable {
         messages.accept("lock lost: " + reason + stopping());
     }
 
-    private Warden.Swept sweep(Duration grace) throws InterruptedException, IOException {
-        Optional<Warden.Swept> swept = warden.sweep(grace);
-        if (swept.isEmpty()) {
+    private <T> T ask(Question<T> question) throws InterruptedException, IOException {
+        Optional<T> answer = question.to(warden);
+        if (answer.isEmpty()) {
             replaceWarden();
-            swept = warden.sweep(grace);
+            answer = question.to(warden);
         }
         if (lost == null && warden.hasExpired()) {
             lost = "its lease was not renewed in time, because this process was frozen or very slow";
             messages.accept("lock lost: " + lost);
         }
-        return swept.orElseThrow(() -> new IOException("the warden process does not answer"));
+        return answer.orElseThrow(() -> new IOException("the warden process does not answer"));
     }
 
     private void replaceWarden() throws IOException, InterruptedException {

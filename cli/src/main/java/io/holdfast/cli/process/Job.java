@@ -13,6 +13,9 @@ import java.util.function.IntConsumer;
  * A running command. It leads a session of its own, whose id is its pid, unless it needs the terminal of this session.
  */
 final class Job {
+    /** Stands for the exit code of a command whose parent has not reported it. */
+    static final int UNKNOWN_EXIT_CODE = -1;
+
     /**
      * Waits until the warden knows the pid, and then becomes the command. So the command never runs without its warden.
      */

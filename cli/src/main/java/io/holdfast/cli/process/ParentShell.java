@@ -1,5 +1,6 @@
 package io.holdfast.cli.process;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.BufferedReader;
@@ -10,6 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -27,6 +29,12 @@ public final class ParentShell {
     private static final String FOLDER_PROPERTY = "holdfast.parent";
     private static final String DIED = "";
 
+    private static final long START_SECONDS = 30;
+    private static final long CHECK_MILLIS = 500;
+
+    /** After this number of checks that find the command dead, the shell is no longer expected to report its end. */
+    private static final int MAX_CHECKS = 10;
+
     private static @Nullable ParentShell current;
 
     private final OutputStream orders;
@@ -38,6 +46,8 @@ public final class ParentShell {
     private volatile Runnable onDeath = () -> System.exit(Signals.exitCode("TERM"));
 
     private volatile Consumer<String> onSignal = name -> {};
+
+    private volatile Consumer<String> onNoticed = name -> {};
 
     private ParentShell(Path folder) throws IOException {
         orders = Files.newOutputStream(folder.resolve("orders"));
@@ -64,9 +74,15 @@ public final class ParentShell {
         onDeath = action;
     }
 
-    /** Sets who gets the signals that the shell receives while the command runs, such as TERM. */
-    void onSignal(Consumer<String> receiver) {
-        onSignal = receiver;
+    /**
+     * Sets who gets the signals that the shell receives after the start of the command, such as TERM.
+     *
+     * @param toPassOn gets those that must be sent to the command
+     * @param others gets those that the terminal has sent to the command too, and those after its end
+     */
+    void onSignal(Consumer<String> toPassOn, Consumer<String> others) {
+        onSignal = toPassOn;
+        onNoticed = others;
     }
 
     /** Sets the exit code that the shell returns to its caller after the end of this JVM. */
@@ -86,25 +102,45 @@ public final class ParentShell {
         }
         order("pids " + ProcessHandle.current().pid() + " " + warden.pid());
         order("start " + command.size() + " " + warden.startPipe());
-        String[] child = answers.take().split(" ", -1);
+        String[] child = Objects.requireNonNullElse(answers.poll(START_SECONDS, TimeUnit.SECONDS), DIED)
+                .split(" ", -1);
         if (!child[0].equals("child")) {
-            throw new IOException("the parent process was killed");
+            throw new IOException("the parent process was killed or frozen");
         }
         ProcessHandle process = ProcessHandle.of(Long.parseLong(child[1]))
                 .orElseThrow(() -> new IOException("the command was killed before it began"));
         return new Job(process, child[2].equals("session"), () -> awaitEnd(process));
     }
 
+    /** Waits for the report of the shell, or else for the end of the process itself. */
     private int awaitEnd(ProcessHandle process) throws InterruptedException {
-        String answer = answers.take();
-        if (answer.startsWith("ended ")) {
-            return Integer.parseInt(answer.substring(6));
+        for (int checks = 0; checks < MAX_CHECKS; ) {
+            String answer = answers.poll(CHECK_MILLIS, TimeUnit.MILLISECONDS);
+            if (answer == null) {
+                checks += isRunning(process) ? 0 : 1;
+            } else if (answer.startsWith("ended ")) {
+                return Integer.parseInt(answer.substring(6));
+            } else {
+                // onExit() checks a process that is not a child only every few seconds.
+                while (isRunning(process)) {
+                    TimeUnit.MILLISECONDS.sleep(50);
+                }
+                return Signals.exitCode("KILL");
+            }
         }
-        // onExit() checks a process that is not a child only every few seconds.
-        while (process.isAlive()) {
-            TimeUnit.MILLISECONDS.sleep(50);
+        return Job.UNKNOWN_EXIT_CODE;
+    }
+
+    /** Unlike {@link ProcessHandle#isAlive}, this is false for a zombie. */
+    private static boolean isRunning(ProcessHandle process) {
+        try {
+            String stat = Files.readString(Path.of("/proc", Long.toString(process.pid()), "stat"), ISO_8859_1);
+            String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
+            // A process whose first thread has ended looks like a zombie, but has further threads.
+            return process.isAlive() && !(fields[0].equals("Z") && fields[17].equals("1"));
+        } catch (IOException | IndexOutOfBoundsException e) {
+            return process.isAlive(); // it has just ended, or this is not Linux
         }
-        return Signals.exitCode("KILL");
     }
 
     private synchronized void order(String order) throws IOException {
@@ -117,6 +153,8 @@ public final class ParentShell {
             for (String line = reader.readLine(); line != null; line = reader.readLine()) {
                 if (line.startsWith("signal ")) {
                     onSignal.accept(line.substring(7));
+                } else if (line.startsWith("noticed ")) {
+                    onNoticed.accept(line.substring(8));
                 } else {
                     answers.add(line);
                 }

@@ -68,6 +68,7 @@ public final class Signals {
         return switch (name) {
             case "HUP" -> 129;
             case "INT" -> 130;
+            case "QUIT" -> 131;
             case "KILL" -> 137;
             default -> 143;
         };

@@ -21,6 +21,7 @@ public final class Supervisor implements AutoCloseable {
     private final BootClock clock;
     private final Warden warden;
     private final BlockingQueue<Event> events = new LinkedBlockingQueue<>();
+    private boolean hasStarted;
 
     /** What to do when the lease is lost. */
     public enum OnLost {
@@ -57,22 +58,26 @@ public final class Supervisor implements AutoCloseable {
      * @param onLost what to do when the lease is lost
      * @param grace the time between SIGTERM and SIGKILL
      * @param maxTime after which the command is stopped
+     * @param linger how long the processes that the command leaves behind may continue
+     * @param isQuiet whether to leave out warnings about what might happen
      */
     public record Order(
             List<String> command,
             Map<String, String> environment,
             OnLost onLost,
             Duration grace,
-            Optional<Duration> maxTime) {
+            Optional<Duration> maxTime,
+            Duration linger,
+            boolean isQuiet) {
         /** Copies the collections. */
         public Order {
             command = List.copyOf(command);
             environment = Map.copyOf(environment);
         }
 
-        /** Creates an order without a time limit. */
+        /** Creates an order without a time limit, whose leftover processes are stopped at once. */
         public Order(List<String> command, Map<String, String> environment, OnLost onLost, Duration grace) {
-            this(command, environment, onLost, grace, Optional.empty());
+            this(command, environment, onLost, grace, Optional.empty(), Duration.ZERO, false);
         }
     }
 
@@ -106,6 +111,9 @@ public final class Supervisor implements AutoCloseable {
 
         /** This process received a signal. */
         record Signalled(String name) implements Event {}
+
+        /** This process received a signal that must not be sent to the command. */
+        record Noticed(String name) implements Event {}
     }
 
     private Supervisor(String lock, Consumer<String> messages, BootClock clock, Warden warden) {
@@ -138,8 +146,8 @@ public final class Supervisor implements AutoCloseable {
     }
 
     /**
-     * Runs a command until it ends or its lease is lost. Then stops the processes that it has left, and waits for those
-     * that cannot be stopped.
+     * Runs a command until it ends or its lease is lost. Then gives the processes that it has left some time, stops
+     * them, and waits for those that cannot be stopped.
      *
      * @param lease the lease, which is held now
      * @param order what to run
@@ -161,11 +169,17 @@ public final class Supervisor implements AutoCloseable {
         Job job = parent.isPresent()
                 ? parent.get().start(order.command(), order.environment(), warden)
                 : Job.start(order.command(), order.environment(), warden.startPipe());
+        hasStarted = true;
         job.onEnd(code -> events.add(new Event.Ended(code)));
         try (CommandWatch watch =
                 new CommandWatch(job, lease, order, clock, warden, () -> Warden.start(lock), messages)) {
             return watch.awaitEnd(events);
         }
+    }
+
+    /** {@return whether {@link #run} has started the command; a signal or an error can prevent that} */
+    public boolean hasStarted() {
+        return hasStarted;
     }
 
     /** Reports that the lease was renewed, or is being revoked. */
@@ -184,6 +198,11 @@ public final class Supervisor implements AutoCloseable {
      */
     public void signalled(String name) {
         events.add(new Event.Signalled(name));
+    }
+
+    /** Reports a signal that the command has received from its terminal, or that came after its end. */
+    void noticed(String name) {
+        events.add(new Event.Noticed(name));
     }
 
     /** Reports that the parent process of this JVM was killed: the command must stop, too. */

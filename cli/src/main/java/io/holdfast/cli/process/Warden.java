@@ -132,12 +132,28 @@ final class Warden implements AutoCloseable {
         order("other-user");
     }
 
+    /** Makes the warden leave out its warning of processes that it cannot stop. */
+    void beQuiet() {
+        order("quiet");
+    }
+
     void ignoreLease() {
         order("ignore-lease");
     }
 
     void signal(String name) {
         order("signal " + name);
+    }
+
+    /** Tells the warden that the terminal has sent the command a signal that can end it. */
+    void noticeSignal() {
+        order("noticed");
+    }
+
+    /** {@return the number of processes that the ended command has left; empty if the warden was killed} */
+    Optional<Integer> countLeftovers() throws InterruptedException {
+        order("count");
+        return await("left ", START_TIMEOUT).map(answer -> Integer.valueOf(answer.substring(5)));
     }
 
     void terminate() {
@@ -164,7 +180,7 @@ final class Warden implements AutoCloseable {
 
     /**
      * {@return whether the warden has stopped the command because the lease was not renewed in time; certain only after
-     * a {@link #sweep}}
+     * an answer}
      */
     boolean hasExpired() {
         return expired;

@@ -16,12 +16,13 @@
 #   child PID session    the command leads a session of its own
 #   child PID terminal   it stays in this session, because it may need the terminal
 #   signal NAME          this process has received a signal for the command
+#   noticed NAME         it has received a signal that the command needs no copy of
 #   ended CODE           the command has ended
-# When `answers` ends, Java knows that this process has died.
+# When `answers` ends, Java knows that this process has died. The two subshells of this script report through `orders`.
 set -u
 
 supervise() {
-  folder=$1 child='' how='' result='' java='' warden='' start_pipe=''
+  folder=$1 child='' has_ended='' how='' result='' java='' warden='' start_pipe=''
   shift
   mkfifo -m 600 "$folder/orders" "$folder/answers" || exit 70
   find_free_descriptor 20
@@ -31,25 +32,23 @@ supervise() {
   answers=$free
   eval "exec $answers<>\"\$folder/answers\""
   for signal in $passed_on; do
+    # The empty order ends `read`, so that bash handles a signal that has arrived during the trap.
     # shellcheck disable=SC2064
-    trap "pass_on $signal" "$signal"
+    trap "pass_on $signal; echo >&$orders" "$signal"
   done
   set -m # gives Java its own process group, which does not get Ctrl-C and Ctrl-Z
   keep_lease "$@" &
   keeper=$!
   set +m
-  # The file may contain passwords, so it is deleted while the command waits for the lock.
-  find_free_descriptor 22
-  environment=$free
-  eval "exec $environment<\"\$folder/environment\""
-  rm -f "$folder/environment"
+  load_environment <"$folder/environment"
+  rm -f "$folder/environment" # it may contain passwords
   while :; do
-    order=''
-    IFS= read -r order <&"$orders"
+    read -r <&"$orders" # traps run inside this call, and would get an IFS that is set for it
+    order=${REPLY-}
     case $order in
-      'name '*) lock_name=${order#name } ;;
-      'token '*) lock_token=${order#token } ;;
-      'owner '*) lock_owner=${order#owner } ;;
+      'name '*) add_variable "HOLDFAST_NAME=${order#name }" ;;
+      'token '*) add_variable "HOLDFAST_TOKEN=${order#token }" ;;
+      'owner '*) add_variable "HOLDFAST_OWNER=${order#owner }" ;;
       'pids '*)
         order=${order#pids }
         java=${order% *} warden=${order#* }
@@ -57,7 +56,15 @@ supervise() {
       'start '*)
         order=${order#start }
         start_pipe=${order#* }
-        run_command "${order%% *}" "$@"
+        start_command "${order%% *}" "$@"
+        ;;
+      'child '*)
+        child=${order#child }
+        echo "$order $how" >&"$answers"
+        ;;
+      'ended '*)
+        has_ended=yes
+        echo "$order" >&"$answers"
         ;;
       'exit '*) result=${order#exit } ;;
       'gone '*) break ;;
@@ -97,38 +104,73 @@ keep_lease() {
   echo "gone $?" >&"$orders"
 }
 
-# run_command COUNT WORD…: starts the last COUNT words, and waits for their end.
-run_command() {
+# All users can read the arguments of a process, so no variable may become one. And a shell changes or drops variables
+# such as PWD and spring.profile. So each NAME=VALUE travels as the value of a numbered variable, and `env -S` unpacks it.
+load_environment() {
+  packed=0 unpack='-i --' can_unpack=''
+  while LC_ALL=C IFS= read -r -d '' variable; do
+    case $variable in ?*=*) add_variable "$variable" ;; esac
+  done
+  [ "$(HOLDFAST_PACKED='a=b  $c' env -S '-i -- ${HOLDFAST_PACKED}' 2>/dev/null)" != 'a=b  $c' ] || can_unpack=yes
+}
+
+add_variable() {
+  packed=$((packed + 1))
+  export "HOLDFAST_PACKED_$packed=$1"
+  unpack="$unpack \${HOLDFAST_PACKED_$packed}"
+}
+
+# For an `env` without -S, as in BusyBox. The shells of such systems pass on the names that bash cannot export.
+unpack_in_bash='unset LC_ALL HOLDFAST_PACKED
+  for ((HOLDFAST_PACKED = 1; ; HOLDFAST_PACKED++)); do
+    set -- "HOLDFAST_PACKED_$HOLDFAST_PACKED" "$@"
+    [ -n "${!1-}" ] || break
+    export -- "${!1}" 2>/dev/null
+    unset "$1"
+    shift
+  done
+  shift
+  exec -- "$@"'
+
+# start_command COUNT WORD…: starts the last COUNT words.
+start_command() {
   how=session
   ! { true </dev/tty; } 2>/dev/null || how=terminal
   # A shell connects the input of a background process to /dev/null, unless it is redirected.
+  if { true <&0; } 2>/dev/null; then
+    await_command "$@" <&0 &
+  else
+    await_command "$@" <&- &
+  fi
+  exec </dev/null 2>/dev/null # closes stdin here, so that its writer notices when the command closes it
+}
+
+# Is the parent of the command. It has no traps, because `wait` can lose an exit code that arrives with a trapped signal.
+await_command() {
+  # shellcheck disable=SC2086
+  trap '' $passed_on
+  eval "exec $answers>&-"
   if { true <&0; } 2>/dev/null; then
     become_command "$@" <&0 &
   else
     become_command "$@" <&- &
   fi
-  child=$!
-  exec </dev/null 2>/dev/null # closes stdin here, so that its writer notices when the command closes it
-  echo "child $child $how" >&"$answers"
-  # A signal also interrupts `wait`.
-  while
-    wait "$child"
-    code=$?
-    kill -0 "$child"
-  do :; done
-  wait "$child"
-  last=$?
-  [ $last = 127 ] || code=$last
-  echo "ended $code" >&"$answers"
+  exec </dev/null >/dev/null 2>&1
+  echo "child $!" >&"$orders"
+  wait $!
+  echo "ended $?" >&"$orders"
 }
 
 become_command() {
   shift $(($# - $1))
-  case $1 in *=*) set -- nice -n 0 "$@" ;; esac # else `env` would take it for a variable
-  set -- "HOLDFAST_NAME=$lock_name" "HOLDFAST_TOKEN=$lock_token" "HOLDFAST_OWNER=$lock_owner" "$@"
-  while IFS= read -r -d '' variable; do set -- "$variable" "$@"; done <&"$environment"
+  if [ -n "$can_unpack" ]; then
+    case $1 in *=*) set -- nice -n 0 "$@" ;; esac # else `env` would take it for a variable
+    set -- env -S "$unpack" "$@"
+  else
+    set -- "$BASH" -p -c "$unpack_in_bash" holdfast "$@"
+  fi
   # The command starts only when the warden knows its pid.
-  set -- sh -c 'read -r go <"$0" && exec "$@"' "$start_pipe" env -i "$@"
+  set -- sh -c 'read -r go <"$0" && exec "$@"' "$start_pipe" "$@"
   if [ "$how" = session ]; then
     if command -v setsid >/dev/null; then
       set -- setsid "$@"
@@ -137,8 +179,8 @@ become_command() {
     fi
   fi
   # shellcheck disable=SC2086
-  trap - $passed_on # a background process ignores INT and QUIT otherwise
-  eval 'exec "$@" '"$orders>&- $answers>&- $environment<&-"
+  trap - $passed_on
+  eval 'exec "$@" '"$orders>&-"
 }
 
 # pass_on SIGNAL: sends a signal to Java while it waits for the lock, and later to the command.
@@ -146,8 +188,8 @@ pass_on() {
   if [ -z "$child" ]; then
     [ "$1" != QUIT ] || set -- INT # Java would only print its threads
     kill -s "$1" -- "-$keeper" 2>/dev/null
-  elif [ "$how" = terminal ] && is_from_terminal "$1"; then
-    return
+  elif [ -n "$has_ended" ] || { [ "$how" = terminal ] && is_from_terminal "$1"; }; then
+    echo "noticed $1" >&"$answers"
   elif is_for_warden "$1"; then
     echo "signal $1" >&"$answers"
   elif [ "$how" = session ]; then

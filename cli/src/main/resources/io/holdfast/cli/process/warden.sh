@@ -4,24 +4,28 @@
 #
 #   bash warden.sh PIPE LOCK       (started by Warden.java; only bash can watch the clock, any other sh does the rest)
 #
-# The processes of the command are those in its session, and in each session that a launcher such as su starts for one
-# of them. Any other new session is a daemon. Only the living launcher tells the two apart, so the warden searches
-# at intervals, and before each signal. When the lock is lost, each living descendant belongs to the command.
+# The processes of the command are those in its session. What a launcher such as su or sudo starts for one of them belongs
+# to the command while that launcher works, and is a daemon afterwards. Any other new session is a daemon too. So each
+# search decides by what it sees now. Only a signal makes a result last, because it can end a launcher before its work.
+# When the lock is lost, each living descendant belongs to the command.
 #
 # Input, one order a line (times are hundredths of a second since boot, as in /proc/uptime):
 #   child PID          the command's session; the command starts when the warden has read this
 #   child PID MARK     a command that shares a session with others. MARK is a variable, with its value, that only processes
 #                      of the command have in their environment: that and their parents tell which they are
 #   other-user         the command is a program that changes the user
+#   quiet              do not warn of processes of another user
 #   lease TERM KILL    the times at which to send SIGTERM and SIGKILL, unless a later order changes them
 #   standby HOLD       allows a standby (StandbyRenewal.java), which gets HOLD
 #   ignore-lease       ignore the lease: stop nothing because of the clock, or because the input has ended
 #   signal NAME        send it to the process group of the command, or to the command alone if it shares a session
+#   noticed            the terminal has sent a signal that can end the command
+#   count              the command has ended; answer "left COUNT" with the number of processes that it has left
 #   terminate          SIGTERM to all processes
 #   kill               SIGKILL to all processes
 #   sweep N            stop what is left: SIGTERM, after N hundredths SIGKILL; answer "swept FOUND SURVIVORS"
 #   done               nothing is left to watch: end
-# Output: "ready"; "expired" when it stops the command because of the clock; "swept FOUND SURVIVORS".
+# Output: "ready"; "expired" when it stops the command because of the clock; "left"; "swept".
 
 trap '' HUP INT QUIT TERM TSTP TTIN TTOU USR1 USR2 PIPE
 java_folder=$PWD
@@ -29,7 +33,8 @@ cd /
 exec 4>&2
 start_pipe=$1 lock=$2
 child='' mark='' shared_session='' sessions=' ' members='' strays='' foreign='' searched=0
-term_at='' kill_at='' obeys_lease=yes termed='' killed='' is_lost='' partial=''
+kept_sessions='' kept_launcher='' has_launcher='' spared=''
+term_at='' kill_at='' obeys_lease=yes termed='' killed='' is_lost='' stops_all='' partial=''
 told_expiry='' told_risk='' told_survivors=''
 follow_at=0 follow_pause=5 last_pid='' idle_searches=0
 hold='' standby=''
@@ -64,54 +69,99 @@ look_at() {
 }
 
 # Sets $table to a word PID:PARENT:SESSION for each process, $launchers, and $in_group to the process group of the command.
+# $leaders has PID:PARENT for the leaders of sessions, also for zombies: su keeps one for 2 s after a signal.
 read_processes() {
-  table='' launchers=' ' in_group=' ' searched=0
+  table='' leaders='' launchers=' ' in_group=' ' searched=0
   for pid in /proc/[0-9]*; do
-    pid=${pid#/proc/} searched=$((searched + 1))
-    look_at "$pid" || continue
+    pid=${pid#/proc/} searched=$((searched + 1)) session=''
+    if ! look_at "$pid"; then
+      [ "$session" != "$pid" ] || leaders="$leaders $pid:$parent"
+      continue
+    fi
     [ "$session" != 0 ] || [ "$shared_session" = 0 ] || continue # threads of the kernel
     table="$table $pid:$parent:$session"
+    [ "$session" != "$pid" ] || leaders="$leaders $pid:$parent"
     [ "$group" != "$child" ] || in_group="$in_group$pid "
     case $name in '(su)' | '(runuser)' | '(sudo)' | '(script)') launchers="$launchers$pid " ;; esac
   done
 }
 
-# Whether $pid, with its $parent and $session, belongs to the command. $found has the members that are known already.
-is_member() {
-  case $sessions in *" $session "*) return ;; esac
-  if [ "$session" = "$shared_session" ]; then
-    case $known in *" $pid "*) return ;; esac
-    case $found in *" $parent "*) return ;; esac
-  elif [ "$session" = "$pid" ]; then
-    case "$launchers${is_lost:+$parent }" in *" $parent "*)
-      case $found in *" $parent "*)
-        sessions="$sessions$session "
-        return
-        ;;
-      esac
+# Forgets the sessions whose launcher has done its work. If the launcher was killed, the leader of its session still lives.
+forget_finished_sessions() {
+  unfinished=' '
+  for session in $sessions; do
+    case " $child $kept_sessions $leaders" in *" $session"[\ :]*) unfinished="$unfinished$session " ;; esac
+  done
+  sessions=$unfinished
+}
+
+# Adds the sessions that the members in $found have started with a launcher.
+add_sessions() {
+  for leader in $leaders; do
+    session=${leader%:*} parent=${leader#*:}
+    case $found in *" $parent "*) ;; *) continue ;; esac
+    case $sessions in *" $session "*) continue ;; esac
+    case "$launchers${is_lost:+$parent }" in *" $parent "*) sessions="$sessions$session " ;; esac
+  done
+}
+
+is_foreign() {
+  ! kill -s 0 "$1" && [ -e "/proc/$1" ]
+}
+
+# Whether a sudo inside the command has started this process. Without a terminal, sudo starts no session.
+is_from_sudo() {
+  # shellcheck disable=SC3045 # with another shell than bash, the process counts as one of the command
+  while LC_ALL=C IFS= read -r -d '' variable; do
+    case $variable in SUDO_COMMAND=*)
+      [ "${variable#*=}" != "${SUDO_COMMAND-}" ]
+      return
       ;;
     esac
+  done <"/proc/$1/environ"
+  return 1
+}
+
+# Whether $pid, with its $parent and $session, belongs to the command. $found has the members that are known already.
+is_member() {
+  if [ "$session" = "$shared_session" ]; then
+    case $found in *" $parent "*) return 0 ;; esac
+    case $known in *" $pid "*) ;; *) return 1 ;; esac
+  else
+    case $sessions in *" $session "*) ;; *) return 1 ;; esac
+    [ "$session" = "$child" ] || return 0
+    case $found in *" $parent "*) return 0 ;; esac
   fi
+  # Its parent has ended, so a launcher can have left it behind.
+  [ "$pid" != "$child" ] && [ -z "$has_launcher" ] || return 0
+  ! is_foreign "$pid" || return 1
+  [ -z "$stops_all" ] && is_from_sudo "$pid" || return 0
+  spared=yes
   return 1
 }
 
 # find_in_proc [PID…]: the PIDs are further members in a shared session.
 find_in_proc() {
-  known=" $members $* " found=' ' before='' used=' ' strays=''
+  known=" $members $* " found=' ' before='' used=' ' strays='' has_launcher=$kept_launcher
   read_processes
-  until [ "$before" = "$found" ]; do
-    before=$found
+  forget_finished_sessions
+  until [ "$before" = "$found$sessions" ]; do
+    before=$found$sessions spared=''
     for process in $table; do
       pid=${process%%:*} session=${process##*:} parent=${process#*:}
       parent=${parent%:*}
-      is_member || continue
       case $found in *" $pid "*) continue ;; esac
+      is_member || continue
       found="$found$pid "
+      case $launchers in *" $pid "*) has_launcher=yes ;; *) ! is_foreign "$pid" || has_launcher=yes ;; esac
       case $in_group in *" $pid "*) [ -z "$mark" ] || strays="$strays $pid" ;; *) strays="$strays $pid" ;; esac
       case $used in *" $session "*) ;; *) [ "$session" = "$shared_session" ] || used="$used$session " ;; esac
     done
+    add_sessions
+    [ "$found" != ' ' ] || break
   done
   members=${found% }
+  [ -z "$spared" ] || strays=$members
   # An empty session is forgotten, because its id can be used again. That of the command may not have begun yet, and the
   # search misses the child of a process that has just ended.
   for session in $sessions; do
@@ -124,6 +174,16 @@ find_in_proc() {
 # Whether the id of the command still names its own process group.
 has_group() {
   case $sessions in *" $child "*) [ -z "$mark" ] ;; *) return 1 ;; esac
+}
+
+# signal_group NAME: signals the process group of the command, unless a daemon is in it. Then $strays has all members.
+signal_group() {
+  ! has_group || [ -n "$spared" ] || kill -s "$1" -- "-$child"
+}
+
+# Makes the result of the last search last, even if the launchers end.
+keep_members() {
+  kept_sessions=$sessions kept_launcher=$has_launcher
 }
 
 # Finds the members in a shared session where there is no /proc, as on macOS.
@@ -145,7 +205,7 @@ find_descendants() {
 
 # Prints the processes with the mark of the command, whose parents may have ended.
 print_marked() {
-  for pid in $(grep -lszxF -- "$mark" /proc/[0-9]*/environ); do
+  for pid in $(echo "$mark" | grep -lszxFf /dev/stdin /proc/[0-9]*/environ); do
     pid=${pid#/proc/}
     echo "${pid%/environ}"
   done
@@ -167,8 +227,9 @@ find_members() {
   fi
   foreign=''
   for pid in $members; do
-    kill -s 0 "$pid" || [ ! -e "/proc/$pid" ] || foreign="$foreign $pid"
+    ! is_foreign "$pid" || foreign="$foreign $pid"
   done
+  [ -z "$termed$killed" ] || keep_members
   [ -n "$members" ]
 } 2>/dev/null
 
@@ -176,7 +237,7 @@ find_members() {
 terminate_all() {
   termed=yes
   find_members || return
-  ! has_group || kill -s TERM -- "-$child"
+  signal_group TERM
   [ -z "$strays" ] || kill -s TERM $strays
   # A stopped process handles the signal only when it continues.
   kill -s CONT $members
@@ -186,10 +247,10 @@ terminate_all() {
 # Sends SIGKILL. Fails if processes survive it.
 kill_all() {
   # The search takes time, and needs the launchers. So the known processes are first only frozen.
-  ! has_group || kill -s STOP -- "-$child"
+  signal_group STOP
   for pid in $strays; do
     look_at "$pid" || continue
-    case $sessions in *" $session "*) kill -s STOP "$pid" ;; esac
+    case $kept_sessions in *" $session "*) kill -s STOP "$pid" ;; esac
   done
   look_at_clock
   give_up_at=$((${now:-0} + 300)) tries=300
@@ -200,7 +261,7 @@ kill_all() {
       report_survivors 'belong to another user' $members
       return 1
     fi
-    ! has_group || kill -s KILL -- "-$child"
+    signal_group KILL
     kill -s KILL $members
     tries=$((tries - 1))
     look_at_clock
@@ -251,7 +312,7 @@ report_risk() {
 }
 
 expired() {
-  is_lost=yes
+  is_lost=yes stops_all=yes
   [ -z "$told_expiry" ] || return
   told_expiry=yes
   say 'the holdfast process did not renew the lease in time; stopping its command'
@@ -289,7 +350,7 @@ stop_standby() {
 
 # The holdfast process has ended, so the lease is no longer renewed: the command must end before the lease.
 orphaned() {
-  is_lost=yes
+  is_lost=yes stops_all=yes
   [ -n "$child" ] && [ -n "$obeys_lease" ] && find_members || return
   say 'the holdfast process died; stopping its command'
   look_at_clock
@@ -298,6 +359,15 @@ orphaned() {
   end_all_by "$limit" && return
   until kill_all; do nap 50; done
 }
+
+count_leftovers() {
+  # In a shared session, an earlier search can have seen a process without the mark. That chance must not decide its fate.
+  [ -n "$kept_sessions" ] || members=''
+  # A search misses the child of a process that has just ended.
+  find_members || ! has_group || ! kill -s 0 -- "-$child" || find_members
+  set -- $members
+  echo "left $#"
+} 2>/dev/null
 
 sweep() {
   count=0 survivors=0
@@ -311,8 +381,14 @@ sweep() {
   echo "swept $count $survivors"
 }
 
+# Searches before a signal that can end a launcher. In a shared session, sudo can have received it too, and have ended.
+find_and_keep_members() {
+  [ -z "$mark" ] || kept_launcher=$has_launcher
+  find_members && keep_members
+}
+
 pass_on() {
-  find_members || return
+  case $1 in TERM | INT | HUP | QUIT) find_and_keep_members ;; *) find_members ;; esac || return
   has_group && kill -s "$1" -- "-$child" && return
   case "$members " in *" $child "*) kill -s "$1" "$child" ;; *) ! has_group || kill -s "$1" "$child" ;; esac
 } 2>/dev/null
@@ -331,12 +407,15 @@ obey() {
       follow_at=$((${now:-0} + follow_pause))
       ;;
     other-user) [ "${EUID:-0}" = 0 ] || report_risk ;;
+    quiet) told_risk=yes ;;
     lease) term_at=$2 kill_at=$3 obeys_lease=yes ;;
     standby) allow_standby "$2" ;;
     ignore-lease) term_at='' kill_at='' obeys_lease='' ;;
     signal) pass_on "$2" ;;
+    noticed) find_and_keep_members ;;
+    count) count_leftovers ;;
     terminate)
-      told_expiry=yes
+      told_expiry=yes stops_all=yes
       terminate_all
       ;;
     kill) kill_all ;;
@@ -352,8 +431,8 @@ leave() {
   exit
 }
 
-# Searches for new sessions: often after the start, later with about 1 % of a processor, and not at all while the machine
-# starts no processes.
+# Searches for processes that need a standby, and for sessions whose launcher could be killed: often after the start, later
+# with about 1 % of a processor, and not at all while the machine starts no processes.
 follow() {
   follow_pause=$((follow_pause * 2)) longest=$((searched / 2))
   [ "$longest" -ge 20 ] || longest=20

@@ -2,8 +2,10 @@ package io.holdfast.cli.lock;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.core.model.LockName;
 import java.time.Duration;
 import java.time.ZonedDateTime;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class JobPeriodTest {
@@ -42,6 +44,37 @@ final class JobPeriodTest {
         assertThat(JobPeriod.at(ZonedDateTime.parse("2027-01-04T02:15:00Z"), HOUR)
                         .remaining())
                 .isEqualTo(Duration.ofMinutes(45).minusSeconds(10));
+    }
+
+    @Test
+    void only_a_length_above_the_shortest_month_gets_a_warning() {
+        ZonedDateTime now = ZonedDateTime.parse("2027-01-04T02:15:00Z");
+
+        assertThat(JobPeriod.at(now, Duration.ofDays(28)).warning()).isEmpty();
+        assertThat(JobPeriod.at(now, Duration.ofDays(30)).warning().orElseThrow())
+                .contains("--once-per 30d skips", "use --once-per 1d");
+    }
+
+    @Test
+    void nodes_recognise_the_marker_of_each_length() {
+        for (long seconds : new long[] {1, 90, 300, 3_600, 7_200, 86_400, 31 * 86_400}) {
+            String marker = "a/job@" + id("2027-01-04T02:16:40Z", Duration.ofSeconds(seconds));
+            assertThat(new LockName(marker).isPeriodMarker()).as(marker).isTrue();
+        }
+    }
+
+    @Test
+    void nodes_take_no_similar_name_for_a_marker() {
+        assertThat(List.of(
+                        "@",
+                        "a@@",
+                        "a@b.org",
+                        "a@2027-01-04T00:00",
+                        "a@d@2027-01-04T00:00",
+                        "a@1x@2027-01-04T00:00",
+                        "a@v1d@2027-01-04T00:00",
+                        "a@1d@2027-01-04"))
+                .noneMatch(it -> new LockName(it).isPeriodMarker());
     }
 
     private static String id(String time, Duration length) {

@@ -5,11 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.holdfast.cli.CommandLineRun;
+import io.holdfast.client.Acquisition;
+import io.holdfast.client.Grant;
 import io.holdfast.client.HeldLock;
+import io.holdfast.client.LockRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.LocalDate;
+import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.util.ArrayList;
@@ -67,7 +72,7 @@ final class CronJobIT {
 
     @Test
     void a_job_runs_once_in_its_period_even_if_it_fails_and_the_history_shows_the_failure() throws Exception {
-        String line = "run once --once-per 1d sh -c 'echo ran; exit 3'";
+        String line = "run once --label web --once-per 1d sh -c 'echo ran; exit 3'";
 
         assertThat(end(holdfast(line))).isEqualTo(new CommandLineRun(3, "ran\n", ""));
         assertThat(end(holdfast(line))).isEqualTo(new CommandLineRun(0, "", ""));
@@ -77,7 +82,48 @@ final class CronJobIT {
     }
 
     @Test
-    @Tag("extended") // CI runs the test above
+    void a_start_that_an_older_run_prevents_says_who_ran_the_job_and_when() throws Exception {
+        // The marker as each version writes it, for a start at 02:00.
+        var unused = node.client()
+                .acquire(LockRequest.of(marker("older"))
+                        .withLabel("cron@web-1")
+                        .withTtl(Duration.ofSeconds(46 * 3_600 - 10)));
+
+        CommandLineRun skipped = end(holdfast("run older --once-per 1d -E 0 echo ran"));
+
+        assertThat(skipped.code()).isZero();
+        assertThat(skipped.out()).isEmpty();
+        assertThat(skipped.err())
+                .containsPattern("older: skipped: cron@web-1 started this job at \\S+ (02:00:00|01:59:59)");
+    }
+
+    @Test
+    void a_host_that_dies_before_the_start_of_its_command_leaves_the_period_to_another_one() throws Exception {
+        Grant reservation = ((Acquisition.Granted)
+                        node.client().acquire(LockRequest.of(marker("open")).withTtl(Duration.ofSeconds(3))))
+                .grant();
+
+        assertThat(end(holdfast("run open --once-per 1d echo ran"))).isEqualTo(new CommandLineRun(0, "ran\n", ""));
+        assertThat(reservation.remaining()).isZero();
+    }
+
+    @Test
+    void the_marker_has_a_short_lease_until_the_command_starts() throws Exception {
+        Process run;
+        try (HeldLock earlier = node.client().tryLock("short", Duration.ZERO)) {
+            assertThat(earlier).isNotNull();
+            run = holdfast("run short --once-per 1d --wait 1m echo ran");
+            await().atMost(Duration.ofSeconds(60))
+                    .until(() -> node.client().get("short", false).orElseThrow().waiterCount() == 1);
+            assertThat(ttlOfMarker("short")).isEqualTo(Duration.ofSeconds(10));
+        }
+
+        assertThat(end(run).out()).isEqualTo("ran\n");
+        assertThat(ttlOfMarker("short")).isGreaterThan(Duration.ofDays(1));
+    }
+
+    @Test
+    @Tag("extended") // CI runs the tests above
     void a_period_that_an_earlier_run_blocks_is_reported_and_stays_open() throws Exception {
         String line = "run blocked --once-per 1d echo ran";
         try (HeldLock earlier = node.client().tryLock("blocked", Duration.ZERO)) {
@@ -146,6 +192,8 @@ final class CronJobIT {
                         "--max-time is 0ms; it must be more than 0, up to 400d",
                         "job --once-per 32d",
                         "--once-per is 32d 0h; it must be whole seconds, 1s to 31d",
+                        "job --linger 401d",
+                        "--linger is 401d 0h; it must be 0 to 400d",
                         "job --repeat-failed",
                         "--repeat-failed needs --once-per",
                         "job --once-per 1d --repeat-failed --shared",
@@ -189,6 +237,19 @@ final class CronJobIT {
                     .containsExactlyInAnyOrderElementsOf(
                             IntStream.range(0, 20).mapToObj(Integer::toString).toList());
         }
+    }
+
+    private String marker(String job) {
+        return job + "@1d@" + LocalDate.now(ZoneId.of(zone)).atStartOfDay();
+    }
+
+    private Duration ttlOfMarker(String job) throws InterruptedException {
+        return node.client()
+                .get(marker(job), false)
+                .orElseThrow()
+                .holders()
+                .getFirst()
+                .ttl();
     }
 
     private Process holdfast(String arguments) throws IOException {

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
 import java.util.List;
 
 /**
@@ -53,7 +52,7 @@ enum JobStart {
      * Starts the script {@code job} in a folder. Its lock has the name of that folder, which gets the files {@code log}
      * and {@code run.pid}.
      */
-    Process start(Path launcher, String endpoints, Path folder, Duration ttl) throws IOException {
+    Process start(Path launcher, String endpoints, Path folder, String options) throws IOException {
         Path sudoers = Files.writeString(folder.resolve("sudoers"), "Defaults use_pty\nALL ALL=(ALL) NOPASSWD: ALL\n");
         Files.setPosixFilePermissions(sudoers, PosixFilePermissions.fromString("r--r-----"));
         Files.writeString(folder.resolve("pam"), PAM);
@@ -62,7 +61,7 @@ enum JobStart {
                 folder.resolve("start"),
                 "mount --bind sudoers /etc/sudoers && mount --bind pam /etc/pam.d/su || exit\n"
                         + "echo $$ >run.pid; job=$PWD/job\n"
-                        + "exec " + user + " " + launcher + " run " + folder.getFileName() + " --ttl " + ttl + " "
+                        + "exec " + user + " " + launcher + " run " + folder.getFileName() + " " + options + " "
                         + command + "\n");
         ProcessBuilder builder = name().endsWith("TERMINAL")
                 ? new ProcessBuilder(

@@ -15,7 +15,10 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
@@ -32,6 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Whether a job writes after the next grant, for each way to start it and each way to end its run. */
 @Isolated("measures when a command ends")
@@ -47,6 +51,14 @@ final class JobStartsIT {
             cd "${0%/*}"
             sh -c 'trap "" TERM HUP; echo $$ >step.pid; while [ -e go ]; do echo >>writes; sleep 0.2; done'
             echo finished
+            """;
+
+    /** Starts a server, and waits until it no longer depends on the terminal. */
+    private static final String START_SCRIPT = """
+            #!/bin/sh
+            cd "${0%/*}"
+            nohup sh -c 'echo $$ >step.pid; while [ -e go ]; do sleep 0.2; done' >/dev/null 2>&1 &
+            until [ -s step.pid ]; do sleep 0.01; done
             """;
 
     @TempDir
@@ -121,6 +133,56 @@ final class JobStartsIT {
                         : EnumSet.allOf(JobStart.class));
     }
 
+    @Test
+    void a_server_that_a_slow_start_script_leaves_under_su_or_sudo_survives_without_the_lock() throws Exception {
+        checkServers(EnumSet.of(JobStart.ROOT_SU, JobStart.ROOT_SUDO, JobStart.PLAIN_SUDO), "2");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"0", "0.3", "6"})
+    @Tag("extended") // CI runs the test above
+    void the_fate_of_a_server_does_not_depend_on_the_time_of_its_start_script(String seconds) throws Exception {
+        Set<JobStart> starts = EnumSet.allOf(JobStart.class);
+        starts.removeIf(it -> !it.name().matches(".*(_SU|RUNUSER).*"));
+        checkServers(starts, seconds);
+    }
+
+    private void checkServers(Set<JobStart> starts, String seconds) throws Exception {
+        Map<Path, Process> started = new LinkedHashMap<>();
+        try {
+            for (JobStart start : starts) {
+                Path files = folderWith(start, START_SCRIPT + "sleep " + seconds + "\n");
+                started.put(
+                        files, start.start(launcher, nodes.endpoints(), files, "--ttl 1m --timeout 1m --linger 5s -q"));
+            }
+            for (Path files : started.keySet()) {
+                Process process = Objects.requireNonNull(started.get(files));
+                String name = files.getFileName().toString();
+                assertThat(process.waitFor(1, TimeUnit.MINUTES)).as(name).isTrue();
+                assertThat(files.resolve("log")).as(name).content().doesNotContain("holdfast:");
+                assertThat(process.exitValue()).as(name).isZero();
+                long server = Long.parseLong(
+                        Files.readString(files.resolve("step.pid")).strip());
+                assertThat(Proc.isAlive(server)).as(name).isTrue();
+                assertThat(nodes.client().get(name, false)).isEmpty();
+            }
+        } finally {
+            for (Path files : started.keySet()) {
+                Files.delete(files.resolve("go"));
+            }
+        }
+    }
+
+    /** {@return a new folder with the script {@code job}, whose work ends when the file {@code go} is deleted} */
+    private static Path folderWith(JobStart start, String script) throws IOException {
+        Path files = Files.createTempDirectory(folder, start.name());
+        Files.createFile(files.resolve("go"));
+        Path job = Files.writeString(files.resolve("job"), script);
+        Files.setPosixFilePermissions(files, PosixFilePermissions.fromString("rwxrwxrwx"));
+        Files.setPosixFilePermissions(job, PosixFilePermissions.fromString("rwxr-xr-x"));
+        return files;
+    }
+
     private void check(Fault fault, Set<JobStart> starts) throws Exception {
         for (JobStart start : starts) {
             runs.add(new Run(start));
@@ -183,12 +245,8 @@ final class JobStartsIT {
 
         Run(JobStart start) throws IOException, InterruptedException {
             this.start = start;
-            files = Files.createTempDirectory(folder, start.name());
-            Files.createFile(files.resolve("go"));
-            Path job = Files.writeString(files.resolve("job"), JOB);
-            Files.setPosixFilePermissions(files, PosixFilePermissions.fromString("rwxrwxrwx"));
-            Files.setPosixFilePermissions(job, PosixFilePermissions.fromString("rwxr-xr-x"));
-            process = start.start(launcher, nodes.endpoints(), files, TTL);
+            files = folderWith(start, JOB);
+            process = start.start(launcher, nodes.endpoints(), files, "--ttl " + TTL);
             await().atMost(PATIENCE).until(() -> Files.exists(files.resolve("writes")) || !process.isAlive());
             assertThat(process.isAlive()).as(log()).isTrue();
             token = holder().orElseThrow().token();

@@ -22,6 +22,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -92,6 +93,76 @@ final class RunIT {
         String with = output(shell(before + command + LAUNCHER + " run inherits sh -c \"$0\"", INHERITED));
 
         assertThat(with).isEqualTo(without).contains("spring.profile=blue", "BASH_FUNC_f%%");
+    }
+
+    @Test
+    void no_variable_becomes_an_argument_and_all_arrive_also_without_gnu_env() throws Exception {
+        Path oldEnv = Files.writeString(folder.resolve("env"), "#!/bin/sh\nexit 1\n");
+        assertThat(oldEnv.toFile().setExecutable(true)).isTrue();
+        for (String path : List.of("$PATH", folder + ":$PATH")) {
+            Process run = shell("PATH=" + path + " folder='s3cr3t  $x \\ \"' HOLDFAST_ACCESS_TOKEN=s3cr3t-0123456789"
+                    + " strace -f --seccomp-bpf -qq -s 100000 -e trace=execve -e signal=none -o " + folder + "/trace "
+                    + LAUNCHER + " run secret printenv folder HOLDFAST_NAME HOLDFAST_PACKED_1");
+
+            assertThat(output(run)).isEqualTo("s3cr3t  $x \\ \"\nsecret\n");
+            assertThat(Files.readString(folder.resolve("trace")))
+                    .contains("/printenv\"")
+                    .doesNotContain("s3cr3t", "HOLDFAST_OWNER=");
+        }
+    }
+
+    @Test
+    void processes_that_outlive_the_command_finish_under_the_lock_and_nothing_is_printed() throws Exception {
+        Process run = shell("exec " + LAUNCHER + " run lingers bash -c '(while kill -0 $$; do sleep 0.1; done;"
+                + " echo alone; read -r line; echo $line) <&0 2>/dev/null & exit 3' 2>&1");
+        assertThat(run.inputReader().readLine()).isEqualTo("alone");
+        try (HoldfastClient client = HoldfastClient.connect(endpoint)) {
+            assertThat(client.get("lingers", false)).isPresent();
+        }
+
+        run.outputWriter().append("last line\n").flush();
+
+        assertThat(run.inputReader().lines()).containsExactly("last line");
+        assertThat(run.waitFor()).isEqualTo(3);
+    }
+
+    @Test
+    void a_signal_or_the_time_limit_ends_the_wait_for_processes_that_outlive_the_command() throws Exception {
+        String job = " --linger 1h bash -c '(trap \"\" TERM; while kill -0 $$; do sleep 0.1; done 2>&-; echo alone;"
+                + " exec sleep 1000) &' 2>&1";
+        Process signalled = shell("exec " + LAUNCHER + " run cut-1" + job);
+        Process limited = shell("exec " + LAUNCHER + " run cut-2 --max-time 2s" + job);
+        assertThat(signalled.inputReader().readLine()).isEqualTo("alone");
+        await().atMost(Duration.ofSeconds(30)).until(() -> signalled.children().count() == 1);
+
+        Proc.signal("TERM", signalled.pid());
+
+        for (Process run : List.of(signalled, limited)) {
+            assertThat(run.inputReader().lines()).anyMatch(it -> it.contains("had left running: 1"));
+            assertThat(run.waitFor()).isEqualTo(run.equals(signalled) ? 143 : 0);
+        }
+    }
+
+    @Test
+    @Tag("extended") // waits 5 s; CI runs the next test
+    void the_lock_is_released_when_the_command_has_ended_even_if_its_parent_does_not_say_so() throws Exception {
+        Process run = shell("exec " + LAUNCHER + " run unreported sh -c 'kill -KILL $PPID' 2>&1");
+
+        assertThat(output(run)).contains("its exit code is unknown");
+        assertThat(run.waitFor()).isEqualTo(ExitCode.INTERNAL.code());
+        try (HoldfastClient client = HoldfastClient.connect(endpoint)) {
+            assertThat(client.get("unreported", false)).isEmpty();
+        }
+    }
+
+    @Test
+    void the_exit_code_is_not_lost_if_signals_arrive_together_with_it() throws Exception {
+        Process run = shell("exec " + LAUNCHER + " run together bash -c 'trap \"\" USR1; read -r run;"
+                + " for i in {1..50}; do kill -USR1 $run; done; exit 7'");
+
+        run.outputWriter().append(run.pid() + "\n").flush();
+
+        assertThat(run.waitFor()).isEqualTo(7);
     }
 
     @Test
@@ -196,7 +267,7 @@ final class RunIT {
         Path orphan = folder.resolve("orphan");
         String command = "(sleep 1000 & echo $! >" + orphan + "); read -r answer </dev/tty; "
                 + "read -r stat </proc/$$/stat; set -- ${stat##*)}; test $3 = $6 && echo foreground $answer";
-        Files.writeString(folder.resolve("run.sh"), LAUNCHER + " run terminal sh -c '" + command + "'");
+        Files.writeString(folder.resolve("run.sh"), LAUNCHER + " run terminal --linger 0 sh -c '" + command + "'");
 
         Process terminal = shell("script -qec 'bash " + folder.resolve("run.sh") + "' /dev/null");
         await().atMost(Duration.ofSeconds(30)).until(() -> Files.exists(orphan) && Files.size(orphan) > 0);
@@ -205,6 +276,24 @@ final class RunIT {
         assertThat(output(terminal)).contains("foreground secret");
         assertThat(Proc.isAlive(Long.parseLong(Files.readString(orphan).strip())))
                 .isFalse();
+    }
+
+    @Test
+    void ctrl_c_ends_the_command_and_what_it_leaves_behind_without_a_wait() throws Exception {
+        assumeTrue(Files.isExecutable(Path.of("/usr/bin/script")), "no program that makes a terminal");
+        Path orphan = folder.resolve("orphan");
+        Path script = Files.writeString(
+                folder.resolve("run.sh"),
+                "exec " + LAUNCHER + " run ctrl-c --linger 1h sh -c '(sleep 1000 & echo $! >" + orphan
+                        + "); exec sleep 1000'");
+        // A build that runs in the background ignores SIGINT.
+        Process terminal = shell("exec env --default-signal=INT script -qec 'exec bash " + script + "' /dev/null");
+        await().atMost(Duration.ofSeconds(30)).until(() -> Files.exists(orphan) && Files.size(orphan) > 0);
+
+        terminal.outputWriter().append((char) 3).flush();
+
+        assertThat(output(terminal)).contains("had left running: 1").doesNotContain("lock lost");
+        assertThat(terminal.waitFor()).isEqualTo(130);
     }
 
     @Test
