@@ -404,7 +404,7 @@ class ProductionSetupIT {
                 .containsPattern("(?m)^ran report.sh \\d+$")
                 .containsPattern("ran deploy.sh --token \\d+")
                 .contains("deploy/web released", "ran train.sh");
-        assertThat(setup.run(SHOP, local(recipes.getFirst())))
+        assertThat(setup.run(SHOP, local(recipes.getFirst()).replace("holdfast run ", "holdfast run --label host-2 ")))
                 .as("a second host")
                 .doesNotContain("report");
         assertThat(setup.run(SHOP, "cat backups/shop-[0-9]*.sql")).contains("ran bin/pg_dump shop");
