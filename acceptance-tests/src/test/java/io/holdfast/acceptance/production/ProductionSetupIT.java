@@ -127,6 +127,7 @@ class ProductionSetupIT {
                 .replace("HOLDFAST_ACCESS_TOKEN_FILE=/etc/report/token\n", "")
                 .replaceAll("(?m)^([\\d*]+ +){5}", "")
                 .replace("\\%", "%")
+                .replace(" --timeout 5m ", " ") // the setup adds its own
                 .replace("/usr/local/bin/", "./")
                 .replace("/backups", "backups");
     }

@@ -8,6 +8,7 @@
 # to the command while that launcher works, and is a daemon afterwards. Any other new session is a daemon too. So each
 # search decides by what it sees now. Only a signal makes a result last, because it can end a launcher before its work.
 # When the lock is lost, each living descendant belongs to the command.
+# A subreaper would get each orphan without a search, but neither bash nor Java 21 can become one.
 #
 # Input, one order a line (times are hundredths of a second since boot, as in /proc/uptime):
 #   child PID          the command's session; the command starts when the warden has read this
