@@ -38,6 +38,15 @@ async function run(verb: string, name: string, words: string[]): Promise<unknown
       return keep(await locks.lock(name, options(words)));
     case "try":
       return keep(await locks.tryLock(name, options(words)));
+    case "within": {
+      const signal = AbortSignal.timeout(Number(first));
+      try {
+        return await (await locks.lock(name, { ...options(words.slice(1)), signal })).release();
+      } catch (error) {
+        if (error !== signal.reason) throw error;
+        return `Deadline: ${(error as Error).message}`;
+      }
+    }
     case "elect":
       return keep(await locks.elect(name, first));
     case "leader":

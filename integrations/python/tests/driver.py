@@ -11,6 +11,7 @@ import signal
 import sys
 import threading
 import time
+import traceback
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -45,6 +46,20 @@ def count_granted_and_lost(results):
     return f"{len(granted)} {sum(not it.is_held for it in granted)}"
 
 
+class Deadline(BaseException):
+    """Ends a call of a thread, as `gevent.Timeout` does."""
+
+
+def raise_deadline(*_):
+    raise Deadline
+
+
+def describe_deadline(error):
+    """Returns what a log shows of an error, without the lines of code."""
+    lines = "".join(traceback.format_exception(error)).splitlines()
+    return "Deadline: " + " ".join(it for it in lines if not it.startswith(" "))
+
+
 class Threads:
     def __init__(self):
         self.locks = holdfast.connect(timeout=TIMEOUT)
@@ -57,6 +72,18 @@ class Threads:
 
     def try_(self, name, *words):
         return keep(self.locks.try_lock(name, **options(words)))
+
+    def within(self, name, millis, *words):
+        signal.signal(signal.SIGALRM, raise_deadline)
+        try:
+            try:
+                signal.setitimer(signal.ITIMER_REAL, int(millis) / 1000)
+                lock = self.locks.lock(name, **options(words))
+            finally:
+                signal.setitimer(signal.ITIMER_REAL, 0)
+        except Deadline as e:
+            return describe_deadline(e)
+        return lock.release()
 
     def elect(self, name, value):
         return keep(self.locks.elect(name, value))
@@ -211,6 +238,17 @@ class Tasks(Threads):
     def try_(self, name, *words):
         return self.run(self.take(self.locks.try_lock(name, **options(words))))
 
+    def within(self, name, millis, *words):
+        async def call():
+            async with asyncio.timeout(int(millis) / 1000):
+                lock = await self.locks.lock(name, **options(words))
+            await lock.release()
+
+        try:
+            return self.run(call())
+        except TimeoutError as e:
+            return describe_deadline(e)
+
     def elect(self, name, value):
         return self.run(self.take(self.locks.elect(name, value)))
 
@@ -250,7 +288,7 @@ class Tasks(Threads):
 
     def crowd(self, prefix, count):
         async def start():
-            waits.update({i: asyncio.create_task(self.locks.lock(f"{prefix}/{i}", ttl=60)) for i in range(int(count))})
+            rushes[prefix] = [asyncio.create_task(self.locks.lock(f"{prefix}/{i}", ttl=60)) for i in range(int(count))]
             while not (await self.locks.get(f"{prefix}/{int(count) - 1}")).waiters:
                 await asyncio.sleep(0.1)
 

@@ -1,5 +1,5 @@
-// Driver runs one command from each line of its input, and prints one line for each. ClientScenariosIT, ClientCrowdIT
-// and GoClientIT list the commands.
+// Driver runs one command from each line of its input, and prints one line for each. ClientScenariosIT, ClientCrowdIT,
+// ClientDeadlinesIT and GoClientIT list the commands.
 package main
 
 import (
@@ -137,6 +137,14 @@ func (d *driver) run(verb, name string, words []string) (any, error) {
 			return "none", nil
 		}
 		return keep(held, err)
+	case "within":
+		limited, cancel := context.WithTimeout(ctx, time.Duration(number(words[0]))*time.Millisecond)
+		defer cancel()
+		err := d.locks.WithLock(limited, name, func(context.Context, *holdfast.Held) error { return nil }, options(words)...)
+		if errors.Is(err, context.DeadlineExceeded) {
+			return "Deadline: " + err.Error(), nil
+		}
+		return "ok", err
 	case "elect":
 		return keep(d.begin(name, func(work work) error { return d.locks.Lead(ctx, name, words[0], work) }))
 	case "begin":

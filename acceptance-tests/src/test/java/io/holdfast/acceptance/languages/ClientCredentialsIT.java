@@ -157,6 +157,73 @@ class ClientCredentialsIT {
         }
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void a_client_keeps_its_token_while_the_new_one_is_half_written(Kind kind, @TempDir Path folder) throws Exception {
+        Path file = Files.writeString(folder.resolve("token"), firstToken + "\n");
+        Map<String, String> settings = settings(60);
+        settings.put("HOLDFAST_ACCESS_TOKEN_FILE", file.toString());
+        try (Driver driver = new Driver(kind, settings)) {
+            assertThat(driver.call("try second/half*")).startsWith("Denied");
+
+            Files.writeString(file, secondToken.substring(0, secondToken.length() - 5));
+
+            assertFirstTokenStays(driver);
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_client_uses_new_tls_files_and_keeps_them_while_they_are_incomplete(Kind kind, @TempDir Path folder)
+            throws Exception {
+        Driver.shell(folder, "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=old -out old.pem -keyout old.key");
+        String old = Files.readString(folder.resolve("old.pem"));
+        String oldKey = Files.readString(folder.resolve("old.key"));
+        Map<String, String> settings = settings(3);
+        String authorities = old + Files.readString(Path.of(settings.get("HOLDFAST_TLS_CA")));
+        String ownCertificate = Files.readString(Path.of(settings.get("HOLDFAST_TLS_CERTIFICATE")));
+        String ownKey = Files.readString(Path.of(settings.get("HOLDFAST_TLS_KEY")));
+        Path ca = Files.writeString(folder.resolve("ca.pem"), old);
+        Path certificate = Files.writeString(folder.resolve("app.pem"), old);
+        Path key = Files.writeString(folder.resolve("app.key"), oldKey);
+        try (CountingProxy proxy = CountingProxy.of(cluster.nodes().leader(), kind)) {
+            settings.putAll(Map.of(
+                    "HOLDFAST_ENDPOINTS", proxy.address(),
+                    "HOLDFAST_HTTP_ENDPOINTS", proxy.address(),
+                    "HOLDFAST_TLS_CA", ca.toString(),
+                    "HOLDFAST_TLS_CERTIFICATE", certificate.toString(),
+                    "HOLDFAST_TLS_KEY", key.toString(),
+                    "HOLDFAST_ACCESS_TOKEN", firstToken));
+            try (Driver driver = new Driver(kind, settings)) {
+                assertThat(driver.call("try first/tls*")).startsWith("Unavailable");
+
+                Files.writeString(ca, authorities);
+                Files.writeString(certificate, ownCertificate);
+                Files.writeString(key, ownKey);
+                assertConnectsAgain(driver, proxy);
+
+                for (Map.Entry<Path, String> incomplete : List.of(
+                        Map.entry(ca, authorities.substring(0, authorities.length() - 100)),
+                        Map.entry(ca, ""),
+                        Map.entry(certificate, old), // its key is not written yet
+                        Map.entry(certificate, ""),
+                        Map.entry(key, ownKey.substring(0, 100)))) {
+                    String complete = Files.readString(incomplete.getKey());
+                    Files.writeString(incomplete.getKey(), incomplete.getValue());
+                    assertConnectsAgain(driver, proxy);
+                    Files.writeString(incomplete.getKey(), complete);
+                }
+            }
+        }
+    }
+
+    private static void assertConnectsAgain(Driver driver, CountingProxy proxy) throws Exception {
+        proxy.goDown(Duration.ofMillis(500));
+        await().atMost(Duration.ofSeconds(15))
+                .pollInSameThread()
+                .until(() -> driver.call("within first/tls* 10000 ttl=3"), "ok"::equals);
+    }
+
     private static void assertFirstTokenStays(Driver driver) {
         await().during(UNTIL_THE_FILE_IS_READ).atMost(Duration.ofMinutes(1)).untilAsserted(() -> {
             assertThat(driver.call("try first/job*")).containsOnlyDigits();

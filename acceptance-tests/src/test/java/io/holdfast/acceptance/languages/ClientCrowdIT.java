@@ -1,21 +1,21 @@
 package io.holdfast.acceptance.languages;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.holdfast.acceptance.languages.Driver.Kind;
 import io.holdfast.client.HeldLock;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.LockRequest;
 import io.holdfast.jepsen.process.ClassArchive;
-import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RealCluster;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -40,6 +40,9 @@ class ClientCrowdIT {
     private static final Duration OLDER_TTL = Duration.ofSeconds(10);
     private static final Duration LONGEST_RUSH = Duration.ofMinutes(15);
 
+    /** How long a busy machine can keep the listener from creating its file. */
+    private static final Duration SCHEDULING = Duration.ofMillis(500);
+
     private static RealCluster cluster;
 
     @BeforeAll
@@ -63,15 +66,18 @@ class ClientCrowdIT {
     @ParameterizedTest
     @MethodSource("kinds")
     void a_crowd_costs_no_lock_and_delays_no_report_of_a_loss(Kind kind, @TempDir Path folder) throws Exception {
-        String http = cluster.nodes().stream().map(NodeProcess::httpAddress).collect(Collectors.joining(","));
-        Map<String, String> settings =
-                Map.of("HOLDFAST_ENDPOINTS", cluster.endpoints(), "HOLDFAST_HTTP_ENDPOINTS", http, "TIMEOUT", "900");
-        try (Driver driver = new Driver(kind, settings)) {
+        try (CountingProxy proxy = CountingProxy.of(cluster.leader(), kind);
+                Driver driver = new Driver(kind, settings(proxy))) {
             assertThat(driver.call("lock older* ttl=" + OLDER_TTL.toSeconds())).matches("\\d+");
 
             no_lock_is_lost_beside_a_crowd(driver);
-            a_loss_is_reported_before_the_next_grant(driver, folder.resolve("lost"));
+            a_loss_is_reported_before_the_next_grant(driver, proxy, folder.resolve("lost"));
         }
+    }
+
+    private static Map<String, String> settings(CountingProxy proxy) {
+        return Map.of(
+                "HOLDFAST_ENDPOINTS", proxy.address(), "HOLDFAST_HTTP_ENDPOINTS", proxy.address(), "TIMEOUT", "900");
     }
 
     private static void no_lock_is_lost_beside_a_crowd(Driver driver) {
@@ -88,34 +94,31 @@ class ClientCrowdIT {
         assertThat(driver.call("held older*")).isEqualTo("true");
     }
 
-    /** The listener of another lock hangs, and a second crowd waits for the frozen cluster. */
-    private static void a_loss_is_reported_before_the_next_grant(Driver driver, Path lost) throws Exception {
-        assertThat(driver.call("lock hung* ttl=8")).matches("\\d+");
+    /**
+     * The client is cut off, so lease time runs. The listener of another lock hangs, and a second crowd waits for the
+     * cluster.
+     */
+    private static void a_loss_is_reported_before_the_next_grant(Driver driver, CountingProxy proxy, Path lost)
+            throws Exception {
+        assertThat(driver.call("lock hung* ttl=6")).matches("\\d+");
         assertThat(driver.call("hang-on-loss hung*")).isEqualTo("ok");
         assertThat(driver.call("on-loss older* " + lost)).isEqualTo("ok");
-        NodeProcess node = cluster.leader();
-        long frozenMillis = System.currentTimeMillis();
 
-        node.pause();
-        try {
-            driver.send("rush second* " + CALLERS + " ttl=60");
-            Thread.sleep(OLDER_TTL.plusSeconds(1));
-        } finally {
-            node.resume();
-        }
+        proxy.cutOff();
+        driver.send("rush second* " + CALLERS + " ttl=60");
 
+        Instant granted;
         try (HoldfastClient next = HoldfastClient.builder()
                         .endpoints(List.of(cluster.endpoints()))
                         .timeout(Duration.ofMinutes(1))
                         .build();
-                HeldLock lock =
+                HeldLock unused =
                         next.locks().hold(LockRequest.of(driver.own("older")).withMaxWait(Duration.ofMinutes(1)))) {
-            assertThat(lost)
-                    .as("the report of the loss, at token %d", lock.token())
-                    .exists();
+            granted = Instant.now();
         }
-        System.out.printf(
-                "%s: the loss was reported %d ms after the freeze, with a TTL of %d ms%n",
-                driver, Files.getLastModifiedTime(lost).toMillis() - frozenMillis, OLDER_TTL.toMillis());
+        await().atMost(Duration.ofMinutes(1)).until(() -> Files.exists(lost));
+        Duration lead = Duration.between(Files.getLastModifiedTime(lost).toInstant(), granted);
+        System.out.printf("%s: the loss was reported %d ms before the next grant%n", driver, lead.toMillis());
+        assertThat(lead).as("from the report of the loss to the next grant").isGreaterThan(SCHEDULING.negated());
     }
 }

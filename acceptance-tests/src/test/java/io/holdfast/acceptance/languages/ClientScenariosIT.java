@@ -381,7 +381,8 @@ class ClientScenariosIT {
         await(() -> waiters("crowded/79") == all.size());
         awaitRenewal(all, "beside*");
         for (Driver driver : all) {
-            await(() -> driver.sockets() < 75 && (driver.kind != Kind.ASYNCIO || driver.count("task") < 60));
+            // Each waiter has a connection, and with asyncio a thread.
+            await(() -> driver.sockets() < 80 + 75 && (driver.kind != Kind.ASYNCIO || driver.count("task") < 80 + 60));
         }
     }
 
@@ -389,7 +390,7 @@ class ClientScenariosIT {
     void all_clients_serve_many_new_callers_with_few_status_requests_and_connections() throws Exception {
         NodeProcess node = otherCluster.leader();
         for (Kind kind : Kind.values()) {
-            try (CountingProxy proxy = proxy(node, kind)) {
+            try (CountingProxy proxy = CountingProxy.of(node, kind)) {
                 long before = grpcStatusRequests(node);
 
                 assertThat(driver(kind, settings(proxy)).call("burst burst* 500"))
@@ -410,7 +411,7 @@ class ClientScenariosIT {
         try {
             List<Driver> all = new ArrayList<>();
             for (Kind kind : Kind.values()) {
-                proxies.add(proxy(otherCluster.leader(), kind));
+                proxies.add(CountingProxy.of(otherCluster.leader(), kind));
                 all.add(driver(kind, settings(proxies.getLast())));
             }
             all(all, "lock silent* ttl=24", TOKEN);
@@ -428,8 +429,8 @@ class ClientScenariosIT {
     /** A node keeps a waiting request open for 3 s or more. That time must not count as a time without a leader. */
     @Test
     void all_clients_keep_waiting_through_an_outage_that_is_shorter_than_their_timeout() throws IOException {
-        try (CountingProxy grpc = proxy(cluster.leader(), Kind.JAVA);
-                CountingProxy http = proxy(cluster.leader(), Kind.NODE)) {
+        try (CountingProxy grpc = CountingProxy.of(cluster.leader(), Kind.JAVA);
+                CountingProxy http = CountingProxy.of(cluster.leader(), Kind.NODE)) {
             Map<String, String> viaProxy = new HashMap<>(settings(grpc.address(), http.address()));
             viaProxy.put("TIMEOUT", "10");
             List<Driver> holders = allClients(settings());
@@ -452,8 +453,8 @@ class ClientScenariosIT {
     @Test
     void all_clients_keep_a_short_lease_at_a_distant_node() {
         onBusyMachine(name -> {
-            try (CountingProxy grpc = proxy(otherCluster.leader(), Kind.JAVA);
-                    CountingProxy http = proxy(otherCluster.leader(), Kind.NODE)) {
+            try (CountingProxy grpc = CountingProxy.of(otherCluster.leader(), Kind.JAVA);
+                    CountingProxy http = CountingProxy.of(otherCluster.leader(), Kind.NODE)) {
                 Stream.of(grpc, http).forEach(it -> it.setRoundTrip(Duration.ofMillis(1_300)));
                 List<Driver> holders = allClients(settings(grpc.address(), http.address()));
 
@@ -469,8 +470,8 @@ class ClientScenariosIT {
     void all_clients_have_time_for_a_second_node_after_a_slow_start() {
         onBusyMachine(name -> {
             for (Kind kind : Kind.values()) {
-                try (CountingProxy first = proxy(otherCluster.leader(), kind);
-                        CountingProxy second = proxy(otherCluster.leader(), kind)) {
+                try (CountingProxy first = CountingProxy.of(otherCluster.leader(), kind);
+                        CountingProxy second = CountingProxy.of(otherCluster.leader(), kind)) {
                     Stream.of(first, second).forEach(it -> it.setRoundTrip(Duration.ofMillis(400)));
                     String both = first.address() + "," + second.address();
                     List<Driver> holder = List.of(driver(kind, settings(both, both)));
@@ -498,14 +499,6 @@ class ClientScenariosIT {
                     started.clear();
                     scenario.accept("short-" + System.nanoTime() + "*");
                 });
-    }
-
-    /** {@return a proxy for the port that a kind of client uses} */
-    private static CountingProxy proxy(NodeProcess node, Kind kind) throws IOException {
-        return new CountingProxy(
-                kind == Kind.JAVA
-                        ? node.address().clientPort()
-                        : URI.create("//" + node.httpAddress()).getPort());
     }
 
     private static long grpcStatusRequests(NodeProcess node) throws IOException {

@@ -2,11 +2,13 @@ package io.holdfast.acceptance.languages;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.holdfast.jepsen.process.NodeProcess;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.URI;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Queue;
@@ -18,17 +20,26 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** A proxy for a port of a node that counts the connections, and the HTTP requests for the status of the node. */
+/** A proxy for a port of a node that counts the connections, and the HTTP requests for its status and for locks. */
 final class CountingProxy implements AutoCloseable {
     private final ServerSocket server;
     private final AtomicInteger connections = new AtomicInteger();
     private final AtomicInteger statusRequests = new AtomicInteger();
+    private final AtomicInteger acquires = new AtomicInteger();
     private final Queue<Socket> clients = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean isNextSilent = new AtomicBoolean();
 
     private final ScheduledExecutorService delayed = Executors.newSingleThreadScheduledExecutor();
     private volatile Duration delay = Duration.ZERO;
     private volatile long downUntilNanos = System.nanoTime();
+
+    /** {@return a proxy for the port that a kind of client uses} */
+    static CountingProxy of(NodeProcess node, Driver.Kind kind) throws IOException {
+        return new CountingProxy(
+                kind == Driver.Kind.JAVA
+                        ? node.address().clientPort()
+                        : URI.create("//" + node.httpAddress()).getPort());
+    }
 
     CountingProxy(int port) throws IOException {
         this(InetAddress.getLoopbackAddress(), port);
@@ -66,8 +77,11 @@ final class CountingProxy implements AutoCloseable {
             InputStream in = from.getInputStream();
             byte[] bytes = new byte[16 << 10];
             for (int count = in.read(bytes); count > 0; count = in.read(bytes)) {
-                if (new String(bytes, 0, count, ISO_8859_1).startsWith("GET /v1/node ")) {
+                String text = new String(bytes, 0, count, ISO_8859_1);
+                if (text.startsWith("GET /v1/node ")) {
                     statusRequests.incrementAndGet();
+                } else if (text.startsWith("POST /v1/lock/acquire ")) {
+                    acquires.incrementAndGet();
                 }
                 send(to, Arrays.copyOf(bytes, count));
             }
@@ -93,6 +107,11 @@ final class CountingProxy implements AutoCloseable {
     /** Delays all further bytes by half of this time. */
     void setRoundTrip(Duration roundTrip) {
         delay = roundTrip.dividedBy(2);
+    }
+
+    /** Passes on no further byte, and keeps the connections open. */
+    void cutOff() {
+        setRoundTrip(Duration.ofDays(1));
     }
 
     String address() {
@@ -123,6 +142,10 @@ final class CountingProxy implements AutoCloseable {
 
     int httpStatusRequests() {
         return statusRequests.get();
+    }
+
+    int httpAcquires() {
+        return acquires.get();
     }
 
     @Override

@@ -13,7 +13,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -40,6 +42,7 @@ final class Driver implements AutoCloseable {
     final Kind kind;
     private final Process process;
     private final BlockingQueue<String> answers = new LinkedBlockingQueue<>();
+    private final Queue<String> log = new ConcurrentLinkedQueue<>();
     private String lastCommand = "";
 
     Driver(Kind kind, Map<String, String> variables) {
@@ -61,9 +64,10 @@ final class Driver implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        Thread.ofPlatform()
-                .daemon()
-                .start(() -> process.errorReader(UTF_8).lines().forEach(System.err::println));
+        Thread.ofPlatform().daemon().start(() -> process.errorReader(UTF_8).lines().forEach(line -> {
+            log.add(line);
+            System.err.println(line);
+        }));
         Thread.ofPlatform().daemon().start(() -> {
             process.inputReader(UTF_8).lines().forEach(answers::add);
             answers.add("the process has ended");
@@ -150,6 +154,11 @@ final class Driver implements AutoCloseable {
     String call(String command) {
         send(command);
         return answer();
+    }
+
+    /** {@return the lines that the process has written to its standard error so far} */
+    List<String> log() {
+        return List.copyOf(log);
     }
 
     void signal(String name) throws Exception {

@@ -29,11 +29,14 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /** The program of a {@link Driver} for the Java client. It has the commands of the scenarios for all clients. */
 final class JavaDriver {
@@ -71,10 +74,14 @@ final class JavaDriver {
             try {
                 answers.println(driver.run(words.getFirst(), words.size() > 1 ? words.get(1) : "", words));
             } catch (HoldfastException e) {
-                String kind = e.getClass().getSimpleName().replace("LeaseLost", "LockLost");
-                answers.println(kind + " " + e.mayHaveTakenEffect() + ": " + e.getMessage());
+                answers.println(describe(e));
             }
         }
+    }
+
+    private static String describe(HoldfastException e) {
+        String kind = e.getClass().getSimpleName().replace("LeaseLost", "LockLost");
+        return kind + " " + e.mayHaveTakenEffect() + ": " + e.getMessage();
     }
 
     private Object run(String verb, String name, List<String> words) throws Exception {
@@ -86,6 +93,8 @@ final class JavaDriver {
                 yield keep(name, client.locks().holdAll(both, RenewalTerms.PLAIN, (grant, reason) -> {}));
             }
             case "burst" -> burst(name, Integer.parseInt(words.get(2)));
+            case "within" -> within(name, Duration.ofMillis(Long.parseLong(words.get(2))), words);
+            case "future-within" -> futureWithin(name, Long.parseLong(words.get(2)));
             case "rush-end" -> endOfRush(name);
             case "held" -> lock(name).isHeld();
             case "remaining" -> lock(name).remaining().toMillis();
@@ -148,7 +157,41 @@ final class JavaDriver {
                 .map(RenewalTerms.PLAIN::withProgressWithin)
                 .orElse(RenewalTerms.PLAIN);
         terms = option(words, "max_hold").map(terms::withMaxHold).orElse(terms);
-        return client.locks().hold(LockRequest.of(name).withTtl(ttl(words)).withMaxWait(LockRequest.FOREVER), terms);
+        Duration maxWait = option(words, "wait").orElse(LockRequest.FOREVER);
+        return client.locks().hold(LockRequest.of(name).withTtl(ttl(words)).withMaxWait(maxWait), terms);
+    }
+
+    /** Interrupts the call at its deadline. */
+    private String within(String name, Duration deadline, List<String> words) throws Exception {
+        FutureTask<String> call = new FutureTask<>(() -> {
+            try {
+                hold(name, words).close();
+                return "ok";
+            } catch (InterruptedException e) {
+                return "Deadline: " + e.getMessage();
+            } catch (HoldfastException e) {
+                return describe(e);
+            }
+        });
+        Thread caller = Thread.ofPlatform().start(call);
+        if (!caller.join(deadline)) {
+            caller.interrupt();
+        }
+        return call.get();
+    }
+
+    private String futureWithin(String name, long millis) throws InterruptedException {
+        LockRequest request = LockRequest.of(name).withTtl(Duration.ofMinutes(10));
+        try {
+            client.async()
+                    .hold(request.withMaxWait(LockRequest.FOREVER), RenewalTerms.PLAIN, (grant, reason) -> {})
+                    .orTimeout(millis, TimeUnit.MILLISECONDS)
+                    .get()
+                    .close();
+            return "ok";
+        } catch (ExecutionException e) {
+            return e.getCause() instanceof TimeoutException timeout ? "Deadline: " + timeout.getMessage() : e.toString();
+        }
     }
 
     private void queue(String name, List<String> words) {

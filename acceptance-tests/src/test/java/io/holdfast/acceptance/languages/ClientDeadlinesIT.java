@@ -1,0 +1,302 @@
+package io.holdfast.acceptance.languages;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.holdfast.acceptance.languages.Driver.Kind;
+import io.holdfast.client.Acquisition;
+import io.holdfast.client.Grant;
+import io.holdfast.client.HoldfastClient;
+import io.holdfast.client.LockInfo;
+import io.holdfast.client.LockRequest;
+import io.holdfast.jepsen.junit.OnSharedCluster;
+import io.holdfast.jepsen.process.NodeProcess;
+import io.holdfast.jepsen.process.RealCluster;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.ThrowingConsumer;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * All clients serve a busy program whose calls have deadlines.
+ *
+ * <p>The command {@code within NAME MILLIS} of a {@link Driver} takes and releases a lock with the deadline of its
+ * language: an interrupt, an exception from a signal handler, {@code asyncio.timeout}, an {@code AbortSignal} or a
+ * context. If it gets the language's own error for that, it answers {@code Deadline:} and the text of the error. In
+ * Java, {@code future-within} does the same with {@code orTimeout}.
+ */
+@OnSharedCluster
+class ClientDeadlinesIT {
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final String HOLDER = "worker-7";
+
+    /** The most connections that a client has for calls, with some to spare for renewals. */
+    private static final int MAX_CONNECTIONS = 1_200;
+
+    private RealCluster cluster;
+    private HoldfastClient other;
+    private final Queue<AutoCloseable> started = new ConcurrentLinkedQueue<>();
+
+    @BeforeAll
+    static void build() throws Exception {
+        Driver.build();
+    }
+
+    @BeforeEach
+    void use(RealCluster shared) {
+        cluster = shared;
+        other = HoldfastClient.builder()
+                .endpoints(List.of(cluster.endpoints().split(",", -1)))
+                .timeout(Duration.ofMinutes(1))
+                .build();
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        for (AutoCloseable it : started) {
+            it.close();
+        }
+        other.close();
+    }
+
+    private Driver driver(Kind kind, String grpc, String http, int timeoutSeconds) {
+        Driver driver = new Driver(
+                kind,
+                Map.of("HOLDFAST_ENDPOINTS", grpc, "HOLDFAST_HTTP_ENDPOINTS", http, "TIMEOUT", "" + timeoutSeconds));
+        started.add(driver);
+        return driver;
+    }
+
+    private Driver driver(Kind kind, List<NodeProcess> nodes, int timeoutSeconds) {
+        return driver(
+                kind,
+                nodes.stream().map(it -> it.address().endpoint()).collect(Collectors.joining(",")),
+                nodes.stream().map(NodeProcess::httpAddress).collect(Collectors.joining(",")),
+                timeoutSeconds);
+    }
+
+    private Driver driver(Kind kind, CountingProxy... proxies) {
+        String all = Stream.of(proxies).map(CountingProxy::address).collect(Collectors.joining(","));
+        return driver(kind, all, all, 60);
+    }
+
+    private CountingProxy proxy(NodeProcess node, Kind kind) throws IOException {
+        CountingProxy proxy = CountingProxy.of(node, kind);
+        started.add(proxy);
+        return proxy;
+    }
+
+    /** Runs a scenario with all clients at the same time, and reports each one that fails. */
+    private static void withEachClient(ThrowingConsumer<Kind> scenario) {
+        Queue<String> failures = new ConcurrentLinkedQueue<>();
+        try (ExecutorService threads = Executors.newCachedThreadPool()) {
+            for (Kind kind : Kind.values()) {
+                threads.execute(() -> {
+                    try {
+                        scenario.accept(kind);
+                    } catch (Throwable e) {
+                        failures.add("\n" + kind + " fails: " + e);
+                    }
+                });
+            }
+        }
+        assertThat(failures).isEmpty();
+    }
+
+    private static void await(String what, Duration limit, Callable<Boolean> condition) {
+        Awaitility.await(what)
+                .atMost(limit)
+                .pollInSameThread()
+                .dontCatchUncaughtExceptions()
+                .pollInterval(Duration.ofMillis(20))
+                .until(condition);
+    }
+
+    /** Repeats a call, because a busy machine can use up a short deadline. */
+    private static void awaitAnswer(Driver driver, String command, String expected) {
+        Awaitility.await()
+                .atMost(PATIENCE)
+                .pollInSameThread()
+                .dontCatchUncaughtExceptions()
+                .untilAsserted(() -> assertThat(driver.call(command)).matches(expected));
+    }
+
+    private static LockRequest busy(String name) {
+        return LockRequest.of(name).withTtl(Duration.ofMinutes(10)).withLabel(HOLDER);
+    }
+
+    private Grant occupy(String name) throws InterruptedException {
+        return ((Acquisition.Granted) other.acquire(busy(name))).grant();
+    }
+
+    private void occupyMany(String prefix, int count) {
+        for (int from = 0; from < count; from += 100) {
+            List<CompletableFuture<Acquisition>> calls = IntStream.range(from, Math.min(count, from + 100))
+                    .mapToObj(i -> other.async().acquire(busy(prefix + "/" + i)))
+                    .toList();
+            calls.forEach(it -> assertThat(it.join()).isInstanceOf(Acquisition.Granted.class));
+        }
+    }
+
+    private int waiters(String name) throws InterruptedException {
+        return other.get(name, false).map(LockInfo::waiterCount).orElse(0);
+    }
+
+    @Test
+    void a_series_of_short_calls_leaves_a_frozen_node() {
+        NodeProcess frozen = cluster.followers().getFirst();
+        List<NodeProcess> nodes = Stream.concat(Stream.of(frozen), cluster.nodes().stream())
+                .distinct()
+                .toList();
+        frozen.pause();
+        try {
+            withEachClient(kind -> {
+                awaitAnswer(driver(kind, nodes, 60), "within deadlines/new* 400 ttl=3", "ok");
+                awaitAnswer(driver(kind, nodes, 1), "within deadlines/timeout* 60000 ttl=3", "ok");
+            });
+        } finally {
+            frozen.resume();
+        }
+    }
+
+    @Test
+    void short_calls_end_in_time_when_their_nodes_become_silent_and_name_them() {
+        withEachClient(kind -> {
+            CountingProxy proxy = proxy(cluster.leader(), kind);
+            Driver driver = driver(kind, proxy);
+            awaitAnswer(driver, "within deadlines/silent* 10000", "ok");
+
+            proxy.cutOff();
+
+            // A call that waited until it has left the queue would take the TTL.
+            driver.send("within deadlines/silent* 1000 ttl=60");
+            assertThat(driver.answer(Duration.ofSeconds(15))).startsWith("Deadline: ");
+            awaitAnswer(driver, "within deadlines/silent* 1000 ttl=60", "Deadline: .*" + proxy.address() + ".*");
+        });
+    }
+
+    @Test
+    void the_error_of_a_deadline_names_the_holder() {
+        withEachClient(kind -> {
+            String name = "deadlines/busy-" + kind;
+            occupy(name);
+            Driver driver = driver(kind, cluster.nodes(), 60);
+
+            for (String verb : kind == Kind.JAVA ? List.of("within", "future-within") : List.of("within")) {
+                awaitAnswer(driver, verb + " " + name + " 1000", "Deadline: .*" + name + " .*locked by " + HOLDER + ".*");
+                await("an empty queue", PATIENCE, () -> waiters(name) == 0);
+            }
+        });
+    }
+
+    @Test
+    void the_error_of_a_deadline_names_each_node_and_the_log_says_it_once() {
+        withEachClient(kind -> {
+            CountingProxy first = proxy(cluster.leader(), kind);
+            CountingProxy second = proxy(cluster.leader(), kind);
+            first.goDown(Duration.ofHours(1));
+            second.goDown(Duration.ofHours(1));
+            Driver driver = driver(kind, first, second);
+            String call = "within deadlines/unreached* 500";
+            Callable<Long> warnings = () -> driver.log().stream()
+                    .filter(it -> it.contains("o node answers"))
+                    .count();
+
+            awaitAnswer(driver, call, "Deadline: .*" + first.address() + ": .+" + second.address() + ": .+");
+            await("a warning", PATIENCE, () -> driver.call(call).startsWith("Deadline") && warnings.call() > 0);
+
+            driver.call(call);
+            assertThat(warnings.call()).isOne();
+        });
+    }
+
+    /** Only a context tells its deadline. In the other languages, a program gives it as the wait. */
+    @Test
+    void the_cluster_ends_a_wait_at_its_deadline_without_a_further_request() {
+        withEachClient(kind -> {
+            String name = "deadlines/leaving-" + kind;
+            occupy(name);
+            CountingProxy proxy = proxy(cluster.leader(), kind);
+            Driver driver = driver(kind, proxy);
+            awaitAnswer(driver, "within deadlines/warm* 10000", "ok");
+            driver.send("within " + name + " 4000 ttl=600" + (kind == Kind.GO ? "" : " wait=3"));
+            await("a waiter", PATIENCE, () -> waiters(name) == 1);
+
+            proxy.cutOff();
+
+            await("an empty queue", PATIENCE, () -> waiters(name) == 0);
+        });
+    }
+
+    @Test
+    void waiters_for_many_names_do_not_poll() {
+        int count = 100;
+        occupyMany("deadlines/shards", count);
+        withEachClient(kind -> {
+            CountingProxy proxy = proxy(cluster.leader(), kind);
+            Driver driver = driver(kind, proxy);
+            assertThat(driver.call("crowd deadlines/shards " + count)).isEqualTo("ok");
+            await("all waiters", PATIENCE, () -> waiters("deadlines/shards/" + (count - 1)) == Kind.values().length);
+
+            // A waiter renews its place every 5 s. One that polls sends a request each second.
+            await("3 s with few requests", PATIENCE, () -> {
+                int before = proxy.httpAcquires();
+                Thread.sleep(3_000);
+                return proxy.httpAcquires() - before <= count;
+            });
+        });
+    }
+
+    @Tag("extended") // CI has waiters_for_many_names_do_not_poll, and the tests of each client for its limits
+    @ParameterizedTest
+    @EnumSource
+    void thousands_of_waiters_delay_neither_a_free_lock_nor_a_new_waiter(Kind kind) throws Exception {
+        int count = 5_000;
+        String prefix = "deadlines/crowd-" + kind;
+        occupyMany(prefix, count);
+        Driver driver = driver(kind, cluster.nodes(), 60);
+        assertThat(driver.call("crowd " + prefix + " " + count)).isEqualTo("ok");
+        for (int i = 0; i < count; i += 100) {
+            String name = prefix + "/" + (i + 99);
+            await("a waiter for " + name, Duration.ofMinutes(2), () -> waiters(name) == 1);
+        }
+
+        await("10 free locks in a row within 500 ms each", PATIENCE, () -> IntStream.range(0, 10)
+                .allMatch(i -> driver.call("within deadlines/free* 500").equals("ok")));
+        await("5 hand-offs in a row within 500 ms each", PATIENCE, () -> {
+            boolean isQuick = true;
+            for (int i = 0; i < 5 && isQuick; i++) {
+                isQuick = handOff(driver, prefix + "-" + System.nanoTime()).toMillis() < 500;
+            }
+            return isQuick;
+        });
+        assertThat(driver.sockets()).isLessThan(MAX_CONNECTIONS);
+    }
+
+    private Duration handOff(Driver driver, String name) throws InterruptedException {
+        Grant grant = occupy(name);
+        driver.send("lock " + name);
+        await("a waiter", PATIENCE, () -> waiters(name) == 1);
+        long start = System.nanoTime();
+        var unused = other.release(grant);
+        assertThat(driver.answer()).containsOnlyDigits();
+        return Duration.ofNanos(System.nanoTime() - start);
+    }
+}
