@@ -8,30 +8,42 @@ import (
 	"holdfast/internal/wire"
 )
 
-const (
-	maxPollPause = time.Second
-	// maxAbandonWait is how long a failed call waits until it has left the queue. The client continues after it.
-	maxAbandonWait = time.Second
-)
-
 // acquisition is one call that takes a lock, as a series of steps with one request each.
 type acquisition struct {
 	*request
-	nodes    *nodes
-	end      time.Time
-	body     *wire.Request // all its copies have the same tag
-	isQueued bool          // the cluster has a waiter or a hold for the tag
-	holder   string
-	place    place // nil if the call does not wait
+	nodes      *nodes
+	start, end time.Time     // of the wait that the options allow
+	deadline   time.Time     // of the context; zero without one
+	body       *wire.Request // all its copies have the same tag
+	isQueued   bool          // the cluster has a waiter or a hold for the tag
+	hasWaited  bool          // the call has been in the queue, perhaps with an earlier tag
+	isCutShort bool          // the wait for the tag ends before that of the options, because of the deadline
+	holder     string
+	queue      *localQueue // nil if the call does not wait
+	place      place
 }
 
 // acquire returns the answer with the grant. After an error, the request is neither in a queue nor granted, unless
 // the error says that it may have happened.
 func (r *request) acquire(ctx context.Context) (*answer, *Error) {
-	a := &acquisition{request: r, nodes: r.client.nodes, end: time.Now().Add(r.maxWait), body: r.acquireBody()}
-	if r.maxWait > 0 {
+	start := time.Now()
+	a := &acquisition{request: r, nodes: r.client.nodes, start: start, end: start.Add(r.maxWait), body: r.acquireBody()}
+	a.deadline, _ = ctx.Deadline()
+	grant, err := a.run(ctx)
+	if err == nil {
+		return grant, nil
+	}
+	// The wait ends a little before the deadline, but the caller expects the error of its context or of MaxWait.
+	if err.Reason == "TIMED_OUT" && a.isCutShort && !sleep(ctx, time.Until(a.end)) {
+		err = cancelled(ctx)
+	}
+	return nil, a.nodes.explain(err, r.title, a.knownHolder())
+}
+
+func (a *acquisition) run(ctx context.Context) (*answer, *Error) {
+	if a.maxWait > 0 {
 		var leave func()
-		a.place, leave = a.nodes.limit.awaitPlace(ctx, r.title, r.maxWait)
+		a.queue, a.place, leave = a.nodes.limit.awaitPlace(ctx, a.title, a.left())
 		defer leave()
 	}
 	for {
@@ -51,18 +63,46 @@ func (r *request) acquire(ctx context.Context) (*answer, *Error) {
 	}
 }
 
+// abandonInTime waits only briefly until the call has left the queue. The client continues after that.
 func (a *acquisition) abandonInTime() bool {
 	confirmed := make(chan bool, 1)
 	a.client.tasks.start(func() { confirmed <- a.abandon(a.body.Tag) })
 	select {
 	case ok := <-confirmed:
 		return ok
-	case <-time.After(maxAbandonWait):
+	case <-time.After(maxLateReturn):
 		return false
 	}
 }
 
-func (a *acquisition) left() time.Duration { return max(0, time.Until(a.end)) }
+// left is how long the cluster may still grant the lock. A grant to a caller that is leaving would keep it unused.
+func (a *acquisition) left() time.Duration { return max(0, time.Until(a.lastGrant())) }
+
+func (a *acquisition) lastGrant() time.Time {
+	if !a.deadline.IsZero() {
+		reserve := deadlineReserve(a.deadline.Sub(a.start), a.nodes.handOffTime())
+		if last := a.deadline.Add(-reserve); last.Before(a.end) {
+			return last
+		}
+	}
+	return a.end
+}
+
+func (a *acquisition) noteHolder(label string) {
+	if a.holder = cmp.Or(label, a.holder); a.queue != nil && label != "" {
+		a.queue.holder.Store(&label)
+	}
+}
+
+// knownHolder also knows the answers to other calls, because this one can have waited only in the process.
+func (a *acquisition) knownHolder() string {
+	if a.queue != nil {
+		if label := a.queue.holder.Load(); label != nil {
+			return *label
+		}
+	}
+	return a.holder
+}
 
 func (a *acquisition) isOverdue() bool { return time.Since(a.end) > a.nodes.config.Timeout }
 
@@ -81,14 +121,12 @@ func (a *acquisition) step(ctx context.Context) (*answer, *Error) {
 	case result.Granted != nil:
 		return a.onGranted(result)
 	case result.Waiting != nil:
-		a.holder = result.Waiting.Holder.OwnerLabel
-		if !wasOpen {
-			select {
-			case <-time.After(min(maxPollPause, a.ttl/3, a.left()+pauseAfterError)): // the last poll follows the wait
-			case <-becomesFirst:
-			case <-ctx.Done():
-			}
+		a.noteHolder(result.Waiting.Holder.OwnerLabel)
+		if !wasOpen && a.hasWaited {
+			// The last poll follows the wait.
+			a.nodes.limit.pausePolls(ctx, min(a.ttl/3, a.left()+pauseAfterError), becomesFirst)
 		}
+		a.hasWaited = true
 		return nil, nil
 	case result.NotGranted != nil:
 		return nil, a.refusal(result.NotGranted)
@@ -105,17 +143,19 @@ func (a *acquisition) step(ctx context.Context) (*answer, *Error) {
 func (a *acquisition) ask(ctx context.Context) (result *answer, wasOpen bool, err *Error) {
 	timeout := a.nodes.config.Timeout
 	var done func()
-	if a.left() > 0 {
-		done = a.nodes.limit.tryOpenWait(a.place.isFirst())
+	if a.left() > 0 && a.hasWaited {
+		done = a.nodes.limit.tryOpenWait(time.Since(a.start), a.place.isFirst())
+	} else if a.left() > 0 {
+		done = a.nodes.limit.tryOpenFirst()
 	}
 	open := time.Millisecond // with 0, the node would choose the time
 	if wasOpen = done != nil; wasOpen {
 		open = min(a.ttl/3, maxOpen) // the next request renews the place in the queue in time
-		if !a.isQueued {
-			open = max(min(open, a.left()/2), time.Millisecond) // only an answer before the end of the wait names the holder
+		if !a.hasWaited {
+			open = max(min(open, firstOpen, a.left()/2), time.Millisecond)
 		}
 	} else {
-		t := turn{timeout: timeout, maxWait: a.left()}
+		t := turn{timeout: timeout, maxWait: time.Until(a.end), isPoll: a.hasWaited && a.left() > 0}
 		if a.maxWait == 0 {
 			t.maxWait = unlimited
 		}
@@ -143,8 +183,10 @@ func (a *acquisition) newTag(ctx context.Context, timeout time.Duration) *Error 
 		return err
 	}
 	a.body.Tag = &wire.Tag{ID: newID(), IssuedAt: issuedAt}
-	a.body.WaitMillis = (a.left() + time.Millisecond - 1).Milliseconds()
-	if a.left() > maxDuration {
+	last := a.lastGrant()
+	left := max(0, time.Until(last))
+	a.isCutShort, a.body.WaitMillis = last.Before(a.end), (left + time.Millisecond - 1).Milliseconds()
+	if left > maxDuration {
 		a.body.WaitMillis = -1
 	}
 	return nil
@@ -153,7 +195,7 @@ func (a *acquisition) newTag(ctx context.Context, timeout time.Duration) *Error 
 func (a *acquisition) onError(ctx context.Context, err *Error) *Error {
 	if err.Reason == "TOO_LATE" && !a.isOverdue() {
 		a.body.Tag, a.isQueued = nil, false // it has no hold and no place, or it would have been recognized
-	} else if err.Err != ErrUnavailable || !a.isQueued || a.left() == 0 {
+	} else if err.Err != ErrUnavailable || !a.isQueued || time.Until(a.end) <= 0 {
 		return err
 	}
 	sleep(ctx, withJitter(pauseAfterError))
@@ -163,7 +205,7 @@ func (a *acquisition) onError(ctx context.Context, err *Error) *Error {
 func (a *acquisition) onGranted(result *answer) (*answer, *Error) {
 	if len(a.names) > 1 && len(result.Granted.Holds) < len(a.names) {
 		// An operator has ended a lock of the set before its grant has arrived.
-		if a.release(result.Granted.Token) == nil {
+		if _, err := a.release(result.Granted.Token); err != nil {
 			return nil, a.nodes.limit.silence()
 		}
 		return nil, a.startAgain()
@@ -190,9 +232,11 @@ func (a *acquisition) refusal(r *wire.Refusal) *Error {
 	name := cmp.Or(r.Holder.Name, r.Name, a.title)
 	switch {
 	case r.Reason == "HELD" && a.maxWait == 0:
-		return newError(ErrNotAcquired, r.Reason, "%s is locked by %s", name, cmp.Or(r.Holder.OwnerLabel, "another client"))
+		err := newError(ErrNotAcquired, r.Reason, "%s is locked by %s", name, cmp.Or(r.Holder.OwnerLabel, "another client"))
+		err.Holder = r.Holder.OwnerLabel
+		return err
 	case r.Reason == "HELD":
-		a.holder = r.Holder.OwnerLabel
+		a.noteHolder(r.Holder.OwnerLabel)
 		return a.timedOut()
 	case r.Reason == "OTHER_KIND" && r.Capacity > 0:
 		return newError(nil, r.Reason, "%s is in use as a semaphore with capacity %d", name, r.Capacity)
@@ -204,8 +248,8 @@ func (a *acquisition) refusal(r *wire.Refusal) *Error {
 
 func (a *acquisition) timedOut() *Error {
 	err := newError(ErrNotAcquired, "TIMED_OUT", "%s was not granted in time", a.title)
-	if a.holder != "" {
-		err.Message += "; it is locked by " + a.holder
+	if err.Holder = a.knownHolder(); err.Holder != "" {
+		err.Message += "; it is locked by " + err.Holder
 	}
 	return err
 }

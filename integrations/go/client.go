@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
-	"net/http"
 	"sync"
 )
 
@@ -22,15 +21,19 @@ type Client struct {
 
 // New checks the configuration and returns a client. It contacts no node yet.
 func New(config Config) (*Client, error) {
-	config, err := config.complete()
+	s, err := config.complete()
 	if err != nil {
 		return nil, err
 	}
-	return newClient(config, func(connections int) http.RoundTripper { return newTransport(config.TLS, connections) }), nil
+	var c *Client
+	d := dialer{s, func(message string, attributes ...any) { c.warn(message, attributes...) }}
+	c = newClient(s, d.newTransport)
+	return c, nil
 }
 
-func newClient(config Config, transport transportMaker) *Client {
-	c := &Client{nodes: newNodes(config, transport)}
+func newClient(s settings, transport transportMaker) *Client {
+	c := &Client{}
+	c.nodes = newNodes(c, s, transport)
 	c.holds = holds{client: c, transport: transport, all: map[*Held]*renewer{}, renewers: map[int]*renewer{}}
 	c.life, c.endLife = context.WithCancelCause(context.Background())
 	return c

@@ -14,10 +14,19 @@ const lastOpinion = 500 * time.Millisecond
 
 // clusterIdentity says to which cluster the client belongs. Two clusters would grant the same lock twice.
 type clusterIdentity struct {
-	own       atomic.Pointer[string]
-	comparing chan struct{} // held by the caller that compares the addresses
-	mu        sync.Mutex
-	ofNode    []string // the cluster that has last answered at each address
+	own        atomic.Pointer[string]
+	mu         sync.Mutex
+	ofNode     []string    // what each address has last shown since the own cluster has answered
+	comparison *comparison // while one runs
+}
+
+// noCluster stands for an address whose last request has failed.
+const noCluster = "-"
+
+// comparison asks all addresses for their cluster. It continues if its callers leave.
+type comparison struct {
+	done chan struct{}
+	err  *Error
 }
 
 // id is empty until a node has named its cluster.
@@ -39,36 +48,68 @@ func (n *nodes) checkCluster(ctx context.Context, node int, id string) *Error {
 		}
 	}
 	if !n.noteCluster(node, id) {
-		return nodeFailure(fmt.Sprintf("it belongs to the cluster %s, not to %s", id, n.cluster.id()), false)
+		return otherCluster(fmt.Sprintf("it belongs to the cluster %s, not to %s", id, n.cluster.id()), false)
 	}
 	return nil
 }
 
-// noteCluster reports whether an address leads to the client's cluster. If all addresses lead to the same other
-// cluster, the client's was restored from a backup or replaced, and the client continues there.
+// otherCluster says that an address leads to another cluster, and that another address can succeed.
+func otherCluster(problem string, mayHaveHappened bool) *Error {
+	return &Error{Err: ErrUnavailable, Reason: "OTHER_CLUSTER", Message: problem, MayHaveHappened: mayHaveHappened}
+}
+
+// noteCluster reports whether an address leads to the client's cluster. If most addresses lead to the same other
+// cluster and the rest have failed, the client's was restored from a backup or replaced, and the client continues there.
 func (n *nodes) noteCluster(node int, id string) bool {
 	c := &n.cluster
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.ofNode[node] = id
-	if id != "" && id != c.id() && !slices.ContainsFunc(c.ofNode, func(it string) bool { return it != id }) {
-		c.own.Store(&id)
-		n.leaseTime.forget()
+	if id == c.id() {
+		clear(c.ofNode)
+	} else if c.ofNode[node] = id; c.id() != "" {
+		answers := slices.DeleteFunc(slices.Clone(c.ofNode), func(it string) bool { return it == noCluster })
+		if 2*len(answers) > len(c.ofNode) && len(slices.Compact(answers)) == 1 && answers[0] != "" {
+			c.own.Store(&answers[0])
+			clear(c.ofNode)
+			n.leaseTime.forget()
+		}
 	}
 	return id == c.id()
 }
 
 // adoptCluster takes the cluster of the first answer, unless another address leads to another one.
 func (n *nodes) adoptCluster(ctx context.Context, first int, id string) *Error {
+	c := &n.cluster
+	c.mu.Lock()
+	if c.comparison == nil && c.id() == "" {
+		started := &comparison{done: make(chan struct{})}
+		c.comparison = started
+		n.client.tasks.start(func() {
+			started.err = n.compareClusters(n.client.life, first, id)
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			c.comparison = nil
+			close(started.done)
+		})
+	}
+	running := c.comparison
+	c.mu.Unlock()
+	if running == nil {
+		return nil
+	}
 	select {
-	case n.cluster.comparing <- struct{}{}:
-		defer func() { <-n.cluster.comparing }()
+	case <-running.done:
 	case <-ctx.Done():
 		return cancelled(ctx)
 	}
-	if n.cluster.id() != "" {
+	if running.err == nil {
 		return nil
 	}
+	own := *running.err // each caller changes its error
+	return &own
+}
+
+func (n *nodes) compareClusters(ctx context.Context, first int, id string) *Error {
 	for node, other := range n.askForClusters(ctx, first) {
 		if other != "" && other != id {
 			return newError(ErrInvalid, "OTHER_CLUSTER",

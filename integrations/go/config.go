@@ -1,11 +1,9 @@
 package holdfast
 
 import (
-	"bytes"
 	"cmp"
+	"context"
 	"crypto/tls"
-	"crypto/x509"
-	"encoding/binary"
 	"log/slog"
 	"net"
 	"net/url"
@@ -14,7 +12,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	"unicode/utf16"
 )
 
 // Config says how to reach a cluster. The zero value reads everything from the environment.
@@ -24,11 +21,12 @@ type Config struct {
 	Endpoints []string
 
 	// AccessToken authenticates the client. AccessTokenFile names a file with the token instead, which is read for
-	// each request; while it is missing or empty, the previous token is used. If both are empty, the client reads
-	// HOLDFAST_ACCESS_TOKEN_FILE, else HOLDFAST_ACCESS_TOKEN.
+	// each request; while it is missing or incomplete, the previous token is used. If both are empty, the client
+	// reads HOLDFAST_ACCESS_TOKEN_FILE, else HOLDFAST_ACCESS_TOKEN.
 	AccessToken, AccessTokenFile string
 
-	// TLS defaults to the files in HOLDFAST_TLS_CA, HOLDFAST_TLS_CERTIFICATE and HOLDFAST_TLS_KEY.
+	// TLS defaults to the files in HOLDFAST_TLS_CA, HOLDFAST_TLS_CERTIFICATE and HOLDFAST_TLS_KEY. Those are read for
+	// each new connection; while one of them is invalid, the previous ones are used.
 	TLS *tls.Config
 
 	// Timeout is how long a call looks for a working node; by default 10 s. It does not limit the wait for a lock.
@@ -36,6 +34,17 @@ type Config struct {
 
 	// Logger receives warnings. The default is slog.Default().
 	Logger *slog.Logger
+
+	// DialContext opens each connection to a node, for example through a tunnel. The client adds TLS to it. The default
+	// is a net.Dialer; the client ignores the variables for proxies.
+	DialContext func(ctx context.Context, network, address string) (net.Conn, error)
+}
+
+// settings is a Config with all defaults, and with each endpoint as a URL without a final slash.
+type settings struct {
+	Config
+	token    *tokenSource
+	tlsFiles *tlsFiles // nil unless TLS comes from the environment
 }
 
 const (
@@ -44,38 +53,36 @@ const (
 	httpPortOffset    = 30
 )
 
-var (
-	credentialsInURL = regexp.MustCompile(`^(\w+://)?.*@`)
-	comment          = regexp.MustCompile(`(?m)(^|[ \t])#.*`)
-	printableWord    = regexp.MustCompile(`^[!-~]+$`)
-)
+var credentialsInURL = regexp.MustCompile(`^(\w+://)?.*@`)
 
 func variable(name string) string { return strings.TrimSpace(os.Getenv("HOLDFAST_" + name)) }
 
-// complete returns the configuration with all defaults, and with each endpoint as a URL without a final slash.
-func (c Config) complete() (Config, *Error) {
+func (c Config) complete() (s settings, err *Error) {
 	c.Timeout = cmp.Or(c.Timeout, defaultTimeout)
 	if err := checkRange("Config.Timeout", c.Timeout, 100*time.Millisecond, 24*time.Hour); err != nil {
-		return c, err
+		return s, err
 	}
 	if c.AccessToken != "" && c.AccessTokenFile != "" {
-		return c, invalid("Config has both AccessToken and AccessTokenFile; set only one")
+		return s, invalid("Config has both AccessToken and AccessTokenFile; set only one")
 	}
 	if c.AccessToken == "" && c.AccessTokenFile == "" {
 		c.AccessToken, c.AccessTokenFile = variable("ACCESS_TOKEN"), variable("ACCESS_TOKEN_FILE")
 	}
-	_, err := c.accessToken()
-	if err != nil {
-		return c, err
+	if s.token, err = newTokenSource(c.AccessToken, c.AccessTokenFile); err != nil {
+		return s, err
 	}
 	if c.TLS != nil {
 		c.TLS = c.TLS.Clone()
 		c.TLS.NextProtos = nil // the HTTP port speaks only HTTP/1
-	} else if c.TLS, err = tlsOfEnvironment(); err != nil {
-		return c, err
+	} else if s.tlsFiles, err = tlsOfEnvironment(); err != nil {
+		return s, err
 	}
-	c.Endpoints, err = parseEndpoints(c.Endpoints, c.TLS != nil)
-	return c, err
+	if c.DialContext == nil {
+		c.DialContext = new(net.Dialer).DialContext
+	}
+	c.Endpoints, err = parseEndpoints(c.Endpoints, c.TLS != nil || s.tlsFiles != nil)
+	s.Config = c
+	return s, err
 }
 
 func parseEndpoints(given []string, hasTLS bool) ([]string, *Error) {
@@ -125,82 +132,4 @@ func parseEndpoint(word string, hasTLS, isClientPort bool) (string, *Error) {
 		return "", invalid("the HTTP port of the endpoint %q is %d; it must be from 1 to 65535", shown, port)
 	}
 	return strings.TrimRight(address.String(), "/"), nil
-}
-
-// tlsOfEnvironment returns nil if no variable for TLS is set.
-func tlsOfEnvironment() (*tls.Config, *Error) {
-	ca, certificate, key := variable("TLS_CA"), variable("TLS_CERTIFICATE"), variable("TLS_KEY")
-	if ca+certificate+key == "" {
-		return nil, nil
-	}
-	config := &tls.Config{}
-	if ca != "" && ca != "system" {
-		text, err := readText("HOLDFAST_TLS_CA", ca)
-		if err != nil {
-			return nil, err
-		}
-		config.RootCAs = x509.NewCertPool()
-		if !config.RootCAs.AppendCertsFromPEM(text) {
-			return nil, invalid("HOLDFAST_TLS_CA is %s, which contains no certificate; it must be a PEM file", ca)
-		}
-	}
-	if certificate == "" {
-		if key != "" {
-			return nil, invalid("HOLDFAST_TLS_KEY is %s, but HOLDFAST_TLS_CERTIFICATE is not set; set both", key)
-		}
-		return config, nil
-	}
-	key = cmp.Or(key, certificate)
-	certificateText, err := readText("HOLDFAST_TLS_CERTIFICATE", certificate)
-	if err != nil {
-		return nil, err
-	}
-	keyText, err := readText("HOLDFAST_TLS_KEY", key)
-	if err != nil {
-		return nil, err
-	}
-	pair, problem := tls.X509KeyPair(certificateText, keyText)
-	if problem != nil {
-		return nil, invalid("cannot use the certificate in %s with the key in %s: %v", certificate, key, problem)
-	}
-	config.Certificates = []tls.Certificate{pair}
-	return config, nil
-}
-
-// accessToken returns the present token, or an empty text. It reads a file of tokens as a node does.
-func (c *Config) accessToken() (string, *Error) {
-	if c.AccessTokenFile == "" {
-		token := strings.TrimSpace(c.AccessToken)
-		if token != "" && !printableWord.MatchString(token) {
-			return "", invalid("the access token must be one word of printable ASCII")
-		}
-		return token, nil
-	}
-	text, err := readText("the file of the access token", c.AccessTokenFile)
-	if err != nil {
-		return "", err
-	}
-	line, _, _ := bytes.Cut(bytes.TrimSpace(comment.ReplaceAll(text, nil)), []byte("\n"))
-	if line = bytes.TrimSpace(line); !printableWord.Match(line) {
-		return "", invalid("the access token in %s must be one word of printable ASCII", c.AccessTokenFile)
-	}
-	return string(line), nil
-}
-
-// readText also accepts the encodings in which programs for Windows write text.
-func readText(setting, file string) ([]byte, *Error) {
-	text, err := os.ReadFile(file)
-	if err != nil {
-		return nil, invalid("cannot read %s: %v", setting, err)
-	}
-	for _, order := range []binary.ByteOrder{binary.LittleEndian, binary.BigEndian} {
-		if len(text) >= 2 && order.Uint16(text) == '\ufeff' {
-			units := make([]uint16, len(text)/2-1)
-			for i := range units {
-				units[i] = order.Uint16(text[2*i+2:])
-			}
-			return []byte(string(utf16.Decode(units))), nil
-		}
-	}
-	return bytes.TrimPrefix(text, []byte("\ufeff")), nil
 }

@@ -1,16 +1,22 @@
 package holdfast
 
 import (
+	"context"
+	"crypto/ed25519"
+	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
 	"io"
 	"log"
+	"log/slog"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -86,7 +92,7 @@ func TestWrongSettingsAreRefusedWithoutShowingSecrets(t *testing.T) {
 func TestAFileOfTokensIsReadAsANodeReadsIt(t *testing.T) {
 	for _, text := range []string{"a#b", "# old\n\n a#b # new\r\nc\n", "\ufeffa#b",
 		"\xff\xfea\x00#\x00b\x00", "\xfe\xff\x00a\x00#\x00b"} {
-		token, _ := (&Config{AccessTokenFile: writeFile(t, text)}).accessToken()
+		token, _, _ := readToken(writeFile(t, text))
 		equal(t, token, "a#b")
 	}
 }
@@ -142,9 +148,60 @@ func TestAClientWithCertificateAndChangingTokenLeavesNoGoroutine(t *testing.T) {
 	}
 }
 
+func routeWith(config *tls.Config) *route {
+	s := settings{Config: Config{TLS: config, DialContext: new(net.Dialer).DialContext}}
+	return &route{transport: dialer{settings: s}.newTransport(1)}
+}
+
+func TestEachConnectionComesFromTheDialerAndUsesTheLastValidFiles(t *testing.T) {
+	address, file := startNode(t, new(atomic.Value))
+	good, _ := os.ReadFile(file)
+	other := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: foreignCertificate(t)})
+	ca := writeFile(t, string(other))
+	// The certificate of the node is for this name, which only the dialer resolves.
+	setVariables(t, "HTTP_ENDPOINTS=example.com:1", "TLS_CA="+ca, "TLS_CERTIFICATE="+file)
+	locks, err := New(Config{Logger: slog.New(slog.DiscardHandler),
+		DialContext: func(ctx context.Context, network, _ string) (net.Conn, error) {
+			return new(net.Dialer).DialContext(ctx, network, address)
+		}})
+	expect(t, err, nil, "")
+	defer locks.Close()
+	connect := func() error {
+		locks.nodes.calls.closeIdleConnections()
+		_, err := locks.nodes.exchange(t.Context(), call{path: statusPath, route: &locks.nodes.calls, attempt: time.Minute}, 0)
+		return asError(err)
+	}
+	expect(t, connect(), ErrUnavailable, "not trusted")
+
+	both := slices.Concat(other, good)
+	for _, text := range [][]byte{both, both[:len(both)-100], nil} {
+		expect(t, os.WriteFile(ca, text, 0o600), nil, "")
+		expect(t, connect(), nil, "")
+	}
+}
+
+func foreignCertificate(t *testing.T) []byte {
+	public, private, _ := ed25519.GenerateKey(nil)
+	template := &x509.Certificate{NotAfter: time.Now().Add(time.Hour)}
+	certificate, err := x509.CreateCertificate(rand.Reader, template, template, public, private)
+	expect(t, err, nil, "")
+	return certificate
+}
+
+func TestAShorterTokenWithoutALineEndIsUsedOnlyWhenItsFileStaysUnchanged(t *testing.T) {
+	file := writeFile(t, "old-token")
+	source, _ := newTokenSource("", file)
+	expect(t, os.WriteFile(file, []byte("new"), 0o600), nil, "")
+	equal(t, source.get(), "old-token")
+	expect(t, os.Chtimes(file, time.Time{}, time.Now().Add(-maxWriteTime)), nil, "")
+	equal(t, source.get(), "new")
+	expect(t, os.WriteFile(file, []byte("a\n"), 0o600), nil, "")
+	equal(t, source.get(), "a")
+}
+
 func TestAnUntrustedCertificateIsExplained(t *testing.T) {
 	address, _ := startNode(t, new(atomic.Value))
-	r := route{transport: newTransport(&tls.Config{RootCAs: x509.NewCertPool()}, 1)}
+	r := routeWith(&tls.Config{RootCAs: x509.NewCertPool()})
 	request, _ := newRequest(t.Context(), "https://"+address, nil)
 	_, err := r.exchange(request, time.Minute)
 	expect(t, err, ErrUnavailable, "its certificate is not trusted")
@@ -153,7 +210,7 @@ func TestAnUntrustedCertificateIsExplained(t *testing.T) {
 
 func TestARefusedClientCertificateIsExplained(t *testing.T) {
 	address, _ := startNode(t, new(atomic.Value))
-	r := route{transport: newTransport(&tls.Config{InsecureSkipVerify: true}, 1)}
+	r := routeWith(&tls.Config{InsecureSkipVerify: true})
 	request, _ := newRequest(t.Context(), "https://"+address, nil)
 	_, err := r.exchange(request, time.Minute)
 	// With TLS 1.3, the client can see the closed connection before it reads the alert of the node.

@@ -42,8 +42,11 @@ func (c *Client) Lead(
 	for {
 		held, err := c.hold(ctx, []string{name}, o, true)
 		if err == nil {
-			result := held.run(work)
-			if held.loss == nil && !held.isRevoked() || ctx.Err() != nil || errors.Is(held.Release(), ErrClosed) {
+			result := held.run(ctx, work)
+			if ctx.Err() != nil {
+				return result
+			}
+			if loss := held.Release(); loss == nil && !held.isRevoked() || errors.Is(loss, ErrClosed) {
 				return result
 			}
 			c.warn("leadership was lost or revoked; campaigning again", "lock", name, "result", result)

@@ -24,6 +24,10 @@ type Error struct {
 	Message         string // for people
 	MayHaveHappened bool   // the request may have had an effect; a lock that was granted unnoticed expires after its TTL
 
+	// These say what a call was waiting for when its wait or its context ended. They are for people, and can be empty.
+	Holder       string // the label of the holder
+	NodeFailures string // each node that has failed since the last answer, with its problem
+
 	isOfCredentials bool // the node has refused the credentials, and not one permission
 }
 

@@ -19,6 +19,8 @@ type Held struct {
 	hasWork  bool // a function of the program runs under it, and only the end of that function releases it
 	ctx      context.Context
 	cancel   context.CancelCauseFunc
+	lockCtx  context.Context
+	endLock  context.CancelCauseFunc
 	revoking chan struct{}
 	granted  instant
 	renewal  renewalState
@@ -30,20 +32,23 @@ type Held struct {
 	notice       *wire.Notice
 	timer        *time.Timer
 	ended        *Error
+	loss         *Error // the result of the release
 
 	transactions sync.Map // the hook.Transaction values in which guards have used it
 	releasing    sync.Once
-	loss         *Error // the result of the release
+	released     chan struct{} // is closed when the release has ended
 }
 
 func newHeld(ctx context.Context, r *request, grant *answer, hasWork bool) *Held {
 	h := &Held{request: r, token: grant.Granted.Token, cluster: grant.cluster, hasWork: hasWork,
-		revoking: make(chan struct{}), granted: now(), progressedAt: time.Now()}
-	if !hasWork {
-		ctx = context.WithoutCancel(ctx)
+		revoking: make(chan struct{}), released: make(chan struct{}), granted: now(), progressedAt: time.Now()}
+	lockCtx, endLock := context.WithCancelCause(context.WithoutCancel(ctx))
+	h.lockCtx, h.endLock = heldContext{lockCtx, h}, endLock
+	h.ctx, h.cancel = h.lockCtx, endLock
+	if hasWork {
+		ctx, h.cancel = context.WithCancelCause(ctx)
+		h.ctx = heldContext{ctx, h}
 	}
-	ctx, h.cancel = context.WithCancelCause(ctx)
-	h.ctx = heldContext{ctx, h}
 	notice := grant.Granted.Notice
 	for _, hold := range grant.Granted.Holds {
 		notice = earlier(notice, hold.Notice)
@@ -61,6 +66,10 @@ func (h *Held) Token() int64 { return h.token }
 // Context returns a context that is cancelled when the lock is lost or released. Its cause is then that of [Held.Err].
 // Under WithLock and Lead, it is the context that the work receives, so it also ends with that of the caller.
 func (h *Held) Context() context.Context { return h.ctx }
+
+// LockContext is like [Held.Context], but ends only with the lock, and never with the context of the caller. Use it for
+// work that must finish after that context has ended, for example after SIGTERM.
+func (h *Held) LockContext() context.Context { return h.lockCtx }
 
 // Err returns nil while the lock is certainly held, and afterwards an error that matches [ErrLost] or [ErrReleased].
 // It reads only the clock, so it is also right just after a freeze. Call it before a step that cannot be fenced.
@@ -102,25 +111,40 @@ func (h *Held) ReportProgress() {
 // Release cancels the context of the lock, and then frees the lock, even if all contexts have ended. Its only error is
 // an [ErrLost], if the lock was lost before. If no node answers within Config.Timeout, it logs a warning, and the lock
 // expires. Further calls return the same result.
-func (h *Held) Release() error {
-	h.releasing.Do(func() {
-		r := h.request
-		isEarly := h.hasOpenTransaction()
-		h.mu.Lock()
-		h.remainingLocked()
-		h.loss = h.ended
-		h.endLocked(newError(ErrReleased, "RELEASED", "%s was released", r.title))
-		h.mu.Unlock()
-		if isEarly && h.loss == nil {
-			r.client.warnOfEarlyRelease(r.title)
-		}
+func (h *Held) Release() error { return h.ReleaseContext(context.Background()) }
+
+// ReleaseContext is like [Held.Release], but returns at most a second after ctx has ended. The client then continues
+// the release in the background, and [Client.Close] waits for it.
+func (h *Held) ReleaseContext(ctx context.Context) error {
+	h.releasing.Do(h.startRelease)
+	awaitBriefly(ctx, h.released)
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return asError(h.loss)
+}
+
+func (h *Held) startRelease() {
+	r := h.request
+	isEarly := h.hasOpenTransaction()
+	h.mu.Lock()
+	h.remainingLocked()
+	loss := h.ended
+	h.loss = loss
+	h.endLocked(newError(ErrReleased, "RELEASED", "%s was released", r.title))
+	h.mu.Unlock()
+	if isEarly && loss == nil {
+		r.client.warnOfEarlyRelease(r.title)
+	}
+	r.client.tasks.start(func() {
+		defer close(h.released)
 		// A lost lock can still be taken in the cluster, for example after MaxHold or as the rest of a set.
-		if result := r.release(h.token); h.loss == nil && result != nil && result.NotHeld != nil {
+		if result, err := r.release(h.token); loss == nil && err == nil && result.NotHeld != nil {
+			h.mu.Lock()
 			h.loss = h.lost("the cluster has ended it")
+			h.mu.Unlock()
 		}
 		r.client.holds.remove(h)
 	})
-	return asError(h.loss)
 }
 
 // remainingLocked ends the hold if its time has passed. Each answer about the hold begins here (I10).
@@ -229,6 +253,7 @@ func (h *Held) endLocked(cause *Error) {
 	if h.ended == nil {
 		h.ended = cause
 		h.timer.Stop()
+		h.endLock(cause)
 		h.cancel(cause)
 	}
 }

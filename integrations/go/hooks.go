@@ -17,8 +17,9 @@ func init() {
 
 // newClientInMemory also checks each new lock, because a test can end it between its grant and its registration.
 func newClientInMemory(cluster hook.Cluster) (client any, checkAll func()) {
-	config := Config{Endpoints: []string{"memory:"}, Timeout: defaultTimeout}
-	c := newClient(config, func(int) http.RoundTripper { return cluster })
+	token, _ := newTokenSource("", "")
+	s := settings{Config: Config{Endpoints: []string{"memory:"}, Timeout: defaultTimeout}, token: token}
+	c := newClient(s, func(int) http.RoundTripper { return cluster })
 	c.afterGrant = func(h *Held) { h.updateFrom(cluster) }
 	return c, func() {
 		for h := range c.holds.snapshot() {

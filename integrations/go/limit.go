@@ -1,6 +1,7 @@
 package holdfast
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -10,20 +11,26 @@ import (
 
 // The requests of one client at the same time. Each has its own connection. Renewals have no limit (I11).
 const (
-	maxOpenWaits    = 16 // acquires that a node keeps open until the grant; further waiting calls poll
-	maxFirstWaits   = 16 // in addition, only for the first waiter of a lock; if that one polls, the lock stays unused
+	maxOpenWaits    = 1024 // of calls in a queue, which a node keeps open until the grant; further ones poll
+	maxPolls        = 32
+	maxOpenFirsts   = 32 // first requests that may stay open; further ones ask for an answer at once
 	maxCalls        = 32
-	maxUrgentCalls  = 8 // in addition, so that a release waits for no crowd
-	maxRequests     = maxOpenWaits + maxFirstWaits + maxCalls + maxUrgentCalls
+	maxUrgentCalls  = 8  // in addition, so that a release waits for no crowd
 	maxWaitsPerLock = 16 // in the queue of the cluster; further calls wait in this process
+)
+
+const (
+	newWaiterTime = 5 * time.Second
+	minPollPause  = time.Second
+	pollSpacing   = 2 * time.Millisecond // between the polls of a crowd, as far as its TTLs allow
 )
 
 // callLimit keeps a crowd of callers in the process, where waiting costs no connection and no lease time.
 type callLimit struct {
-	openWaits, firstWaits, calls, urgentCalls chan struct{}
-
-	answeredAt atomic.Pointer[time.Time]
-	failure    atomic.Pointer[string] // why attempts have failed since then
+	failures                              *failures
+	polls, openFirsts, calls, urgentCalls chan struct{}
+	maxOpenWaits                          int64
+	openWaits, pausedPolls                atomic.Int64
 
 	mu    sync.Mutex
 	locks map[string]*localQueue
@@ -32,7 +39,8 @@ type callLimit struct {
 type localQueue struct {
 	asking  chan struct{}
 	callers int
-	places  []place // of the calls that ask the cluster, oldest first
+	holder  atomic.Pointer[string] // the label that the cluster has last reported
+	places  []place                // of the calls that ask the cluster, oldest first
 }
 
 // place is closed when its call has become the first of this client in the queue of a lock.
@@ -52,31 +60,39 @@ type turn struct {
 	timeout  time.Duration
 	maxWait  time.Duration // each answer to another call starts the timeout again, up to this time in all
 	isUrgent bool
+	isPoll   bool // it waits only for other polls, and no other request waits for it
 }
 
-func newCallLimit() *callLimit {
+func newCallLimit(failures *failures, openWaits int) *callLimit {
 	return &callLimit{
-		openWaits:   make(chan struct{}, maxOpenWaits),
-		firstWaits:  make(chan struct{}, maxFirstWaits),
-		calls:       make(chan struct{}, maxCalls),
-		urgentCalls: make(chan struct{}, maxUrgentCalls),
-		locks:       map[string]*localQueue{},
+		failures:     failures,
+		maxOpenWaits: int64(openWaits),
+		polls:        make(chan struct{}, maxPolls),
+		openFirsts:   make(chan struct{}, maxOpenFirsts),
+		calls:        make(chan struct{}, maxCalls),
+		urgentCalls:  make(chan struct{}, maxUrgentCalls),
+		locks:        map[string]*localQueue{},
 	}
+}
+
+func (l *callLimit) maxRequests() int {
+	return int(l.maxOpenWaits) + maxPolls + maxOpenFirsts + maxCalls + maxUrgentCalls
 }
 
 // enter waits for a permit, and returns what is left of the timeout. A caller keeps its place while it waits.
 func (l *callLimit) enter(ctx context.Context, t turn) (left time.Duration, done func(), err *Error) {
+	calls := l.calls
+	if t.isPoll {
+		calls = l.polls
+	}
 	select {
-	case l.calls <- struct{}{}:
-		return t.timeout, func() { <-l.calls }, nil
+	case calls <- struct{}{}:
+		return t.timeout, func() { <-calls }, nil
 	default:
 	}
 	start := time.Now()
 	remaining := func() time.Duration {
-		silence := time.Since(start)
-		if at := l.answeredAt.Load(); at != nil {
-			silence = min(silence, time.Since(*at))
-		}
+		silence := min(time.Since(start), l.failures.sinceAnswer())
 		return min(t.timeout-silence, max(t.timeout, t.maxWait)-time.Since(start))
 	}
 	timedOut, stop := whenOver(remaining)
@@ -86,8 +102,8 @@ func (l *callLimit) enter(ctx context.Context, t turn) (left time.Duration, done
 		urgentCalls = l.urgentCalls
 	}
 	select {
-	case l.calls <- struct{}{}:
-		done = func() { <-l.calls }
+	case calls <- struct{}{}:
+		done = func() { <-calls }
 	case urgentCalls <- struct{}{}:
 		done = func() { <-urgentCalls }
 	case <-timedOut:
@@ -122,49 +138,61 @@ func whenOver(remaining func() time.Duration) (over <-chan struct{}, stop func()
 	}
 }
 
-// tryOpenWait returns nil if no further request may stay open.
-func (l *callLimit) tryOpenWait(isFirst bool) (done func()) {
-	if isFirst {
-		select {
-		case l.firstWaits <- struct{}{}:
-			return func() { <-l.firstWaits }
-		default:
-		}
-	}
+// tryOpenFirst returns nil if no further first request may stay open.
+func (l *callLimit) tryOpenFirst() (done func()) {
 	select {
-	case l.openWaits <- struct{}{}:
-		return func() { <-l.openWaits }
+	case l.openFirsts <- struct{}{}:
+		return func() { <-l.openFirsts }
 	default:
 		return nil
 	}
 }
 
-func (l *callLimit) noteAnswer() {
-	t := time.Now()
-	l.answeredAt.Store(&t)
-	l.failure.Store(nil)
+// tryOpenWait returns nil if a call in a queue must poll. Some places are kept for new waiters, so that idle campaigns
+// delay no busy lock, and some for the first waiter of each lock, which stays unused while that one polls.
+func (l *callLimit) tryOpenWait(waited time.Duration, isFirst bool) (done func()) {
+	limit := l.maxOpenWaits
+	if waited > newWaiterTime {
+		limit -= l.maxOpenWaits / 4
+	}
+	if !isFirst {
+		limit -= l.maxOpenWaits / 8
+	}
+	for open := l.openWaits.Load(); open < limit; open = l.openWaits.Load() {
+		if l.openWaits.CompareAndSwap(open, open+1) {
+			return func() { l.openWaits.Add(-1) }
+		}
+	}
+	return nil
+}
+
+// pausePolls waits until the next poll of a call, but at most for some time.
+func (l *callLimit) pausePolls(ctx context.Context, longest time.Duration, becomesFirst place) {
+	pause := max(minPollPause, time.Duration(l.pausedPolls.Add(1))*pollSpacing)
+	defer l.pausedPolls.Add(-1)
+	select {
+	case <-time.After(min(pause, longest)):
+	case <-becomesFirst:
+	case <-ctx.Done():
+	}
 }
 
 func (l *callLimit) timedOut(timeout time.Duration) *Error {
-	if at := l.answeredAt.Load(); at == nil || time.Since(*at) >= timeout || l.failure.Load() != nil {
+	if l.failures.sinceAnswer() >= timeout || l.failures.String() != "" {
 		return l.silence()
 	}
 	return newError(ErrUnavailable, "UNAVAILABLE",
 		"the call was not sent in time, because the client has %d open calls; make fewer calls, or raise MaxWait", maxCalls)
 }
 
-func (l *callLimit) silence() *Error {
-	if failure := l.failure.Load(); failure != nil {
-		return noNodeAnswers(*failure)
-	}
-	return noNodeAnswers("timed out")
-}
+func (l *callLimit) silence() *Error { return noNodeAnswers(cmp.Or(l.failures.String(), "timed out")) }
 
 // awaitPlace returns when a call may join the cluster's queue of a lock, or when its wait or its context has ended.
-func (l *callLimit) awaitPlace(ctx context.Context, lock string, maxWait time.Duration) (own place, leave func()) {
+func (l *callLimit) awaitPlace(
+	ctx context.Context, lock string, maxWait time.Duration,
+) (queue *localQueue, own place, leave func()) {
 	l.mu.Lock()
-	queue := l.locks[lock]
-	if queue == nil {
+	if queue = l.locks[lock]; queue == nil {
 		queue = &localQueue{asking: make(chan struct{}, maxWaitsPerLock)}
 		l.locks[lock] = queue
 	}
@@ -181,7 +209,7 @@ func (l *callLimit) awaitPlace(ctx context.Context, lock string, maxWait time.Du
 	case <-time.After(maxWait):
 	case <-ctx.Done():
 	}
-	return own, func() {
+	return queue, own, func() {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		if i := slices.Index(queue.places, own); i >= 0 {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/url"
 	"strconv"
-	"time"
 )
 
 // WithLock waits for a lock, runs work, and releases the lock when work returns or panics. The context of work ends
@@ -14,6 +13,9 @@ import (
 //
 // The result is that of work, or an [*Error] if work did not run. If the lock was lost, the result also matches
 // [ErrLost], even if work returned nil. That does not undo what work has done.
+//
+// If ctx has a deadline, the wait ends shortly before it, so that a grant can still be used. After the end of ctx, the
+// call waits at most a second for the answer to its release, and the client then continues in the background.
 func (c *Client) WithLock(
 	ctx context.Context, name string, work func(context.Context, *Held) error, opts ...Option,
 ) error {
@@ -32,7 +34,7 @@ func (c *Client) WithLockAll(
 	if err != nil {
 		return err
 	}
-	return held.run(work)
+	return held.run(ctx, work)
 }
 
 // Lock waits for a lock, which the caller must release. ctx limits only the wait: do the work with [Held.Context],
@@ -53,31 +55,6 @@ func (c *Client) LockAll(ctx context.Context, names []string, opts ...Option) (*
 	return held, asError(err)
 }
 
-// TryLease takes a lock for ttl, and returns its fencing token. The lock is neither renewed nor released, so it
-// outlives the program. Count ttl from before the call, because the answer can be slow. If the lock is taken, the call
-// fails with [ErrNotAcquired]. The options TTL, MaxWait, MaxHold and ProgressWithin are refused.
-func (c *Client) TryLease(ctx context.Context, name string, ttl time.Duration, opts ...Option) (token int64, _ error) {
-	o, err := parseOptions(opts, "TryLease", "TTL", "MaxWait", "MaxHold", "ProgressWithin")
-	if err == nil {
-		err = TTL(ttl).apply(&o)
-	}
-	if err != nil {
-		return 0, err
-	}
-	o.maxWait = 0
-	r, err := c.newRequest([]string{name}, o)
-	if err != nil {
-		return 0, err
-	}
-	ctx, end := c.begin(ctx)
-	defer end()
-	grant, err := r.acquire(ctx)
-	if err != nil {
-		return 0, err
-	}
-	return grant.Granted.Token, nil
-}
-
 // IsCurrent asks the cluster whether a token is that of a current holder. The answer can be out of date when it
 // arrives, so it does not replace a guard.
 func (c *Client) IsCurrent(ctx context.Context, name string, token int64) (bool, error) {
@@ -91,7 +68,12 @@ func (c *Client) read(ctx context.Context, path string, query url.Values) (*answ
 	}
 	ctx, end := c.begin(ctx)
 	defer end()
-	return c.nodes.sendInTurn(ctx, path+"?"+query.Encode(), nil, turn{timeout: c.nodes.config.Timeout, maxWait: unlimited})
+	t := turn{timeout: c.nodes.config.Timeout, maxWait: unlimited}
+	result, err := c.nodes.sendInTurn(ctx, path+"?"+query.Encode(), nil, t)
+	if err != nil {
+		return nil, c.nodes.explain(err, "an answer about "+query.Get("name"), "")
+	}
+	return result, nil
 }
 
 // hold takes a lock and starts its renewals.
@@ -118,9 +100,9 @@ func (c *Client) hold(ctx context.Context, names []string, o options, hasWork bo
 }
 
 // run runs work and releases the lock.
-func (h *Held) run(work func(context.Context, *Held) error) (err error) {
+func (h *Held) run(ctx context.Context, work func(context.Context, *Held) error) (err error) {
 	defer func() {
-		loss := h.Release()
+		loss := h.ReleaseContext(ctx)
 		if err == nil {
 			err = loss
 		} else if loss != nil && !errors.Is(err, loss) {

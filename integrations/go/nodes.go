@@ -16,7 +16,7 @@ import (
 )
 
 // The reasons of errors below status 500 after which another attempt can succeed. An error of a proxy has no reason.
-var temporaryReasons = []string{"", "FEATURE_LEVEL_TOO_LOW", "OVERLOADED", "REQUEST_TOO_SLOW", "OTHER_CLUSTER"}
+var temporaryReasons = []string{"", "FEATURE_LEVEL_TOO_LOW", "OVERLOADED", "REQUEST_TOO_SLOW"}
 
 // processName describes this process to operators.
 var processName = sync.OnceValue(func() string {
@@ -31,27 +31,29 @@ var processName = sync.OnceValue(func() string {
 
 // nodes sends requests to the nodes of one cluster, and repeats them at the next node if one fails.
 type nodes struct {
-	config    Config
-	calls     route // for all requests but renewals and events
-	events    route
-	limit     *callLimit
-	cluster   clusterIdentity
-	leaseTime leaseTime
-	shortcut  shortcut
-	roundTrip atomic.Int64 // the shortest time in which a node has answered
-	lastToken atomic.Pointer[string]
+	client       *Client
+	config       settings
+	calls        route // for all requests but renewals and events
+	events       route
+	failures     *failures // of that first route
+	limit        *callLimit
+	cluster      clusterIdentity
+	leaseTime    leaseTime
+	shortcut     shortcut
+	roundTrip    atomic.Int64 // the shortest time in which a node has answered
+	responseTime atomic.Int64 // the moving average for releases, which each hand-off of a lock needs
 }
 
 type transportMaker func(connections int) http.RoundTripper
 
-func newNodes(config Config, transport transportMaker) *nodes {
-	n := &nodes{config: config, limit: newCallLimit()}
-	n.calls.transport, n.events.transport = transport(maxRequests), transport(0)
+func newNodes(client *Client, config settings, transport transportMaker) *nodes {
+	n := &nodes{client: client, config: config, failures: newFailures(config.Endpoints)}
+	n.limit = newCallLimit(n.failures, min(maxOpenWaits, openFilesLimit()/4))
+	n.calls.transport, n.events.transport = transport(n.limit.maxRequests()), transport(0)
 	n.cluster.ofNode = make([]string, len(config.Endpoints))
 	n.shortcut.nodeIDs = make([]string, len(config.Endpoints))
 	n.shortcut.failedAt = make([]time.Time, len(config.Endpoints))
-	n.cluster.comparing, n.leaseTime.asking = make(chan struct{}, 1), make(chan struct{}, 1)
-	n.accessToken() // the file can be empty at the first request
+	n.leaseTime.asking = make(chan struct{}, 1)
 	return n
 }
 
@@ -63,6 +65,8 @@ type call struct {
 	timeout time.Duration // how long to look for a working node
 	attempt time.Duration // how long to wait for one node
 	open    time.Duration // this much of the first attempt does not count, because a healthy node keeps it open
+
+	isUrgent bool // other callers wait for it, so its first attempts are shorter
 }
 
 // answer is the answer of a node of the right cluster.
@@ -83,14 +87,21 @@ func (n *nodes) send(ctx context.Context, c call) (*answer, *Error) {
 		err.MayHaveHappened = mayHaveHappened
 		return nil, err
 	}
+	longest := c.attempt
+	if c.isUrgent {
+		c.attempt = min(longest, n.allowForDistance(firstUrgentAttempt))
+	}
 	for pause := firstRetryPause; ctx.Err() == nil; pause = min(2*pause, maxRetryPause) {
-		node := int(c.route.node.Load())
+		node, sent := int(c.route.node.Load()), time.Now()
 		result, err := n.attempt(ctx, c, node)
 		if err == nil {
 			return result, nil
 		}
 		mayHaveHappened = mayHaveHappened || c.body != nil && err.MayHaveHappened
 		if ctx.Err() != nil {
+			if err.Err == ErrUnavailable {
+				n.noteCallerLeft(c, node, sent)
+			}
 			break
 		}
 		if err.Err != ErrUnavailable {
@@ -99,23 +110,60 @@ func (n *nodes) send(ctx context.Context, c call) (*answer, *Error) {
 		if pause == firstRetryPause {
 			end = end.Add(min(c.open, time.Since(start)))
 		}
-		n.avoid(c.route, node)
+		n.noteFailure(c.route, node, err)
 		problems[node] = n.config.Endpoints[node] + ": " + err.Message
-		details := strings.Join(slices.DeleteFunc(slices.Clone(problems), func(it string) bool { return it == "" }), "; ")
-		if c.route == &n.calls {
-			n.limit.failure.Store(&details)
-		}
+		c.attempt = min(longest, 2*c.attempt)
 		delay := withJitter(pause)
 		if time.Until(end) <= delay {
-			return fail(noNodeAnswers(details))
+			problems = slices.DeleteFunc(problems, func(it string) bool { return it == "" })
+			return fail(noNodeAnswers(strings.Join(problems, "; ")))
 		}
 		sleep(ctx, delay)
 	}
 	return fail(cancelled(ctx))
 }
 
+// noteFailure moves a route away from a node that has failed.
+func (n *nodes) noteFailure(r *route, node int, err *Error) {
+	n.avoid(r, node)
+	if err.Reason != "OTHER_CLUSTER" {
+		n.noteCluster(node, noCluster)
+	}
+	if r == &n.calls && n.failures.noteFailure(node, err.Message) {
+		n.client.warn("no node answers", "nodes", n.failures.String())
+	}
+}
+
+// noteCallerLeft counts the time for which an attempt has waited in vain, so that short calls leave a silent node too.
+func (n *nodes) noteCallerLeft(c call, node int, sent time.Time) {
+	if c.body != nil {
+		sent = sent.Add(time.Duration(c.body.OpenMillis) * time.Millisecond)
+	}
+	if c.route == &n.calls && n.failures.noteSilence(node, sent) >= n.allowForDistance(maxSilence) {
+		n.noteFailure(c.route, node, nodeFailure("timed out", true))
+	}
+}
+
+// explain adds to the error of a context what its call was waiting for.
+func (n *nodes) explain(err *Error, subject, holder string) *Error {
+	if err.Reason != "CANCELLED" || err.Err == ErrClosed {
+		return err
+	}
+	if err.Holder = holder; holder != "" {
+		err.Message += "; " + subject + " is locked by " + holder
+	} else {
+		err.Message += "; it was waiting for " + subject
+	}
+	if err.NodeFailures = n.failures.String(); err.NodeFailures != "" {
+		err.Message += "; no node answers (" + err.NodeFailures + ")"
+	}
+	return err
+}
+
 func noNodeAnswers(details string) *Error {
-	return newError(ErrUnavailable, "UNAVAILABLE", "no node answers (%s)", details)
+	err := newError(ErrUnavailable, "UNAVAILABLE", "no node answers (%s)", details)
+	err.NodeFailures = details
+	return err
 }
 
 // sendInTurn sends a request as soon as the limit of open requests allows it.
@@ -125,7 +173,13 @@ func (n *nodes) sendInTurn(ctx context.Context, path string, body *wire.Request,
 		return nil, err
 	}
 	defer done()
-	return n.send(ctx, call{path: path, body: body, timeout: left, attempt: n.allowForDistance(attemptTime(t.timeout))})
+	attempt := n.allowForDistance(attemptTime(t.timeout))
+	result, err := n.send(ctx, call{path: path, body: body, timeout: left, attempt: attempt, isUrgent: t.isUrgent})
+	if err == nil && t.isUrgent {
+		average := n.responseTime.Load()
+		n.responseTime.CompareAndSwap(average, average+(int64(result.sent.elapsed())-average)/8)
+	}
+	return result, err
 }
 
 func (n *nodes) attempt(ctx context.Context, c call, node int) (*answer, *Error) {
@@ -156,7 +210,7 @@ func (n *nodes) attempt(ctx context.Context, c call, node int) (*answer, *Error)
 		n.shortcut.follow(c.route, node, result.Header.LeaderID)
 	}
 	if c.route == &n.calls {
-		n.limit.noteAnswer()
+		n.failures.noteAnswer()
 	}
 	return result, nil
 }
@@ -174,33 +228,18 @@ func (n *nodes) exchange(ctx context.Context, c call, node int) (*response, *Err
 }
 
 func (n *nodes) request(ctx context.Context, node int, path string, body *wire.Request) (*http.Request, *Error) {
-	token, err := n.accessToken()
-	if err != nil {
-		return nil, err
-	}
 	request, problem := newRequest(ctx, n.config.Endpoints[node]+"/v1/"+path, body)
 	if problem != nil {
 		return nil, invalid("cannot make a request for %s: %v", n.config.Endpoints[node], problem)
 	}
 	request.Header.Set("User-Agent", processName())
-	if token != "" {
+	if token := n.config.token.get(); token != "" {
 		request.Header.Set("Authorization", "Bearer "+token)
 	}
 	if id := n.cluster.id(); id != "" {
 		request.Header.Set("Holdfast-Cluster-Id", id)
 	}
 	return request, nil
-}
-
-// accessToken returns the previous token while its file is being replaced.
-func (n *nodes) accessToken() (string, *Error) {
-	token, err := n.config.accessToken()
-	if err == nil {
-		n.lastToken.Store(&token)
-	} else if last := n.lastToken.Load(); last != nil {
-		return *last, nil
-	}
-	return token, err
 }
 
 func (n *nodes) refusal(r *route, node int, received *response) *Error {
@@ -211,6 +250,7 @@ func (n *nodes) refusal(r *route, node int, received *response) *Error {
 	switch problem.Reason {
 	case "OTHER_CLUSTER":
 		n.noteCluster(node, problem.Metadata.ClusterID)
+		return otherCluster(detail, problem.MayHaveHappened)
 	case "TOO_LATE":
 		n.leaseTime.forget()
 	}
@@ -238,4 +278,9 @@ func (n *nodes) avoid(r *route, node int) {
 
 func (n *nodes) allowForDistance(limit time.Duration) time.Duration {
 	return allowForDistance(limit, time.Duration(n.roundTrip.Load()))
+}
+
+// handOffTime is how long a request takes that passes a lock on, or at least the round trip.
+func (n *nodes) handOffTime() time.Duration {
+	return time.Duration(max(n.responseTime.Load(), n.roundTrip.Load()))
 }

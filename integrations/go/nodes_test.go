@@ -75,7 +75,7 @@ func TestOneSilentAddressDelaysTheFirstLockOnlyBriefly(t *testing.T) {
 	})
 }
 
-func TestLocksAreLostOnlyWhenAllAddressesLeadToAnotherCluster(t *testing.T) {
+func TestLocksAreLostOnlyWhenMostAddressesLeadToAnotherClusterAndTheRestFail(t *testing.T) {
 	inBed(t, func(b *bed) {
 		held := b.lock("a", TTL(time.Hour))
 		done := held.Context().Done()
@@ -86,7 +86,21 @@ func TestLocksAreLostOnlyWhenAllAddressesLeadToAnotherCluster(t *testing.T) {
 		leader, _ := b.locks.Leader(b.Context(), "a")
 		equal(b, leader.Token, held.Token())
 
-		b.inject(other)
+		b.inject(func(s sent, pass func() (*http.Response, error)) (*http.Response, error) {
+			if s.node == "a" {
+				return other(s, pass)
+			}
+			return hang(s, pass)
+		})
+		expect(b, failure(b.locks.Leader(b.Context(), "a")), ErrUnavailable, "belongs to the cluster restored")
+		expect(b, held.Err(), nil, "")
+
+		b.inject(func(s sent, pass func() (*http.Response, error)) (*http.Response, error) {
+			if s.node == "c" {
+				return hang(s, pass)
+			}
+			return other(s, pass)
+		})
 		expect(b, failure(b.locks.Leader(b.Context(), "a")), nil, "")
 		start := time.Now()
 		<-done

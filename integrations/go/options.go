@@ -46,7 +46,8 @@ func NoWait() Option {
 }
 
 // MaxWait limits the wait for the lock, but not the work. After this positive time, the call fails with
-// [ErrNotAcquired]. The search for a working node can last longer; only the context limits the whole call.
+// [ErrNotAcquired]. The search for a working node can last longer; only the context limits the whole call, which
+// returns at most a second after its end.
 func MaxWait(limit time.Duration) Option {
 	return Option{"MaxWait", func(o *options) *Error {
 		o.maxWait = min(limit, unlimited)

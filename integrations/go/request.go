@@ -59,20 +59,22 @@ func (r *request) acquireBody() *wire.Request {
 	return body
 }
 
-// release returns nil if no node has answered.
-func (r *request) release(token int64) *answer {
+func (r *request) release(token int64) (*answer, *Error) {
 	issuedAt, _ := r.client.nodes.leaseTime.recent()
 	return r.end("release", &wire.Request{Token: token, Tag: &wire.Tag{ID: newID(), IssuedAt: issuedAt}})
 }
 
 // abandon leaves the queue, and releases the lock if it was granted. It reports whether the cluster has confirmed that.
 func (r *request) abandon(tag *wire.Tag) bool {
-	result := r.end("give-up", &wire.Request{Tag: tag})
-	return result != nil && (result.Granted == nil || r.release(result.Granted.Token) != nil)
+	result, err := r.end("give-up", &wire.Request{Tag: tag})
+	if err == nil && result.Granted != nil {
+		_, err = r.release(result.Granted.Token)
+	}
+	return err == nil
 }
 
 // end sends a request that ends a hold or a wait. No context cancels it. If it fails, the lease ends a little later.
-func (r *request) end(verb string, body *wire.Request) *answer {
+func (r *request) end(verb string, body *wire.Request) (*answer, *Error) {
 	if body.Owner = r.owner; len(r.names) == 1 {
 		body.Name = r.names[0]
 	} else {
@@ -80,12 +82,13 @@ func (r *request) end(verb string, body *wire.Request) *answer {
 	}
 	c := r.client
 	timeout := min(c.nodes.config.Timeout, max(r.ttl, time.Second)) // after the TTL, the lease has expired anyway
-	result, err := c.nodes.sendInTurn(context.Background(), r.path(verb), body, turn{timeout, r.ttl, true})
+	t := turn{timeout: timeout, maxWait: r.ttl, isUrgent: true}
+	result, err := c.nodes.sendInTurn(context.Background(), r.path(verb), body, t)
 	if err != nil {
 		c.warn("lock can stay taken until its lease expires", "lock", r.title, "error", err)
 	}
 	if c.life.Err() != nil {
 		c.nodes.calls.closeIdleConnections() // work can return after Close
 	}
-	return result
+	return result, err
 }

@@ -2,6 +2,7 @@ package holdfast
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/json"
@@ -29,18 +30,56 @@ type route struct {
 	node      atomic.Int32
 }
 
+// dialer opens the connections of a client.
+type dialer struct {
+	settings
+	warn func(message string, attributes ...any)
+}
+
 // newTransport opens at most this many connections to each node; 0 sets no limit. If a request gives up during the TLS
 // handshake, net/http completes the handshake for the next request.
-func newTransport(config *tls.Config, connections int) http.RoundTripper {
+func (d dialer) newTransport(connections int) http.RoundTripper {
 	return &http.Transport{
-		DialContext:         (&net.Dialer{Timeout: maxAttempt}).DialContext,
-		TLSClientConfig:     config,
-		TLSHandshakeTimeout: maxHandshake,
+		DialContext:         d.dial,
+		DialTLSContext:      d.dialTLS,
 		MaxConnsPerHost:     connections,
-		MaxIdleConnsPerHost: maxCalls,
+		MaxIdleConns:        connections,
+		MaxIdleConnsPerHost: max(connections, maxCalls),
 		IdleConnTimeout:     maxIdleTime,
 		DisableCompression:  true,
 	}
+}
+
+func (d dialer) dial(ctx context.Context, network, address string) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, maxAttempt)
+	defer cancel()
+	return d.DialContext(ctx, network, address)
+}
+
+func (d dialer) dialTLS(ctx context.Context, network, address string) (net.Conn, error) {
+	config := cmp.Or(d.TLS, &tls.Config{})
+	if d.tlsFiles != nil {
+		var problem *Error
+		if config, problem = d.tlsFiles.current(); problem != nil {
+			d.warn("the previous TLS files stay in use", "error", problem)
+		}
+	}
+	if config.ServerName == "" {
+		config = config.Clone()
+		config.ServerName, _, _ = net.SplitHostPort(address)
+	}
+	plain, err := d.dial(ctx, network, address)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, maxHandshake)
+	defer cancel()
+	secure := tls.Client(plain, config)
+	if err := secure.HandshakeContext(ctx); err != nil {
+		plain.Close()
+		return nil, err
+	}
+	return secure, nil
 }
 
 func (r *route) closeIdleConnections() {
@@ -98,9 +137,12 @@ func nodeFailure(problem string, mayHaveHappened bool) *Error {
 
 func explain(err error, request *http.Request) string {
 	var untrusted *tls.CertificateVerificationError
+	var plain tls.RecordHeaderError
 	switch {
 	case errors.Is(err, context.DeadlineExceeded):
 		return "timed out"
+	case errors.As(err, &plain) && string(plain.RecordHeader[:]) == "HTTP/":
+		return "its port is not encrypted, but this client uses TLS"
 	case errors.As(err, &untrusted):
 		return fmt.Sprintf("its certificate is not trusted: %v; check HOLDFAST_TLS_CA or Config.TLS, and the host name",
 			untrusted.Err)

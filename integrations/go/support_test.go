@@ -51,7 +51,8 @@ func inBed(t *testing.T, test func(*bed)) {
 func (b *bed) newClient() *Client {
 	config := Config{Endpoints: []string{"http://a", "http://b", "http://c"}, Timeout: defaultTimeout,
 		Logger: slog.New(slog.NewTextHandler(b, nil))}
-	c := newClient(config, func(int) http.RoundTripper { return b })
+	token, _ := newTokenSource("", "")
+	c := newClient(settings{Config: config, token: token}, func(int) http.RoundTripper { return b })
 	b.Cleanup(func() { c.Close() })
 	return c
 }

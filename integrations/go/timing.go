@@ -18,6 +18,11 @@ const (
 	maxRetryPause   = 200 * time.Millisecond
 	pauseAfterError = 50 * time.Millisecond
 
+	firstUrgentAttempt = time.Second            // doubles up to maxAttempt
+	firstOpen          = 250 * time.Millisecond // only an answer names the holder, and the caller can leave at any time
+	maxLateReturn      = time.Second            // how long a call waits for the cluster after its context has ended
+	maxWorkReserve     = 100 * time.Millisecond
+
 	roundTripsPerAttempt = 7 // a new connection with TLS needs up to three, a request through a follower three more
 )
 
@@ -36,6 +41,11 @@ func allowForDistance(limit, roundTrip time.Duration) time.Duration {
 	return max(limit, min(roundTripsPerAttempt*roundTrip, 2*limit, maxAttempt))
 }
 
+// deadlineReserve is how long before its deadline a call stops waiting, so that a grant can still arrive and be used.
+func deadlineReserve(budget, handOff time.Duration) time.Duration {
+	return max(0, min(2*handOff+min(budget/10, maxWorkReserve), budget/2))
+}
+
 // withJitter returns a random time of about this length, so that callers that have failed together retry apart.
 func withJitter(pause time.Duration) time.Duration { return pause/2 + rand.N(pause) }
 
@@ -45,6 +55,21 @@ func sleep(ctx context.Context, pause time.Duration) bool {
 	case <-time.After(pause):
 		return true
 	case <-ctx.Done():
+		return false
+	}
+}
+
+// awaitBriefly reports whether a channel was closed before a context has ended, or shortly afterwards.
+func awaitBriefly(ctx context.Context, done <-chan struct{}) bool {
+	select {
+	case <-done:
+		return true
+	case <-ctx.Done():
+	}
+	select {
+	case <-done:
+		return true
+	case <-time.After(maxLateReturn):
 		return false
 	}
 }

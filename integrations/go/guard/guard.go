@@ -16,6 +16,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"reflect"
 
 	"holdfast"
 	"holdfast/internal/hook"
@@ -44,7 +45,7 @@ func (e *StaleError) Error() string {
 
 func (e *StaleError) Unwrap() error { return ErrStale }
 
-// Handle is a *sql.Tx, *sql.Conn or *sql.DB.
+// Handle is a *sql.Tx, *sql.Conn or *sql.DB, a type that embeds one, as those of sqlx do, or the result of [Pgx].
 type Handle interface {
 	ExecContext(ctx context.Context, query string, args ...any) (sql.Result, error)
 	QueryContext(ctx context.Context, query string, args ...any) (*sql.Rows, error)
@@ -77,14 +78,24 @@ func begin(db Handle, fence Fence) error {
 	if err := fence.Err(); err != nil {
 		return err
 	}
-	if tx, ok := db.(*sql.Tx); ok {
+	if tx, ok := db.(sqlTx); ok && reflect.ValueOf(tx).Comparable() {
 		hook.NoteTransaction(fence, transaction{tx})
 	}
 	return nil
 }
 
+// sqlTx is a *sql.Tx, or a type that embeds one.
+type sqlTx interface {
+	Stmt(*sql.Stmt) *sql.Stmt
+}
+
+// sqlPool is a *sql.DB, or a type that embeds one.
+type sqlPool interface {
+	Stats() sql.DBStats
+}
+
 // transaction lets a lock warn if it is released before the commit.
-type transaction struct{ tx *sql.Tx }
+type transaction struct{ tx sqlTx }
 
 // IsOpen sends nothing. A statement of no database is always refused, but with ErrTxDone only after the transaction.
 func (t transaction) IsOpen() bool {
@@ -107,7 +118,7 @@ func failed(resource string, err error) error {
 
 // queryNumbers returns the only column of each row, with 0 for NULL.
 func queryNumbers(ctx context.Context, db Handle, resource, query string, values ...any) ([]int64, error) {
-	rows, err := db.QueryContext(ctx, query, values...)
+	rows, err := queryRows(ctx, db, query, values)
 	if err != nil {
 		return nil, failed(resource, err)
 	}
@@ -125,3 +136,15 @@ func queryNumbers(ctx context.Context, db Handle, resource, query string, values
 	}
 	return numbers, nil
 }
+
+func queryRows(ctx context.Context, db Handle, query string, values []any) (Rows, error) {
+	if native, ok := db.(pgxHandle); ok {
+		return native(ctx, query, values...)
+	}
+	rows, err := db.QueryContext(ctx, query, values...)
+	return sqlRows{rows}, err
+}
+
+type sqlRows struct{ *sql.Rows }
+
+func (r sqlRows) Close() { r.Rows.Close() }

@@ -10,11 +10,10 @@ import (
 // it returns nil, plain statements of this transaction are safe: no other holder can present a token until it ends, and
 // no earlier one afterwards. It needs the schema of "holdfast guard postgres --install".
 //
-// tx is a *sql.Tx, or a *sql.Conn after BEGIN. A *sql.DB is refused, because each statement has its own transaction
-// there.
+// tx is a transaction, or a connection after BEGIN. A pool such as *sql.DB is refused, because each statement has its
+// own transaction there.
 func PresentToken(ctx context.Context, tx Handle, fence Fence, resource string) error {
-	_, isTx := tx.(*sql.Tx)
-	if _, isConn := tx.(*sql.Conn); !isTx && !isConn {
+	if _, isPool := tx.(sqlPool); isPool {
 		return invalid("PresentToken was given a %T; it needs a *sql.Tx, or a *sql.Conn in a transaction", tx)
 	}
 	if resource == "" {
@@ -30,14 +29,14 @@ func PresentToken(ctx context.Context, tx Handle, fence Fence, resource string) 
 	if len(newest) > 0 && newest[0] != 0 {
 		return &StaleError{Resource: resource, Token: fence.Token(), Newest: newest[0]}
 	}
-	if isTx {
+	if _, isTx := tx.(*sql.Tx); isTx {
 		return nil
 	}
 	// The function leaves a mark until the end of its transaction.
 	marks, err := queryNumbers(ctx, tx, resource, "SELECT 1 WHERE current_setting('holdfast.presented', true) <> ''")
 	if err == nil && !slices.Contains(marks, 1) {
 		return misuse(true,
-			"the token for %s protects nothing, because the *sql.Conn is in no transaction; begin one", resource)
+			"the token for %s protects nothing, because its connection is in no transaction; begin one", resource)
 	}
 	return err
 }

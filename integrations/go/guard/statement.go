@@ -1,6 +1,7 @@
 package guard
 
 import (
+	"database/sql/driver"
 	"fmt"
 	"maps"
 	"slices"
@@ -57,13 +58,19 @@ func (u *update) selectStatement(where Where) *statement {
 func (s *statement) condition(where Where) string {
 	var parts []string
 	for _, name := range slices.Sorted(maps.Keys(where)) {
-		if where[name] == nil {
+		if isNull(where[name]) {
 			parts = append(parts, s.quote(name)+" IS NULL")
 		} else {
 			parts = append(parts, s.quote(name)+" = "+s.bind(where[name]))
 		}
 	}
 	return strings.Join(parts, " AND ")
+}
+
+// isNull also recognizes a nil pointer, and a value such as an empty sql.NullString.
+func isNull(value any) bool {
+	converted, err := driver.DefaultParameterConverter.ConvertValue(value)
+	return err == nil && converted == nil
 }
 
 // storedToken has a cast, because 9 would be newer than 10 in a text column.

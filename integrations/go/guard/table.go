@@ -28,7 +28,8 @@ type Table struct {
 	TokenColumn string  // by default "last_fencing_token"
 }
 
-// Where selects one row by the values of its columns; nil means IS NULL. If it selects several rows, none is written.
+// Where selects one row by the values of its columns. nil, a nil pointer and a value such as an empty sql.NullString
+// mean IS NULL. If it selects several rows, none is written.
 type Where map[string]any
 
 // Set has the new values of columns.
@@ -105,9 +106,11 @@ func (u *update) run(ctx context.Context) (err error) {
 }
 
 func (u *update) checkArguments() error {
-	switch {
+	switch _, isPgx := u.db.(pgxHandle); {
 	case u.Dialect != PostgreSQL && u.Dialect != MySQL:
 		return invalid("Table.Dialect is %d; it must be guard.PostgreSQL or guard.MySQL", u.Dialect)
+	case isPgx && u.Dialect != PostgreSQL:
+		return invalid("Table.Dialect is guard.MySQL; it must be guard.PostgreSQL for pgx")
 	case u.Name == "":
 		return invalid("Table.Name is empty; it must be the name of a table")
 	case len(u.where) == 0:

@@ -19,18 +19,40 @@ type Cluster struct {
 	table  *memory.Table
 	mu     sync.Mutex
 	checks []func()
+	links  map[*holdfast.Client]*link
 }
 
 // NewCluster returns a cluster without locks. It needs no cleanup.
-func NewCluster() *Cluster { return &Cluster{table: memory.NewTable()} }
+func NewCluster() *Cluster {
+	return &Cluster{table: memory.NewTable(), links: map[*holdfast.Client]*link{}}
+}
 
 // NewClient returns a new client of this cluster, which the test must close.
 func (c *Cluster) NewClient() *holdfast.Client {
-	client, checkAll := hook.NewClient(c.table)
+	network := newLink(c.table)
+	client, checkAll := hook.NewClient(network)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.checks = append(c.checks, checkAll)
+	c.links[client.(*holdfast.Client)] = network
 	return client.(*holdfast.Client)
+}
+
+// CutOff simulates an outage for a client of this cluster: its open and further requests fail until [Cluster.Reconnect].
+// Leases continue to expire, so the client loses its locks within their TTL. A call fails with holdfast.ErrUnavailable
+// after 10 s, unless its context ends earlier. In testing/synctest, that takes no real time.
+func (c *Cluster) CutOff(client *holdfast.Client) { c.linkOf(client).cut() }
+
+// Reconnect ends the outage of [Cluster.CutOff].
+func (c *Cluster) Reconnect(client *holdfast.Client) { c.linkOf(client).repair() }
+
+func (c *Cluster) linkOf(client *holdfast.Client) *link {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.links[client] == nil {
+		panic("holdfasttest: the client is not from NewClient of this cluster")
+	}
+	return c.links[client]
 }
 
 // Expire ends all holds of a lock, and reports whether there were any. When it returns, their contexts are cancelled

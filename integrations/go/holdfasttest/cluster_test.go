@@ -37,6 +37,29 @@ func TestAnExpiredHolderKnowsItBeforeTheNextOneHasTheLock(t *testing.T) {
 	})
 }
 
+func TestAClientThatIsCutOffLosesItsLockGetsNoOtherAndContinuesLater(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cluster := holdfasttest.NewCluster()
+		locks, other := cluster.NewClient(), cluster.NewClient()
+		defer locks.Close()
+		defer other.Close()
+		held, _ := locks.Lock(t.Context(), "a")
+
+		cluster.CutOff(locks)
+
+		if _, err := other.Lock(t.Context(), "a"); err != nil || !errors.Is(held.Err(), holdfast.ErrLost) {
+			t.Error(err, held.Err())
+		}
+		if _, err := locks.Lock(t.Context(), "b"); !errors.Is(err, holdfast.ErrUnavailable) {
+			t.Error(err)
+		}
+		cluster.Reconnect(locks)
+		if _, err := locks.Lock(t.Context(), "b"); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
 func TestARevokedLockIsAnnouncedAtOnceAndLostAfterItsGracePeriod(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster := holdfasttest.NewCluster()

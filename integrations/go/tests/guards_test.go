@@ -46,6 +46,9 @@ func TestGuardsQuoteNamesMatchNullAndChangeTheKey(t *testing.T) {
 	onBothDatabases(t, "bigint", func(t *testing.T, conn *sql.Conn, table guard.Table) {
 		ctx, token := t.Context(), guard.BareToken(largeToken)
 		isNew := guard.Where{"id": 1, "select": nil}
+		for _, null := range []any{(*string)(nil), sql.NullString{}, &sql.Null[string]{}, (*sql.NullString)(nil)} {
+			expect(t, table.Claim(ctx, conn, token, guard.Where{"id": 1, "select": null}), nil, "")
+		}
 		expect(t, table.Update(ctx, conn, token, isNew, guard.Set{"select": "it's", "id": guard.Add(1)}), nil, "")
 		expect(t, table.Claim(ctx, conn, token, isNew), guard.ErrNoRow, "no row with the given id, select")
 		expect(t, table.Claim(ctx, conn, token, guard.Where{"id": 2, "select": "it's"}), nil, "")

@@ -1,0 +1,97 @@
+package libraries
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"log/slog"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/jackc/pgx/v4/pgxpool"
+	"github.com/jmoiron/sqlx"
+	_ "github.com/lib/pq"
+
+	"holdfast"
+	"holdfast/guard"
+	"holdfast/holdfasttest"
+)
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+func expect(t *testing.T, err, kind error) {
+	t.Helper()
+	if !errors.Is(err, kind) {
+		t.Fatalf("got %v, want %v", err, kind)
+	}
+}
+
+func open(t *testing.T, table string) *sqlx.DB {
+	db := sqlx.MustOpen("postgres", os.Getenv("DATABASE_URL")+"&sslmode=disable")
+	t.Cleanup(func() { db.Close() })
+	db.MustExec("CREATE TABLE " + table + " (id int, note text, balance bigint, last_fencing_token bigint)")
+	db.MustExec("INSERT INTO " + table + " (id, balance) VALUES (1, 100)")
+	return db
+}
+
+// checkGuards uses each guard in a transaction, and those that it permits with a pool.
+func checkGuards(t *testing.T, db *sqlx.DB, name string, pool, tx guard.Handle, commit func() error) {
+	ctx, table := t.Context(), guard.Table{Dialect: guard.PostgreSQL, Name: name}
+	newer, older := guard.BareToken(1<<60+5), guard.BareToken(1<<60+4)
+	row := guard.Where{"id": 1, "note": sql.NullString{}}
+	expect(t, guard.PresentToken(ctx, tx, newer, name), nil)
+	expect(t, table.Claim(ctx, tx, newer, row), nil)
+	expect(t, table.Update(ctx, tx, newer, row, guard.Set{"balance": guard.Add(-30)}), nil)
+	expect(t, guard.PresentToken(ctx, tx, older, name), guard.ErrStale)
+	expect(t, commit(), nil)
+
+	expect(t, table.Update(ctx, pool, older, row, guard.Set{"balance": 0}), guard.ErrStale)
+	expect(t, table.UpdateOnce(ctx, pool, newer, row, guard.Set{"balance": 0}), guard.ErrStale)
+	expect(t, table.Claim(ctx, pool, newer, guard.Where{"id": 2}), guard.ErrNoRow)
+	expect(t, guard.PresentToken(ctx, pool, newer, name), holdfast.ErrInvalid)
+	if err := table.Update(ctx, pool, newer, row, guard.Set{"missing": 0}); err == nil || errors.Is(err, guard.ErrStale) {
+		t.Fatalf("got %v, want the error of the database", err)
+	}
+	var balance int
+	if err := db.Get(&balance, "SELECT balance FROM "+name); err != nil || balance != 70 {
+		t.Fatal(balance, err)
+	}
+}
+
+func TestGuardsWorkWithSqlx(t *testing.T) {
+	db := open(t, "with_sqlx")
+	tx := db.MustBegin()
+	checkGuards(t, db, "with_sqlx", db, tx, tx.Commit)
+}
+
+func TestGuardsWorkWithPgx(t *testing.T) {
+	db := open(t, "with_pgx")
+	pool := must(pgxpool.Connect(t.Context(), os.Getenv("DATABASE_URL")))
+	defer pool.Close()
+	tx := must(pool.Begin(t.Context()))
+	defer tx.Rollback(t.Context())
+	checkGuards(t, db, "with_pgx", guard.Pgx(pool), guard.Pgx(tx), func() error { return tx.Commit(t.Context()) })
+}
+
+func TestALockWarnsIfItIsReleasedBeforeTheCommitOfSqlx(t *testing.T) {
+	var log strings.Builder
+	slog.SetDefault(slog.New(slog.NewTextHandler(&log, nil)))
+	locks := holdfasttest.NewCluster().NewClient()
+	tx := open(t, "early").MustBegin()
+	defer tx.Rollback()
+
+	expect(t, locks.WithLock(t.Context(), "early", func(ctx context.Context, held *holdfast.Held) error {
+		return guard.PresentToken(ctx, tx, held, "early")
+	}), nil)
+
+	locks.Close()
+	if !strings.Contains(log.String(), "commit inside the lock") {
+		t.Fatalf("the log is %q", &log)
+	}
+}
