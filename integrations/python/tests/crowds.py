@@ -67,9 +67,9 @@ class Crowds(unittest.TestCase):
         paths, resume, call = [], threading.Event(), self.process.nodes.call
         self.addCleanup(resume.set)
 
-        def slow_call(route, path, *others):
+        def slow_call(route, path, *others, **named):
             paths.append(path)
-            return resume.wait() and Answer({}, now(), "") if "renew" in path else call(route, path, *others)
+            return resume.wait() and Answer({}, now(), "") if "renew" in path else call(route, path, *others, **named)
 
         self.process.nodes.call, self.process.timeout = slow_call, 600
         self.renew_overdue(1500)
@@ -108,6 +108,24 @@ class Crowds(unittest.TestCase):
             resume.set()
             self.assertLess(entered, 100)
             self.assertTrue(all(await asyncio.wait_for(asyncio.gather(*tasks[-100:]), 60)))
+
+        asyncio.run(run())
+
+    def test_waiters_above_the_limit_poll_and_leave_places_to_new_waiters(self):
+        async def run():
+            locks, waits = holdfast.aio.Client(self.locks), self.process.open_waits
+            waits.limit = 8
+            held = [self.locks.lock(str(i), ttl=600) for i in range(20)]
+            with mock.patch("holdfast._open_waits._NEW_WAITER_SECONDS", 0):
+                tasks = [asyncio.create_task(locks.lock(str(i), ttl=600)) for i in range(20)]
+                await asyncio.to_thread(until, lambda: (len(waits._queued), len(waits.polling)) == (6, 14))
+                self.assertTrue(waits.try_queued("a new waiter", 0, True))
+                waits.end_call("a new waiter")
+                for it in held:
+                    it.release()
+                for it in await asyncio.wait_for(asyncio.gather(*tasks), 60):
+                    await it.release()
+            self.assertEqual((waits._queued, waits.polling, self.process.holders), (set(), set(), {}))
 
         asyncio.run(run())
 

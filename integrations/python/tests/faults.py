@@ -20,6 +20,7 @@ import holdfast
 import holdfast.aio
 from holdfast._acquire import Acquire
 from holdfast._call_limit import CallLimit
+from holdfast._failures import Failures
 from holdfast.guard import fenced_update
 
 GRANT = 200, {"header": {}, "granted": {"token": "7"}}
@@ -119,6 +120,21 @@ class Faults(unittest.TestCase):
                 self.assertTrue(after.is_held)
             self.assertRaisesRegex(holdfast.LockLost, "cluster was replaced", before.check)
 
+    def test_a_client_continues_when_most_addresses_lead_to_a_restored_cluster_and_the_rest_fail(self):
+        clusters = ["old", "old", "old"]
+
+        def answer(cluster):
+            if not cluster:
+                return 503, {"reason": "NO_LEADER"}
+            return 200, {**GRANT[1], "header": {"clusterId": cluster}}
+
+        nodes = [self.node(lambda _, i=i: answer(clusters[i])) for i in range(3)]
+        with holdfast.connect(*nodes, timeout=60) as locks:
+            held = locks.lock("a", ttl=600)
+            for clusters[:], is_held in (("new", "new", "old"), True), (("new", "new", ""), False):
+                locks.get("a")
+                self.assertEqual(held.is_held, is_held)
+
     def test_the_next_attempt_continues_a_handshake_that_waits_at_the_node(self):
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
@@ -147,7 +163,8 @@ class Faults(unittest.TestCase):
         self.assertEqual(len(handshakes), 1)
 
     def test_callers_wait_beyond_their_timeout_while_calls_are_answered_and_a_release_passes_them(self):
-        limit, order, clock = CallLimit(1), [], [0.0]
+        failures = Failures()
+        limit, order, clock = CallLimit(1, failures), [], [0.0]
 
         def call(name, max_wait, is_urgent=False):
             with limit.permit(0, 0.01, max_wait, is_urgent):
@@ -160,7 +177,7 @@ class Faults(unittest.TestCase):
                     calls.append(threads.submit(call, *arguments))
                     while len(limit._urgent) + len(limit._others) < len(calls):
                         time.sleep(0.001)
-                limit.answered_at = clock[0] = 30
+                failures.answered_at = clock[0] = 30
                 self.assertRegex(str(calls[2].exception()), "too many requests")
             self.assertEqual([it.exception() for it in calls[:2]], [None, None])
             with limit.permit(30, 60):

@@ -5,30 +5,30 @@ from __future__ import annotations
 import math
 import os
 import socket
-import threading
 from collections import OrderedDict
 from collections.abc import Callable, Iterable, Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager, nullcontext
 from datetime import timedelta
 from functools import partial
 from itertools import islice
 from typing import TypedDict, Union
 
 from . import _timing as timing
-from ._errors import HoldfastError, InvalidArgument, NotAcquired, Unavailable
+from ._errors import HoldfastError, InvalidArgument, NotAcquired, Unavailable, add_note
 from ._holds import Hold
 from ._kept import Ask, KeptLocks, Obstacle
 from ._leases import NO_LIMITS, Lease, Leases, Limits, Request, new_id
 from ._nodes import Answer, Json, Nodes
-from ._threads import Signal
+from ._open_waits import OpenWaits
+from ._threads import Pool, Signal
 from ._timing import now
 from ._transactions import Transaction
 from ._workers import Caller, current_caller, known_caller, log, remaining_work
 
 Seconds = Union[float, timedelta]
 
-MAX_OPEN_WAITS = 32  # requests that a node keeps open until the grant; further waits poll
 _MAX_WAITS_PER_LOCK = 16  # in the queue of the cluster; further ones queue in this process
+_MAX_CANCELLATIONS = 32
 _MAX_TTL_SECONDS = 400 * 86_400
 _COMMIT_PAUSE = 0.005
 
@@ -79,8 +79,19 @@ class Process(Leases):
         super().__init__(client, nodes, timeout)
         self.is_closed = False
         self.queues: dict[str, OrderedDict[Acquire, None]] = {}
-        self.open_waits = threading.Semaphore(MAX_OPEN_WAITS)
+        self.holders: dict[str, str] = {}
+        """For each of these queues, the label of the holder that the cluster has last reported."""
+        self.leaving: set[Acquire] = set()
+        """The calls whose caller has left, until the cluster knows it."""
+        self.cancellations = Pool("holdfast-cancel", _MAX_CANCELLATIONS)
+        self.open_waits = OpenWaits()
         self.kept = KeptLocks(self)
+
+    def explain(self, error: BaseException, cause: str) -> None:
+        """Adds to an exception that has ended a call from outside what the call was waiting for."""
+        if not isinstance(error, (HoldfastError, KeyboardInterrupt, SystemExit)):
+            failures = str(self.route.failures)
+            add_note(error, f"holdfast: {cause}" + (failures and f"; no node answers ({failures})"))
 
     def close(self) -> None:
         """Ends all waits and holds. The lock of a running block stays taken, until the block ends or it expires."""
@@ -113,6 +124,7 @@ class Process(Leases):
         with self.lock:
             self.is_closed = True
             waits = [it for queue in self.queues.values() for it in queue if not it.hold]
+            waits += self.leaving.copy().difference(waits)
         for wait in waits:
             wait.interrupt()
         return [partial(self.abandon, it.request) for it in waits]
@@ -161,13 +173,18 @@ class Acquire:
         caller = caller or (current_caller() if transaction else known_caller())
         self._ask = Ask(self.request, caller, transaction, is_renewed)
         self._max_wait = math.inf if wait is None else seconds("wait", wait, 0)
-        self._end = (started or now()) + self._max_wait
+        self._started = started or now()
+        self._end = self._started + self._max_wait
         self._obstacles: list[Obstacle] = []
         self._max_hold = math.inf if max_hold is None else seconds("max_hold", max_hold, 0.001)
         self._progress = math.inf if progress_within is None else seconds("progress_within", progress_within, 0.001)
         self._turn, self._cancelled = Signal(), Signal()
-        self._is_queued = False
-        self._pause = 0.0
+        self._first = Signal()
+        """Is set when this call is the first one of the process for its lock."""
+        self._is_queued = self._is_open = False
+        self.has_waited = False
+        """Whether the call has been in the queue of the cluster, perhaps with an earlier tag."""
+        self._pause, self._pause_ends_with = 0.0, self._cancelled
         self._holder = ""
         wants: list[Json] = [{"name": name, "terms": terms} for name in names]
         self._body: Json = {
@@ -183,11 +200,13 @@ class Acquire:
                 while not self.hold:
                     signal, pause = self.next_pause()
                     signal.wait(pause)
+                    self.try_open()
                     self.step(now())
                 return self.hold
             except BaseException as e:
+                self.explain(e)
                 if self.needs_cancel(e):
-                    self.cancel()
+                    self.start_cancel().wait(timing.MAX_LATE_RETURN)
                 raise
 
     @contextmanager
@@ -203,32 +222,36 @@ class Acquire:
         with process.lock:
             queue = process.queues.setdefault(key, OrderedDict())
             queue[self] = None
-            is_first = len(queue) <= _MAX_WAITS_PER_LOCK
+            position = len(queue)
         try:
-            if is_first or process.is_closed:
-                self.begin_turn()
+            if position <= _MAX_WAITS_PER_LOCK or process.is_closed:
+                self.begin_turn(position == 1)
             yield
         finally:
+            process.open_waits.end_call(self)
             with process.lock:
                 del queue[self]
                 first = list(islice(queue, _MAX_WAITS_PER_LOCK))
                 if not queue:
                     del process.queues[key]
+                    process.holders.pop(key, None)
             for it in first:
-                it.begin_turn()
+                it.begin_turn(it is first[0])
 
     def _limits(self) -> Limits:
         limits = Limits(now() + self._max_hold, self._progress)
         return NO_LIMITS if limits == NO_LIMITS else limits
 
-    def begin_turn(self) -> None:
+    def begin_turn(self, is_first: bool) -> None:
         """Lets this call leave the queue of the process, and enter that of the cluster."""
         self._turn.set()
+        if is_first and not self._first.is_set:
+            self._first.set()
 
     def next_pause(self) -> tuple[Signal, float]:
         """Returns the longest pause before the next step, and the signal that ends it early."""
         if self._turn.is_set:
-            return self._cancelled, self._pause
+            return self._pause_ends_with, self._pause
         return self._turn, self._pause if self._obstacles else min(self._left(), timing.MAX_LOCAL_PAUSE)
 
     def _awaits_commit(self) -> bool:
@@ -248,8 +271,30 @@ class Acquire:
             self.hold = hold
         return hold is not None
 
+    def try_open(self) -> bool:
+        """Decides whether the node may keep the request of the next step open until the grant."""
+        waits = self._process.open_waits
+        self._pause_ends_with = self._cancelled if self._first.is_set else self._first
+        if not self._left() or not self._turn.is_set:
+            self._is_open = False
+        elif self.has_waited:
+            self._is_open = waits.try_queued(self, now() - self._started, self._first.is_set)
+        else:
+            self._is_open = waits.try_first(self)
+        return self._is_open
+
+    def is_poll(self) -> bool:
+        """Polls have their own limit, so that no other request waits for them. The one after the wait is exempt."""
+        return self.has_waited and not self._is_open and self._left() > 0
+
     def step(self, started: float) -> None:
         """Sends one request, and sets `hold` after a grant. The time limit for finding a node began at `started`."""
+        try:
+            self._step(started)
+        finally:
+            self._process.open_waits.end_request(self)
+
+    def _step(self, started: float) -> None:
         self._pause = 0
         self._check_wanted()
         if self._joins_transaction():
@@ -259,22 +304,15 @@ class Acquire:
             return
         if self._left() and not self._turn.is_set:
             return
-        process = self._process
-        is_open = self._left() > 0 and process.open_waits.acquire(blocking=False)
-        max_wait = self._end - started if self._max_wait else process.max_queue_time
         try:
-            # An open request that renews a place in the cluster's queue passes new calls.
-            with process.route.calls.permit(started, process.timeout, max_wait, is_open and self._is_queued) as left:
+            with self._permit(started) as left:
                 if not self._is_queued:
-                    left -= process.await_renewals(left / 2)
+                    left -= self._process.await_renewals(left / 2)
                 self._check_wanted()
-                answer = self._send(is_open, max(left, timing.MIN_ATTEMPT))
+                answer = self._send(max(left, timing.MIN_ATTEMPT))
         except HoldfastError as e:
             self._on_error(e)
             return
-        finally:
-            if is_open:
-                process.open_waits.release()
         body = answer.body
         self._is_queued = "waiting" in body or "granted" in body
         if "granted" in body:
@@ -284,21 +322,27 @@ class Acquire:
         elif "ended" in body:
             self._on_ended(body["ended"])
         else:
-            self._on_waiting(body.get("waiting", {}), is_open)
+            self._on_waiting(body.get("waiting", {}))
         if not self.hold and self._is_over():
             self._process.abandon(self.request)  # the cancellation can have come before the request had its tag
             self._is_queued = False
 
-    def _send(self, is_open: bool, timeout: float) -> Answer:
+    def _permit(self, started: float) -> AbstractContextManager[float]:
+        process = self._process
+        if self.has_waited and self._is_open:
+            return nullcontext(process.timeout)  # it has its place among the open waits
+        limit = process.route.polls if self.is_poll() else process.route.calls
+        return limit.permit(started, process.timeout, self._end - started if self._max_wait else process.max_queue_time)
+
+    def _send(self, timeout: float) -> Answer:
         process, request = self._process, self.request
         nodes, route = process.nodes, process.route
         if not request.tag:
             lease_time = nodes.lease_time(route, timeout, self._is_over)
             self._body["waitMs"] = -1 if self._left() > timing.ENDLESS_WAIT else math.ceil(self._left() * 1000)
             request.tag = {"id": new_id(), "issuedAt": lease_time}
-        # The first answer comes before the end of the wait, because only that one names the holder.
-        first_within = math.inf if self._is_queued else self._left() / 2
-        open_for = timing.long_poll_time(request.ttl, first_within) if is_open else timing.ANSWER_AT_ONCE
+        first_within = math.inf if self.has_waited else min(timing.FIRST_LONG_POLL, self._left() / 2)
+        open_for = timing.long_poll_time(request.ttl, first_within) if self._is_open else timing.ANSWER_AT_ONCE
         answer_within = timing.allow_for_distance(timing.answer_time(request.ttl, process.timeout), nodes.round_trip)
         body = {**self._body, "tag": request.tag, "blockMs": round(open_for * 1000)}
         extension = timing.timeout_extension(open_for, self._left(), timeout)
@@ -332,9 +376,23 @@ class Acquire:
             process.renew(lease)
             hold.begin()
 
-    def _on_waiting(self, waiting: Json, was_open: bool) -> None:
-        self._holder = waiting.get("holder", {}).get("ownerLabel", "")
-        self._pause = 0 if was_open else timing.poll_pause(self.request.ttl, self._left())
+    def _on_waiting(self, waiting: Json) -> None:
+        self._note_holder(waiting)
+        if self.has_waited and not self._is_open:
+            self._pause = timing.poll_pause(self.request.ttl, self._left(), len(self._process.open_waits.polling))
+        self.has_waited = True
+
+    def _note_holder(self, answer: Json) -> None:
+        process, title = self._process, self.request.title
+        self._holder = answer.get("holder", {}).get("ownerLabel", "")
+        with process.lock:
+            if self._holder and title in process.queues:
+                process.holders[title] = self._holder
+
+    def explain(self, error: BaseException) -> None:
+        title = self.request.title
+        holder = self._process.holders.get(title)
+        self._process.explain(error, f"{title} is locked by {holder}" if holder else f"the call was waiting for {title}")
 
     def _on_ended(self, ended: Json) -> None:
         if ended.get("how") == "TIMED_OUT" or not self._left():
@@ -344,7 +402,7 @@ class Acquire:
     def _refusal(self, refusal: Json) -> HoldfastError:
         name, reason = refusal.get("name") or self.request.title, refusal.get("reason", "")
         if reason == "HELD":
-            self._holder = refusal.get("holder", {}).get("ownerLabel", "")
+            self._note_holder(refusal)
             held = NotAcquired(f"{name} is locked by {self._holder or 'another client'}", reason)
             return self._timed_out() if self._max_wait else held
         kind = f"a semaphore with capacity {refusal['capacity']}" if refusal.get("capacity") else "a lock"
@@ -381,6 +439,26 @@ class Acquire:
     def interrupt(self) -> None:
         self._cancelled.set()
         self._turn.set()
+        self._first.set()
+
+    def start_cancel(self) -> Signal:
+        """Runs `cancel` in another thread, so that an outage does not keep the caller. The result tells its end."""
+        process, done = self._process, Signal()
+
+        def run() -> None:
+            try:
+                self.cancel()
+            finally:
+                process.leaving.discard(self)
+                done.set()
+
+        self.interrupt()
+        process.leaving.add(self)
+        try:
+            process.cancellations.submit(run)
+        except RuntimeError:  # no thread can start
+            run()
+        return done
 
     def cancel(self) -> None:
         """Leaves the queue, and releases the lock if it was granted meanwhile. Only for a caller that has left."""

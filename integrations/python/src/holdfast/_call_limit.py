@@ -2,24 +2,21 @@
 
 from __future__ import annotations
 
-import math
 import threading
 from collections import OrderedDict
 from collections.abc import Iterator
 from contextlib import contextmanager
 
 from ._errors import Unavailable
+from ._failures import Failures
 from ._timing import MAX_LOCAL_PAUSE, now
 
 
 class CallLimit:
     """A semaphore with a FIFO queue, whose callers do not time out while other calls are answered. Thread safe."""
 
-    def __init__(self, limit: int) -> None:
-        self.answered_at = -math.inf
-        """When a node last answered a call."""
-        self.failure = ""
-        """Why an attempt has failed since then."""
+    def __init__(self, limit: int, failures: Failures) -> None:
+        self._failures = failures
         self._limit = limit
         self._lock = threading.RLock()  # its holder never waits
         self._running: set[threading.Event] = set()
@@ -34,7 +31,7 @@ class CallLimit:
         """
 
         def left() -> float:
-            return min(max(started, self.answered_at) + timeout, started + max(timeout, max_wait)) - now()
+            return min(max(started, self._failures.answered_at) + timeout, started + max(timeout, max_wait)) - now()
 
         admitted, queue = threading.Event(), self._urgent if is_urgent else self._others
         try:
@@ -58,7 +55,8 @@ class CallLimit:
             admitted.set()
 
     def _timed_out(self, timeout: float) -> Unavailable:
-        if self.failure or now() - self.answered_at >= timeout:
-            return Unavailable(f"no node answers ({self.failure or 'timed out'})", "UNAVAILABLE")
+        failures = str(self._failures)
+        if failures or now() - self._failures.answered_at >= timeout:
+            return Unavailable(f"no node answers ({failures or 'timed out'})", "UNAVAILABLE")
         problem = f"this call was not sent in time, because the client has {self._limit} open calls"
         return Unavailable(f"too many requests: {problem}; use a longer timeout or wait", "UNAVAILABLE")

@@ -15,10 +15,11 @@ from typing import TYPE_CHECKING, Any, NamedTuple, TypedDict, cast
 from urllib.parse import urlencode
 
 from ._acquire import Acquire, ElectOptions, Options, Process, Seconds, TryOptions, name_list, seconds
+from ._credentials import AccessToken, TlsFiles
 from ._errors import LockLost, NotAcquired, Unavailable, UsageError
 from ._held import Held
 from ._mutex import BoundAtEntry, F, MutexState, Owner, is_attempt, too_late, works_later
-from ._nodes import Json, Nodes, parse_endpoints, setting, tls_context
+from ._nodes import Json, Nodes, parse_endpoints, setting
 from ._transactions import transaction_of
 from ._workers import log
 
@@ -74,13 +75,14 @@ def connect(
     wait longer for a lock.
 
     Other settings that are not given come from the variables HOLDFAST_HTTP_ENDPOINTS or HOLDFAST_ENDPOINTS,
-    HOLDFAST_ACCESS_TOKEN, HOLDFAST_TLS_CA and so on. `ssl_context` replaces the three TLS files.
+    HOLDFAST_ACCESS_TOKEN, HOLDFAST_TLS_CA and so on. The client reads the files again when they have changed.
+    `ssl_context` replaces the three TLS files.
     """
     files = setting(tls_ca, "TLS_CA"), setting(tls_certificate, "TLS_CERTIFICATE"), setting(tls_key, "TLS_KEY")
     urls = parse_endpoints(endpoints, any(files) or ssl_context is not None)
-    tls = ssl_context or (tls_context(*files) if any(it.scheme == "https" for it in urls) else None)
+    tls = ssl_context or (TlsFiles(*files) if any(it.scheme == "https" for it in urls) else None)
     token_file = "" if access_token and not access_token_file else setting(access_token_file, "ACCESS_TOKEN_FILE")
-    nodes = Nodes(urls, tls, setting(access_token, "ACCESS_TOKEN"), token_file)
+    nodes = Nodes(urls, tls, AccessToken(setting(access_token, "ACCESS_TOKEN"), token_file))
     return Client(nodes, None if timeout is None else seconds("timeout", timeout, 0.1, 86_400))
 
 
@@ -264,7 +266,11 @@ class Client:
 
     def _read(self, path: str, **query: object) -> Json:
         process = self._process()
-        return process.call(f"{path}?{urlencode(query)}", None, process.timeout)
+        try:
+            return process.call(f"{path}?{urlencode(query)}", None, process.timeout)
+        except BaseException as e:
+            process.explain(e, f"the call was waiting for an answer about {query['name']}")
+            raise
 
     def close(self) -> None:
         """Ends all waits, reports all locks as lost, and releases them.

@@ -51,3 +51,9 @@ class HoldEnded(StaleToken, LockLost):
 
 class RowMissing(HoldfastError):
     """No row matches the condition of a fenced update."""
+
+
+def add_note(error: BaseException, note: str) -> None:
+    """Like `BaseException.add_note`, which Python has since 3.11. An exception object can be raised many times."""
+    notes = vars(error).setdefault("__notes__", [])
+    notes[:] = [it for it in notes if not str(it).startswith("holdfast: ")] + [note]

@@ -252,7 +252,7 @@ class Leases:
 
     def __init__(self, client: object, nodes: Nodes, timeout: float | None) -> None:
         self._client = client  # stays alive while it has locks
-        self.nodes, self.timeout, self.route = nodes, timeout or timing.DEFAULT_TIMEOUT, Route()
+        self.nodes, self.timeout, self.route = nodes, timeout or timing.DEFAULT_TIMEOUT, Route(warns_of_outage=True)
         self.max_queue_time = 0 if timeout else math.inf
         """How long a call can wait behind others that are being answered, if that is longer than the timeout."""
         self.lock = threading.RLock()
@@ -305,7 +305,7 @@ class Leases:
     def call(self, path: str, body: Json | None, timeout: float, is_urgent: bool = False) -> Json:
         """Sends a request as soon as the limit of open calls allows it."""
         with self.route.calls.permit(now(), timeout, self.max_queue_time, is_urgent) as left:
-            return self.nodes.call(self.route, path, body, left, timing.attempt_time(timeout)).body
+            return self.nodes.call(self.route, path, body, left, timing.attempt_time(timeout), is_urgent=is_urgent).body
 
     def release(self, request: Request, token: int) -> bool:
         """Returns false if the cluster says that the lock was no longer held."""

@@ -8,6 +8,7 @@ import threading
 from dataclasses import dataclass
 from urllib.parse import parse_qsl, urlsplit
 
+from ._credentials import AccessToken
 from ._errors import InvalidArgument
 from ._nodes import Json, Nodes, Route
 from ._timing import now
@@ -179,7 +180,7 @@ class MemoryNodes(Nodes):
     """Sends the requests of a client to a table instead of a node."""
 
     def __init__(self, table: MemoryTable) -> None:
-        super().__init__([urlsplit("memory:")], None, "", "")
+        super().__init__([urlsplit("memory:")], None, AccessToken("", ""))
         self._table = table
 
     def _exchange(self, route: Route, node: int, path: str, body: Json | None, timeout: float) -> tuple[int, Json]:

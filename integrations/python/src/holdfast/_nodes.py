@@ -11,15 +11,21 @@ import socket
 import ssl
 import time
 from collections.abc import Callable, Iterable
+from concurrent.futures import Future
 from contextlib import closing, suppress
-from pathlib import Path
+from functools import partial
 from typing import Any, NamedTuple
 from urllib.parse import SplitResult, urlencode, urlsplit
 
 from . import _timing as timing
 from ._call_limit import CallLimit
+from ._credentials import AccessToken, TlsFiles
 from ._errors import Denied, HoldfastError, InvalidArgument, Unavailable
+from ._failures import Failures
+from ._open_waits import MAX_POLLS
+from ._threads import Pool
 from ._timing import now
+from ._workers import log
 
 Json = dict[str, Any]
 
@@ -28,6 +34,7 @@ _LEASE_TIME_MAX_AGE = 10
 _MAX_EVENT_WAIT = 5
 _HTTP_PORT_OFFSET = 30
 _MAX_CALLS = 64  # at the same time on one route; each has a connection
+_NO_CLUSTER = "-"  # for an address whose last request has failed
 _ERRORS = {400: InvalidArgument, 401: Denied, 403: Denied}
 _TEMPORARY = ("", "FEATURE_LEVEL_TOO_LOW", "OVERLOADED", "REQUEST_TOO_SLOW")  # an error of a proxy has no reason
 _NO_ANSWER = (OSError, http.client.HTTPException, ValueError)
@@ -42,16 +49,6 @@ class Answer(NamedTuple):
 
 def setting(given: object, variable: str) -> str:
     return os.environ.get("HOLDFAST_" + variable, "").strip() if given is None else str(given)
-
-
-def tls_context(ca: str, certificate: str, key: str) -> ssl.SSLContext:
-    try:
-        context = ssl.create_default_context(cafile=None if ca in ("", "system") else ca)
-        if certificate or key:
-            context.load_cert_chain(certificate, key or None)
-    except OSError as e:
-        raise InvalidArgument(f"cannot use the TLS files {[it for it in (ca, certificate, key) if it]}: {e}") from e
-    return context
 
 
 def parse_endpoints(given: tuple[str, ...], has_tls: bool) -> list[SplitResult]:
@@ -96,14 +93,18 @@ class _TlsConnection(http.client.HTTPSConnection):
 class Route:
     """The preferred node and the open connections for one kind of requests, in the process that has created it."""
 
-    def __init__(self, node: int = 0) -> None:
-        self.node = node
+    def __init__(self, node: int = 0, warns_of_outage: bool = False) -> None:
+        self.node, self.warns_of_outage = node, warns_of_outage
         self.idle: dict[int, list[http.client.HTTPConnection]] = {}
         self.opening: dict[int, list[_TlsConnection]] = {}
         """By node, the connections whose handshake has outlasted an attempt. The next attempt continues it."""
-        self.calls = CallLimit(_MAX_CALLS)
-        # One caller at a time asks for the lease time, or compares the clusters of the nodes. The others use its result.
-        self.discovery, self.comparison = CallLimit(1), CallLimit(1)
+        self.failures = Failures()
+        self.calls, self.polls = CallLimit(_MAX_CALLS, self.failures), CallLimit(MAX_POLLS, self.failures)
+        self.discovery = CallLimit(1, self.failures)
+        """One caller at a time asks for the lease time. The others use its result."""
+        self.comparison: Future[None] | None = None
+        self.comparisons = Pool("holdfast-discovery", 1)
+        self._log_lines = Pool("holdfast-log", 1)
         self._pid = os.getpid()
 
     @property
@@ -114,6 +115,11 @@ class Route:
     def check_process(self) -> None:
         if self.is_inherited:
             raise HoldfastError("the call belongs to the parent process", "CANCELLED")
+
+    def warn(self, message: str) -> None:
+        """Logs in another thread, so that a blocked log delays no renewal."""
+        with suppress(RuntimeError):  # it stays in the queue until the next line
+            self._log_lines.submit(partial(log.warning, "%s", message))
 
     def close(self) -> None:
         _close_all([*self.idle.values(), *self.opening.values()])
@@ -129,28 +135,22 @@ def _close_all(pools: Iterable[list[Any]]) -> None:
 class _Retry(Exception):
     """One node has failed, and another one can succeed."""
 
-    def __init__(self, problem: str, may_have_happened: bool) -> None:
+    def __init__(self, problem: str, may_have_happened: bool, is_other_cluster: bool = False) -> None:
         super().__init__(problem)
-        self.may_have_happened = may_have_happened
-
-
-def first_token(content: bytes) -> str:
-    """Reads a file of access tokens as a node does: "#" begins a comment at the start of a line or after a space."""
-    text = content.decode("utf-16" if content[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8-sig", "replace")
-    return re.sub(r"(?m)(^|[ \t])#.*", "", text).strip().partition("\n")[0].strip()
+        self.may_have_happened, self.is_other_cluster = may_have_happened, is_other_cluster
 
 
 class Nodes:
     """The nodes of one cluster. Any thread can use it; it needs no lock, so a fork cannot leave one locked."""
 
-    def __init__(self, urls: list[SplitResult], tls: ssl.SSLContext | None, token: str, token_file: str) -> None:
+    def __init__(self, urls: list[SplitResult], tls: ssl.SSLContext | TlsFiles | None, token: AccessToken) -> None:
         self.cluster_id = ""
         self.round_trip: float | None = None
         """The shortest time in which a node has responded."""
-        self._urls, self._tls, self._token, self._token_file = urls, tls, token, token_file
+        self._urls, self._tls, self._token = urls, tls, token
         self._cluster_of: dict[int, str] = {}
+        """What each address has last shown since the own cluster has answered."""
         self._lease_time = "0", -math.inf
-        self._last_token = self._read_token()
 
     def call(
         self,
@@ -161,20 +161,25 @@ class Nodes:
         attempt_timeout: float | None = None,
         is_over: Callable[[], bool] = lambda: False,
         open_for: float = 0,
+        is_urgent: bool = False,
     ) -> Answer:
         """Repeats a request for `timeout` seconds, and waits up to `attempt_timeout` seconds for one node.
 
         Up to `open_for` seconds of the first attempt do not count, because a healthy node keeps the request open.
+        Other callers wait for an urgent request, so its first attempts are shorter.
         """
         start = now()
         end = start + timeout
         problems: dict[str, str] = {}
         may_have_happened = False
         pause = timing.FIRST_RETRY_PAUSE
+        limit = longest = attempt_timeout or timing.attempt_time(timeout)
+        if is_urgent:
+            limit = min(longest, timing.allow_for_distance(timing.FIRST_URGENT_ATTEMPT, self.round_trip))
         while True:
             node = route.node
             try:
-                return self._attempt(route, node, path, body, attempt_timeout or timing.attempt_time(timeout))
+                return self._attempt(route, node, path, body, limit)
             except HoldfastError as e:
                 e.may_have_happened = body is not None and (may_have_happened or e.may_have_happened)
                 raise
@@ -183,30 +188,48 @@ class Nodes:
                 if not problems:
                     end += min(open_for, now() - start)
                 problems[self._urls[node].geturl()] = str(e)
-            details = "; ".join(f"{url}: {problem}" for url, problem in problems.items())
-            route.calls.failure = route.discovery.failure = details
-            route.node = (node + 1) % len(self._urls)
-            delay = timing.with_jitter(pause)
+                self._note_failure(route, node, e)
+            limit, delay = min(longest, 2 * limit), timing.with_jitter(pause)
             if now() + delay >= end or is_over():
+                details = "; ".join(f"{url}: {problem}" for url, problem in problems.items())
                 raise Unavailable(f"no node answers ({details})", "UNAVAILABLE", may_have_happened)
             time.sleep(delay)
             pause = min(2 * pause, timing.MAX_RETRY_PAUSE)
 
+    def _note_failure(self, route: Route, node: int, failure: _Retry) -> None:
+        if route.node == node:
+            route.node = (node + 1) % len(self._urls)
+        if not failure.is_other_cluster:
+            self._accepts_cluster(node, _NO_CLUSTER)
+        route.failures.note_failure(self._urls[node].geturl(), str(failure))
+        if route.warns_of_outage and route.failures.takes_warning(len(set(self._urls))):
+            route.warn(f"No node answers ({route.failures})")
+
+    def _note_caller_left(self, route: Route, node: int, due: float) -> None:
+        """Counts the time for which an attempt has waited in vain, so that short calls leave a silent node too."""
+        silence = route.failures.note_silence(self._urls[node].geturl(), due)
+        if silence >= timing.allow_for_distance(timing.MAX_SILENCE, self.round_trip):
+            self._note_failure(route, node, _Retry("timed out", True))
+
     def _attempt(self, route: Route, node: int, path: str, body: Json | None, timeout: float) -> Answer:
         sent = now()
-        status, answer = self._exchange(route, node, path, body, timeout)
+        try:
+            status, answer = self._exchange(route, node, path, body, timeout)
+        except (_Retry, HoldfastError):
+            raise
+        except BaseException:  # such as the exception of a signal handler, or gevent.Timeout
+            self._note_caller_left(route, node, sent + (body or {}).get("blockMs", 0) / 1000)
+            raise
         if status != 200:
             raise self._failure(route, node, status, answer)
         cluster = answer.get("header", answer).get("clusterId") or self.cluster_id
         if cluster and not self.cluster_id:
-            with route.comparison.permit(sent, math.inf):
-                if not self.cluster_id:
-                    self._compare_clusters(route, node, cluster)
+            self._adopt_cluster(route, node, cluster)
         if not self._accepts_cluster(node, cluster):
-            raise _Retry(f"it belongs to the cluster {cluster}, not to {self.cluster_id}", False)
+            raise _Retry(f"it belongs to the cluster {cluster}, not to {self.cluster_id}", False, True)
         if "header" in answer:
             self._lease_time = answer["header"].get("leaseTime", "0"), sent
-        route.calls.answered_at, route.calls.failure, route.discovery.failure = now(), "", ""
+        route.failures.note_answer()
         _close_all([pool for other, pool in list(route.opening.items()) if other != node])  # no longer needed
         return Answer(answer, sent, cluster)
 
@@ -215,7 +238,8 @@ class Nodes:
         may_have_happened = problem.get("mayHaveHappened", not reason)
         if reason == "OTHER_CLUSTER":
             self._accepts_cluster(node, problem["metadata"]["cluster_id"])
-        if status >= 500 or reason in (*_TEMPORARY, "OTHER_CLUSTER"):
+            return _Retry(detail, may_have_happened, True)
+        if status >= 500 or reason in _TEMPORARY:
             return _Retry(detail, may_have_happened)
         if status in (401, 403, 404):  # the fault can be that of this address alone
             route.node = (node + 1) % len(self._urls)
@@ -224,10 +248,23 @@ class Nodes:
             return HoldfastError(detail, reason, may_have_happened)
         return _ERRORS.get(status, HoldfastError)(detail, reason, may_have_happened)
 
+    def _adopt_cluster(self, route: Route, first: int, cluster: str) -> None:
+        """Waits for the comparison, which has its own thread so that it continues if its callers leave."""
+        if len(self._urls) == 1:
+            self.cluster_id = cluster
+            return
+        comparison = route.comparison
+        if not comparison or comparison.done():
+            comparison = route.comparisons.submit(partial(self._compare_clusters, route, first, cluster))
+            route.comparison = comparison
+        comparison.result()
+
     def _compare_clusters(self, route: Route, first: int, cluster: str) -> None:
         """Adopts the cluster of the first answer, unless another address leads to another one."""
+        if self.cluster_id:
+            return
         agreeing = 1
-        for node in (it for it in range(len(self._urls)) if it != first):
+        for node in (*range(first + 1, len(self._urls)), *range(first)):  # those before the first have just failed
             timeout = _LAST_OPINION_SECONDS if 2 * agreeing > len(self._urls) else timing.MAX_ATTEMPT
             timeout = timing.allow_for_distance(timeout, self.round_trip)
             with suppress(_Retry):
@@ -242,10 +279,14 @@ class Nodes:
         self.cluster_id = self.cluster_id or cluster
 
     def _accepts_cluster(self, node: int, cluster: str) -> bool:
-        self._cluster_of[node] = cluster
-        # If all addresses lead to another cluster, the own one was restored from a backup or replaced.
-        if cluster != self.cluster_id and list(self._cluster_of.values()) == [cluster] * len(self._urls):
-            self.cluster_id, self._lease_time = cluster, ("0", -math.inf)
+        if cluster == self.cluster_id:
+            self._cluster_of = {}
+        elif self.cluster_id:
+            shown = self._cluster_of = {**self._cluster_of, node: cluster}
+            others = [it for it in shown.values() if it != _NO_CLUSTER]
+            # If most addresses lead to one other cluster and the rest fail, the own one was restored or replaced.
+            if len(shown) == len(self._urls) and 2 * len(others) > len(shown) and len(set(others)) == 1:
+                self.cluster_id, self._lease_time, self._cluster_of = others[0], ("0", -math.inf), {}
         return cluster == self.cluster_id
 
     def recent_lease_time(self) -> str | None:
@@ -274,39 +315,28 @@ class Nodes:
     def await_event(self, route: Route, name: str, after_index: int) -> None:
         """Returns when a lock has changed, and otherwise after a few seconds."""
         end, query = now() + _MAX_EVENT_WAIT, urlencode({"name": name, "fromIndex": after_index + 1})
-        with suppress(*_NO_ANSWER), closing(self._connect(route.node, _MAX_EVENT_WAIT)) as connection:
+        with suppress(*_NO_ANSWER), closing(self._connect(route, route.node, _MAX_EVENT_WAIT)) as connection:
             connection.request("GET", f"{self._urls[route.node].path}/v1/events?{query}", None, self._headers())
             with connection.getresponse() as lines:
                 if any(b'"kind"' in line or now() > end for line in lines):
                     return
         time.sleep(max(0, min(timing.with_jitter(0.5), end - now())))  # without a stream, the caller polls
 
-    def _read_token(self) -> str:
-        try:
-            token = first_token(Path(self._token_file).read_bytes()) if self._token_file else self._token.strip()
-        except (OSError, ValueError) as e:
-            raise InvalidArgument(f"cannot read the access token file {self._token_file}: {e}") from e
-        if not re.fullmatch(r"[!-~]+" if self._token_file else r"[!-~]*", token):
-            raise InvalidArgument(f"the access token {self._token_file} must be one word of printable ASCII")
-        return token
-
     def _headers(self) -> dict[str, str]:
-        # The file is read each time, so that a token can be replaced. For a moment, it can then be empty or missing.
-        with suppress(InvalidArgument):
-            self._last_token = self._read_token()
-        token = self._last_token
+        token = self._token.get()
         headers = {"Content-Type": "application/json", "Authorization": token and "Bearer " + token}
         headers["User-Agent"] = re.sub(r"[^ -~]", "?", f"Python process {socket.gethostname()} {os.getpid()}")
         return {name: value for name, value in {**headers, "Holdfast-Cluster-Id": self.cluster_id}.items() if value}
 
-    def _connect(self, node: int, timeout: float) -> http.client.HTTPConnection:
+    def _connect(self, route: Route, node: int, timeout: float) -> http.client.HTTPConnection:
         url = self._urls[node]
+        if url.scheme != "https":
+            return http.client.HTTPConnection(url.netloc, timeout=timeout)
+        context = self._tls.context(route.warn) if isinstance(self._tls, TlsFiles) else self._tls
         # Another kind of context can verify the certificate in `wrap_socket`, so its handshake cannot be deferred.
-        if url.scheme == "https" and type(self._tls) is ssl.SSLContext:
-            return _TlsConnection(url.netloc, timeout, self._tls)
-        if url.scheme == "https":
-            return http.client.HTTPSConnection(url.netloc, timeout=timeout, context=self._tls)
-        return http.client.HTTPConnection(url.netloc, timeout=timeout)
+        if type(context) is ssl.SSLContext:
+            return _TlsConnection(url.netloc, timeout, context)
+        return http.client.HTTPSConnection(url.netloc, timeout=timeout, context=context)
 
     def _open(self, route: Route, node: int, timeout: float) -> http.client.HTTPConnection:
         """Opens a connection. It keeps a waiting handshake, because a new one would lengthen the queue at the node."""
@@ -316,7 +346,7 @@ class Nodes:
             connection = opening.pop(0)
             connection.timeout = timeout
         except IndexError:
-            connection = self._connect(node, timeout)
+            connection = self._connect(route, node, timeout)
         try:
             connection.connect()
         except BaseException as e:
@@ -351,11 +381,11 @@ class Nodes:
             answer = json.loads(text) if "json" in response.getheader("Content-Type", "") else None
         except BaseException as e:
             connection.close()
-            _close_all(list(route.idle.values()))  # the other connections are probably broken too
             if isinstance(e, _NO_ANSWER):
+                _close_all(list(route.idle.values()))  # the other connections are probably broken too
                 raise _Retry(_explain(e, connection), True) from e
             raise
-        if connection.sock:
+        if connection.sock and len(idle) < _MAX_CALLS:
             idle.append(connection)
         else:
             connection.close()

@@ -15,11 +15,16 @@ FIRST_RETRY_PAUSE = 0.01  # doubles after each node that fails
 MAX_RETRY_PAUSE = 0.2
 PAUSE_AFTER_ERROR = 0.05
 ANSWER_AT_ONCE = 0.001  # asks a node to answer at once; with 0, it would choose the time itself
+FIRST_LONG_POLL = 0.25  # only an answer names the holder, and the caller can leave at any time
+FIRST_URGENT_ATTEMPT = 1  # of a request that other callers wait for; doubles up to MAX_ATTEMPT
+MAX_SILENCE = 1  # for which callers wait in vain at one node, in sum, before the client leaves it
+MAX_LATE_RETURN = 1  # how long a cancelled call waits until it has left the queue
 ENDLESS_WAIT = 1e9  # a longer wait is sent as one without a limit
 
 _ROUND_TRIPS_PER_ATTEMPT = 7  # a new connection with TLS needs up to three, and a request through a follower three more
 _MAX_LONG_POLL = 5
-_MAX_POLL_PAUSE = 1
+_MIN_POLL_PAUSE = 1
+_POLL_SPACING = 0.01  # between the polls of a crowd, as far as its TTLs allow
 _AFTER_END_OF_WAIT = 0.05
 _MIN_RELEASE = 1
 _CLOCK_RATE = 0.99  # the clock of the cluster can run 1 % faster than this one
@@ -68,9 +73,9 @@ def answer_time(ttl: float, timeout: float) -> float:
     return min(max(ttl / 5, MIN_ATTEMPT), attempt_time(timeout))
 
 
-def poll_pause(ttl: float, wait_left: float) -> float:
+def poll_pause(ttl: float, wait_left: float, polling: int) -> float:
     """Returns the pause of a wait that has no open request. The last poll comes just after the end of the wait."""
-    return min(_MAX_POLL_PAUSE, ttl / 3, wait_left + _AFTER_END_OF_WAIT)
+    return min(max(_MIN_POLL_PAUSE, polling * _POLL_SPACING), ttl / 3, wait_left + _AFTER_END_OF_WAIT)
 
 
 def renewal_time(ttl: float) -> float:

@@ -1,4 +1,4 @@
-"""The client for asyncio. Requests and renewals run in a few threads, so a busy event loop loses no lock."""
+"""The client for asyncio. Requests and renewals run in threads, so a busy event loop loses no lock."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from contextlib import suppress
 from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 from . import _client
-from ._acquire import MAX_OPEN_WAITS, Acquire, ElectOptions, Options, Seconds, TryOptions, name_list
+from ._acquire import Acquire, ElectOptions, Options, Seconds, TryOptions, name_list
 from ._client import Leader, LockInfo
 from ._errors import (
     Denied,
@@ -28,10 +28,11 @@ from ._errors import (
 )
 from ._held import HeldState
 from ._holds import Hold
-from ._loops import Admission, in_loop, wait_for_signal
+from ._loops import Admission, Ticket, in_loop, wait_for_signal
 from ._mutex import BoundAtEntry, F, MutexState, Owner, is_attempt, too_late, works_later
+from ._open_waits import MAX_OPEN_FIRSTS, MAX_OPEN_WAITS, MAX_POLLS
 from ._threads import Pool, Signal
-from ._timing import now
+from ._timing import MAX_LATE_RETURN, now
 from ._transactions import own_session, transaction_of_async
 from ._workers import Caller, Worker, as_task, current_caller, current_worker, known_caller
 
@@ -63,6 +64,15 @@ class _Threads(Pool):
     def __init__(self, limit: int) -> None:
         super().__init__("holdfast-call", limit)
         self.admission = Admission(2 * limit)
+        # A call in the queue of the cluster takes no thread from other calls.
+        self._waits, self._polls = Pool("holdfast-wait", MAX_OPEN_WAITS), Pool("holdfast-poll", MAX_POLLS)
+
+    async def step(self, acquire: Acquire, ticket: Ticket, started: float) -> None:
+        if not acquire.has_waited:
+            await ticket.enter()
+        is_open = acquire.try_open()
+        pool = self._polls if acquire.is_poll() else self._waits if is_open and acquire.has_waited else self
+        await asyncio.wrap_future(pool.submit(functools.partial(acquire.step, started)))
 
     def run(self, call: Callable[[], _T], is_urgent: bool = False) -> asyncio.Future[_T]:
         return asyncio.wrap_future(self.submit(call, is_urgent))
@@ -307,8 +317,8 @@ class Client:
 
     @property
     def _threads(self) -> _Threads:
-        # Open waits cannot fill the pool, so they never block the release for which they wait.
-        return self._pools.get(os.getpid()) or self._pools.setdefault(os.getpid(), _Threads(MAX_OPEN_WAITS + 8))
+        # Open requests cannot fill the pool, so they never block the release for which they wait.
+        return self._pools.get(os.getpid()) or self._pools.setdefault(os.getpid(), _Threads(MAX_OPEN_FIRSTS + 8))
 
     async def _acquire(
         self, names: list[str], options: dict[str, Any], caller: Caller | None, is_renewed: bool
@@ -319,25 +329,24 @@ class Client:
             if not process.kept.has_any(names):  # a lock that the caller has already needs no thread
                 await ticket.enter()
             acquire = Acquire(process, names, is_renewed, transaction, caller, started, **options)
-            try:
-                with acquire.running():
+            with acquire.running():
+                try:
                     while not acquire.hold:
                         signal, pause = acquire.next_pause()
                         if pause > 0:
                             ticket.leave()
                             await wait_for_signal(signal, pause)
                             started = now()
-                        await ticket.enter()
-                        await threads.run(functools.partial(acquire.step, started))
+                        await threads.step(acquire, ticket, started)
                         ticket.leave()
                         started = now()
                     return acquire.hold
-            except (Exception, asyncio.CancelledError) as e:
-                ticket.leave()
-                if acquire.needs_cancel(e):
-                    acquire.interrupt()
-                    await threads.run(acquire.cancel, is_urgent=True)
-                raise
+                except (Exception, asyncio.CancelledError) as e:
+                    ticket.leave()
+                    acquire.explain(e)
+                    if acquire.needs_cancel(e):
+                        await wait_for_signal(acquire.start_cancel(), MAX_LATE_RETURN)
+                    raise
 
     def _prepare(self, names: list[str], options: Mapping[str, Any]) -> _Start:
         """Binds a call to the present task, because `wait_for` can run it in another one."""
@@ -386,7 +395,14 @@ class Client:
         return self.lock(name, value=value, **options)
 
     async def leader(self, name: str) -> Leader | None:
-        return await self._threads.run(lambda: self._client.leader(name))
+        return await self._read(name, lambda: self._client.leader(name))
+
+    async def _read(self, name: str, call: Callable[[], _T]) -> _T:
+        try:
+            return await self._threads.run(call)
+        except asyncio.CancelledError as e:
+            self._client._process().explain(e, f"the call was waiting for an answer about {name}")
+            raise
 
     async def observe(self, name: str) -> AsyncIterator[Leader | None]:
         observations, thread = self._client._observations(name), _Threads(1)
@@ -395,10 +411,10 @@ class Client:
                 yield leader
 
     async def get(self, name: str) -> LockInfo | None:
-        return await self._threads.run(lambda: self._client.get(name))
+        return await self._read(name, lambda: self._client.get(name))
 
     async def check(self, name: str, token: int) -> bool:
-        return await self._threads.run(lambda: self._client.check(name, token))
+        return await self._read(name, lambda: self._client.check(name, token))
 
     async def close(self) -> None:
         await _Threads(1).run(self._client.close)
