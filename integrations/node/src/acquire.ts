@@ -1,13 +1,14 @@
 // Waits for locks, with a limited number of connections.
 import { hostname } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Waiting } from "./call-limit.js";
+import { CallLimit } from "./call-limit.js";
 import { HoldfastError, InvalidArgument, NotAcquired, Unavailable, checkKeys, millis } from "./errors.js";
 import { abandonAtExit, forget } from "./exit.js";
 import type { Handle } from "./guard/types.js";
 import { pendingReleases } from "./kept.js";
 import type { HoldLimits } from "./lease.js";
 import type { Answer, Body, Transport } from "./nodes.js";
+import { MAX_POLLS, OpenWaits } from "./open-waits.js";
 import { Queue } from "./queue.js";
 import { Request, abandon, newId, type Terms } from "./request.js";
 import * as timing from "./timing.js";
@@ -43,7 +44,6 @@ export interface LockOptions {
 /** @internal More than a timer can wait, so no timer may get a time that grows with the TTL. */
 export const MAX_TTL_MS = 400 * 86_400_000;
 const OPTIONS = "ttlMs waitMs signal shared capacity permits value label progressWithinMs maxHoldMs until".split(" ");
-const MAX_OPEN_WAITS = 32; // requests that a node keeps open until the grant; further waits poll
 const MAX_WAITS_PER_LOCK = 16; // in the queue of the cluster; further ones queue in this process
 
 /** @internal */
@@ -58,10 +58,21 @@ export function copyOptions(options: LockOptions): LockOptions {
   return isPlain ? { ...options } : Object.fromEntries(OPTIONS.map((it) => [it, options[it as keyof LockOptions]]));
 }
 
+/** The calls for one lock, and the label of the holder that the cluster has last reported to one of them. */
+interface LocalQueue {
+  asking: Set<Acquire>;
+  waiting: Queue<Acquire>;
+  holder?: string;
+}
+
 /** @internal The waits of one client. */
 export class Waits {
-  readonly queues = new Map<string, { asking: Set<Acquire>; waiting: Queue<Acquire> }>();
-  open = 0;
+  readonly queues = new Map<string, LocalQueue>();
+  readonly open = new OpenWaits();
+  /** The requests that tell the cluster that a caller has left. */
+  readonly leaving = new Set<Promise<void>>();
+  /** Polls have their own limit, so that no other request waits for them. */
+  polls?: CallLimit;
 }
 
 /** @internal One call that takes a lock, as a series of steps with one request each. */
@@ -75,6 +86,9 @@ export class Acquire {
   #laterCalls?: Set<Acquire>;
   #end: number;
   #isQueued = false;
+  /** The call has been in the queue of the cluster, perhaps with an earlier tag. */
+  #hasWaited = false;
+  #queue?: LocalQueue;
   #holder = "";
 
   constructor(
@@ -82,7 +96,7 @@ export class Acquire {
     private readonly waits: Waits,
     names: readonly string[],
     readonly options: LockOptions,
-    calledAt: number,
+    private readonly calledAt: number,
     private readonly closed: AbortSignal,
   ) {
     const { shared, capacity, permits, value = "" } = options;
@@ -159,17 +173,21 @@ export class Acquire {
   /** Only some calls for one lock ask the cluster. The others wait in this process. */
   #joinQueue(): { hasTurn: () => boolean; leave: () => void } {
     const [{ queues }, { title }] = [this.waits, this.request];
-    const queue = queues.get(title) ?? { asking: new Set<Acquire>(), waiting: new Queue<Acquire>() };
+    const queue = (this.#queue = queues.get(title) ?? { asking: new Set<Acquire>(), waiting: new Queue<Acquire>() });
     const { asking, waiting } = queue;
     queues.set(title, queue);
     (asking.size < MAX_WAITS_PER_LOCK ? asking : waiting).add(this);
     const leave = () => {
+      const wasFirst = this.#isFirst;
       waiting.delete(this);
+      this.waits.open.polling.delete(this);
       const next = asking.delete(this) && waiting.shift();
       if (next) {
         asking.add(next);
         inTurn(() => next.#wake?.());
       } else if (asking.size === 0) queues.delete(title);
+      const [first] = asking;
+      if (wasFirst && first && this.waits.open.polling.has(first)) inTurn(() => first.#wake?.());
     };
     return { hasTurn: () => asking.has(this), leave };
   }
@@ -184,6 +202,7 @@ export class Acquire {
     const stopListening = signal && onAbort(signal, () => this.cancel(signal.reason));
     const place = this.#joinQueue();
     abandonAtExit(this.request, this.nodes, () => this.cancel(new HoldfastError("the program ends", "CANCELLED")));
+    let leaving: Promise<void> | undefined;
     try {
       const reused = reuse && (await reuse());
       if (reused) return reused;
@@ -199,13 +218,29 @@ export class Acquire {
     } catch (error) {
       // A cancellation or an unknown outcome can have left the request in the queue, or even granted it.
       const isUnknown = this.#cancelled.signal.aborted || !(error instanceof HoldfastError) || error.mayHaveHappened;
-      if (isUnknown || this.#isQueued) await abandon(this.nodes, this.request);
+      const [{ title }, holder] = [this.request, this.#queue?.holder];
+      this.nodes.failures.explain(error, holder ? `${title} is locked by ${holder}` : `the call was waiting for ${title}`);
+      if (isUnknown || this.#isQueued) await briefly((leaving = this.#leave()));
       throw error;
     } finally {
-      forget(this.request);
+      if (!leaving) forget(this.request);
       stopListening?.();
       place.leave();
     }
+  }
+
+  #leave(): Promise<void> {
+    const leaving = abandon(this.nodes, this.request).finally(() => {
+      forget(this.request);
+      this.waits.leaving.delete(leaving);
+    });
+    this.waits.leaving.add(leaving);
+    return leaving;
+  }
+
+  get #isFirst(): boolean {
+    const [first] = this.#queue?.asking ?? [];
+    return first === this;
   }
 
   get #leftMs(): number {
@@ -217,31 +252,32 @@ export class Acquire {
   }
 
   async #step(): Promise<Answer | void> {
-    const isOpen = this.#leftMs > 0 && this.waits.open < MAX_OPEN_WAITS;
+    const { open } = this.waits;
+    const [wasFirst, waitedMs] = [this.#isFirst, performance.now() - this.calledAt];
+    const isOpen = this.#leftMs > 0 && (this.#hasWaited ? open.tryQueued(this, waitedMs, wasFirst) : open.tryFirst(this));
     let answer: Answer;
-    this.waits.open += Number(isOpen);
     try {
-      answer = await this.nodes.calls.run(this.#waiting(isOpen), (leftMs) => this.#send(isOpen, leftMs));
+      answer = await this.#sendInTurn(isOpen);
     } catch (error) {
       return this.#onError(error);
     } finally {
-      this.waits.open -= Number(isOpen);
+      open.endRequest(this);
     }
     const { granted, notGranted, ended, waiting } = answer.body;
     this.#isQueued = Boolean(waiting ?? granted);
     if (granted) return this.#onGranted(answer);
     if (notGranted) throw this.#refusal(notGranted);
     if (ended) return this.#onEnded(ended.how);
-    return this.#onWaiting(waiting, isOpen);
+    return this.#onWaiting(waiting, isOpen || wasFirst !== this.#isFirst);
   }
 
-  #waiting(isOpen: boolean): Waiting {
-    return {
-      timeoutMs: this.nodes.settings.timeoutMs,
-      maxWaitMs: this.options.waitMs === 0 ? this.nodes.maxQueueMs : this.#leftMs,
-      isUrgent: isOpen && this.#isQueued, // an open request that renews a place in the cluster's queue passes new calls
-      signal: this.#cancelled.signal,
-    };
+  #sendInTurn(isOpen: boolean): Promise<Answer> {
+    const { calls, failures, maxQueueMs, settings } = this.nodes;
+    if (isOpen && this.#hasWaited) return this.#send(true, settings.timeoutMs); // it has its place among the open waits
+    const limit = this.#hasWaited && this.#leftMs ? (this.waits.polls ??= new CallLimit(MAX_POLLS, failures)) : calls;
+    const maxWaitMs = this.options.waitMs === 0 ? maxQueueMs : this.#leftMs;
+    const waiting = { timeoutMs: settings.timeoutMs, maxWaitMs, signal: this.#cancelled.signal };
+    return limit.run(waiting, (leftMs) => this.#send(isOpen, leftMs));
   }
 
   async #send(isOpen: boolean, timeoutMs: number): Promise<Answer> {
@@ -253,8 +289,7 @@ export class Acquire {
       this.#body.waitMs = this.#leftMs > timing.ENDLESS_WAIT_MS ? -1 : Math.ceil(this.#leftMs);
       request.tag = { id: newId(), issuedAt };
     }
-    // The first answer comes before the end of the wait, because only that one names the holder.
-    const firstWithinMs = this.#isQueued ? Infinity : this.#leftMs / 2;
+    const firstWithinMs = this.#hasWaited ? Infinity : Math.min(timing.FIRST_LONG_POLL_MS, this.#leftMs / 2);
     const blockMs = isOpen ? timing.longPollTime(request.ttlMs, firstWithinMs) : timing.ANSWER_AT_ONCE_MS;
     const limitMs = timing.answerTime(request.ttlMs, nodes.settings.timeoutMs);
     const answerMs = timing.allowForDistance(limitMs, nodes.roundTripMs);
@@ -280,9 +315,12 @@ export class Acquire {
     }
   }
 
-  async #onWaiting(waiting: Body["waiting"], wasOpen: boolean): Promise<void> {
+  async #onWaiting(waiting: Body["waiting"], asksAtOnce: boolean): Promise<void> {
     this.#holder = waiting?.holder?.ownerLabel ?? "";
-    if (!wasOpen) await pause(timing.pollPause(this.request.ttlMs, this.#leftMs), this.#cancelled.signal);
+    if (this.#queue && this.#holder) this.#queue.holder = this.#holder;
+    const polls = this.#hasWaited && !asksAtOnce;
+    this.#hasWaited = true;
+    if (polls) await this.#rest(timing.pollPause(this.request.ttlMs, this.#leftMs, this.waits.open.polling.size));
   }
 
   #onEnded(how: string): void {
@@ -307,4 +345,9 @@ export class Acquire {
   }
 }
 
-const pause = (ms: number, until: AbortSignal) => sleep(ms, undefined, { signal: until }).catch(() => {});
+/** Waits only briefly for work, so that an outage does not keep a caller that has left. */
+async function briefly(work: Promise<void>): Promise<void> {
+  let timer: NodeJS.Timeout | undefined;
+  await Promise.race([work, new Promise((resolve) => (timer = setTimeout(resolve, timing.MAX_LATE_RETURN_MS)))]);
+  clearTimeout(timer);
+}

@@ -1,5 +1,6 @@
 // Limits how many calls of a client run at the same time. `_call_limit.py` of the client for Python does the same.
 import { Unavailable } from "./errors.js";
+import type { Failures } from "./failures.js";
 import { Queue } from "./queue.js";
 import { MAX_LOCAL_PAUSE_MS } from "./timing.js";
 import { inLaterTurn } from "./turns.js";
@@ -16,15 +17,14 @@ export interface Waiting {
 
 /** @internal A semaphore with a FIFO queue, whose callers do not time out while other calls are answered. */
 export class CallLimit {
-  /** When a node last answered a call. */
-  answeredAt = -Infinity;
-  /** Why an attempt has failed since then. */
-  failure = "";
   readonly #urgent = new Queue<() => void>();
   readonly #others = new Queue<() => void>();
   #running = 0;
 
-  constructor(private readonly limit: number) {}
+  constructor(
+    private readonly limit: number,
+    private readonly failures: Failures,
+  ) {}
 
   /** Runs a call when it has a permit, and passes it what is left of its timeout. */
   async run<T>(waiting: Waiting, call: (leftMs: number) => Promise<T>): Promise<T> {
@@ -44,7 +44,7 @@ export class CallLimit {
     signal?.throwIfAborted();
     const [start, queue] = [performance.now(), isUrgent ? this.#urgent : this.#others];
     const lastEnd = start + Math.max(timeoutMs, maxWaitMs);
-    const leftMs = () => Math.min(Math.max(start, this.answeredAt) + timeoutMs, lastEnd) - performance.now();
+    const leftMs = () => Math.min(Math.max(start, this.failures.answeredAt) + timeoutMs, lastEnd) - performance.now();
     return new Promise((resolve, reject) => {
       let timer: NodeJS.Timeout | undefined;
       const leave = (settle: () => void) => {
@@ -70,8 +70,9 @@ export class CallLimit {
   }
 
   #timedOut(timeoutMs: number): Unavailable {
-    if (this.failure || performance.now() - this.answeredAt >= timeoutMs) {
-      return new Unavailable(`no node answers (${this.failure || "timed out"})`, "UNAVAILABLE");
+    const failures = this.failures.toString();
+    if (failures || performance.now() - this.failures.answeredAt >= timeoutMs) {
+      return new Unavailable(`no node answers (${failures || "timed out"})`, "UNAVAILABLE");
     }
     const problem = `this call was not sent in time, because the client has ${this.limit} open calls`;
     return new Unavailable(`too many requests: ${problem}; use a longer timeoutMs or waitMs`, "UNAVAILABLE");

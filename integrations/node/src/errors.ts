@@ -81,3 +81,6 @@ export function millis(field: string, value: unknown, least: number, most: numbe
     `${field} is ${inspect(value)}; it must be a number of milliseconds from ${least} to ${most}`,
   );
 }
+
+/** @internal */
+export const warn = (message: string): void => process.emitWarning(message, "HoldfastWarning");

@@ -89,7 +89,7 @@ function sendNow(all: { nodes: Nodes; request: Request; token?: string }[]): voi
     const clients = [...new Set(all.map((it) => it.nodes))].map((nodes) => ({
       apis: nodes.urls.map((_, i) => nodes.apiOf(nodes.route.node + i)),
       headers: nodes.headers(),
-      tls: nodes.tls,
+      tls: nodes.tls.current().pem,
       requests: all.filter((it) => it.nodes === nodes).map(({ request, token }) => ({ ...request, token })),
     }));
     const done = new Int32Array(new SharedArrayBuffer(4));

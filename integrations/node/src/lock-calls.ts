@@ -39,7 +39,8 @@ export class LockCalls {
   /** Cancels all calls after the client was closed, and returns their ends. */
   cancel(): Promise<unknown>[] {
     this.#running.forEach((_, acquire) => inTurn(() => acquire.cancel(this.closed.reason)));
-    return [...this.#running.values()];
+    const { leaving } = this.#waits;
+    return [Promise.allSettled(this.#running.values()).then(() => Promise.allSettled(leaving))];
   }
 
   /** A crowd of callers waits here, before it does any work. */

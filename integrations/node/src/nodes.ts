@@ -1,13 +1,14 @@
 // Sends requests to the nodes of one cluster, and repeats them at the next node if one fails.
-import { readFileSync } from "node:fs";
 import http from "node:http";
 import https from "node:https";
 import { hostname, uptime } from "node:os";
 import { json } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
-import { createSecureContext, type SecureContext } from "node:tls";
 import { CallLimit, type Waiting } from "./call-limit.js";
-import { Denied, HoldfastError, InvalidArgument, Unavailable, checkKeys, millis } from "./errors.js";
+import { AccessToken, TlsFiles } from "./credentials.js";
+import { Denied, HoldfastError, InvalidArgument, Unavailable, checkKeys, millis, warn } from "./errors.js";
+import { Failures } from "./failures.js";
+import { MAX_OPEN_WAITS } from "./open-waits.js";
 import * as timing from "./timing.js";
 import { TlsAgent, type TlsRequestOptions } from "./tls-agent.js";
 
@@ -22,7 +23,10 @@ export interface Settings {
   accessToken?: string;
   /** Is read for each request, so that a token can be replaced while the program runs. */
   accessTokenFile?: string;
-  /** The paths of PEM files. `tlsCa` can be `system`, for the authorities that Node.js trusts. */
+  /**
+   * The paths of PEM files, which are read for each new connection. `tlsCa` can be `system`, for the authorities that
+   * Node.js trusts.
+   */
   tlsCa?: string;
   tlsCertificate?: string;
   tlsKey?: string;
@@ -80,6 +84,8 @@ export interface Limits {
   attemptMs?: number;
   /** Up to this much of the first attempt does not count, because a healthy node keeps the request open. */
   longPollMs?: number;
+  /** Other callers wait for the request, so its first attempts are shorter. */
+  isUrgent?: boolean;
   signal?: AbortSignal;
 }
 
@@ -88,8 +94,9 @@ export interface Transport {
   readonly settings: { timeoutMs: number };
   /** How long a call can wait behind others that are being answered, if that is longer than the timeout. */
   readonly maxQueueMs: number;
-  /** All requests but renewals need a permit of this limit. */
+  /** All requests need a permit of this limit, except renewals and those of a call that is in a queue. */
   readonly calls: CallLimit;
+  readonly failures: Failures;
   readonly clusterId: string;
   /** The shortest time in which a node has responded. */
   readonly roundTripMs?: number;
@@ -108,9 +115,9 @@ export function readClocks(): Answer["sent"] {
 
 /** @internal Sends a request as soon as the limit of open calls allows it. */
 export function callWithPermit(nodes: Transport, path: string, body: object | null, waiting: Partial<Waiting>) {
-  const { timeoutMs = nodes.settings.timeoutMs, signal } = waiting;
+  const { timeoutMs = nodes.settings.timeoutMs, isUrgent, signal } = waiting;
   return nodes.calls.run({ ...waiting, timeoutMs, maxWaitMs: nodes.maxQueueMs }, (leftMs) =>
-    nodes.call(path, body, { timeoutMs: leftMs, attemptMs: timing.attemptTime(timeoutMs), signal }),
+    nodes.call(path, body, { timeoutMs: leftMs, attemptMs: timing.attemptTime(timeoutMs), isUrgent, signal }),
   );
 }
 
@@ -122,25 +129,11 @@ const MAX_EVENT_WAIT_MS = 5000;
 const TICKS_PER_TIMEOUT = 8;
 const HTTP_PORT_OFFSET = 30;
 const TEMPORARY = ["", "FEATURE_LEVEL_TOO_LOW", "OVERLOADED", "REQUEST_TOO_SLOW"]; // an error of a proxy has no reason
+const NO_CLUSTER = "-"; // for an address whose last request has failed
 const NOT_SENT = ["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN"];
 const ERRORS: Record<number, typeof HoldfastError> = { 400: InvalidArgument, 401: Denied, 403: Denied };
 
 const variable = (name: string) => process.env[`HOLDFAST_${name}`]?.trim() ?? "";
-
-/** Reads a file of access tokens as a node does: "#" begins a comment at the start of a line or after a space. */
-function firstToken(text: string): string {
-  return text.replace(/(^|[ \t])#.*/gm, "").trim().split("\n")[0]!.trim();
-}
-
-function read(file: string): string {
-  try {
-    const bytes = readFileSync(file);
-    if (bytes[0] === 0xfe && bytes[1] === 0xff) bytes.swap16();
-    return new TextDecoder(bytes[0] === 0xff && bytes[1] === 0xfe ? "utf-16le" : "utf-8").decode(bytes);
-  } catch (error) {
-    throw new InvalidArgument(`cannot read ${file}: ${(error as Error).message}`);
-  }
-}
 
 function parseEndpoints(given: readonly string[], hasTls: boolean): URL[] {
   const ofHttp = given.join(",") || variable("HTTP_ENDPOINTS");
@@ -166,6 +159,7 @@ class Retry extends Error {
   constructor(
     problem: string,
     readonly mayHaveHappened: boolean,
+    readonly isOtherCluster = false,
   ) {
     super(problem);
   }
@@ -176,11 +170,11 @@ export class Route {
   readonly agents: Record<string, http.Agent>;
 
   constructor(
-    secureContext: SecureContext,
+    tls: TlsFiles,
     public node: number,
   ) {
-    const pool = { keepAlive: true, maxFreeSockets: MAX_CALLS };
-    this.agents = { "http:": new http.Agent(pool), "https:": new TlsAgent({ ...pool, secureContext }) };
+    const pool = { keepAlive: true, maxFreeSockets: MAX_OPEN_WAITS / 4 };
+    this.agents = { "http:": new http.Agent(pool), "https:": new TlsAgent(pool, tls) };
   }
 
   close(): void {
@@ -192,19 +186,20 @@ export class Route {
 export class Nodes implements Transport {
   readonly urls: URL[];
   readonly settings: Required<Settings>;
-  readonly tls: { ca?: string; cert?: string; key?: string };
+  readonly tls: TlsFiles;
   /** For all requests but renewals. */
   readonly route: Route;
   readonly maxQueueMs: number;
-  readonly calls = new CallLimit(MAX_CALLS);
+  readonly failures = new Failures();
+  readonly calls = new CallLimit(MAX_CALLS, this.failures);
   clusterId = "";
   roundTripMs?: number;
   /** One caller at a time asks for the lease time, and the others use its result. */
-  readonly #discovery = new CallLimit(1);
-  readonly #secureContext: SecureContext;
+  readonly #discovery = new CallLimit(1, this.failures);
+  readonly #token: AccessToken;
+  /** What each address has last shown since the own cluster has answered. */
   readonly #clusterOf = new Map<number, string>();
   #comparison?: Promise<void>;
-  #lastToken?: string;
   #leaseTime?: { value: string; seenAt: number };
 
   constructor(endpoints: readonly string[], given: Settings) {
@@ -219,20 +214,14 @@ export class Nodes implements Transport {
     checkKeys("setting", given, Object.keys(this.settings));
     this.maxQueueMs = given.timeoutMs === undefined ? Infinity : 0;
     const files = [this.settings.tlsCa, this.settings.tlsCertificate, this.settings.tlsKey];
-    const [ca, cert, key] = files.map((file) => (file && file !== "system" ? read(file) : undefined));
+    this.tls = new TlsFiles(files);
     this.urls = parseEndpoints(endpoints, files.some(Boolean));
-    this.tls = { ca, cert, key: key ?? cert };
-    try {
-      this.#secureContext = createSecureContext(this.tls);
-    } catch (error) {
-      throw new InvalidArgument(`cannot use the TLS files ${files.filter(Boolean)}: ${(error as Error).message}`);
-    }
-    this.route = new Route(this.#secureContext, 0);
-    this.headers();
+    this.route = new Route(this.tls, 0);
+    this.#token = new AccessToken(this.settings.accessToken, this.settings.accessTokenFile);
   }
 
   newRoute(): Route {
-    return new Route(this.#secureContext, this.route.node);
+    return new Route(this.tls, this.route.node);
   }
 
   /** Repeats a request at one node after the other, until one answers. */
@@ -242,11 +231,13 @@ export class Nodes implements Transport {
     let end = start + timeoutMs;
     const problems = new Map<string, string>();
     let mayHaveHappened = false;
+    const urgentMs = timing.allowForDistance(timing.FIRST_URGENT_ATTEMPT_MS, this.roundTripMs);
+    let limitMs = limits.isUrgent ? Math.min(attemptMs, urgentMs) : attemptMs;
     for (let pauseMs = timing.FIRST_RETRY_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, timing.MAX_RETRY_PAUSE_MS)) {
       signal?.throwIfAborted();
       const node = route.node;
       try {
-        return await this.#attempt(route, node, path, body, attemptMs, signal);
+        return await this.#attempt(route, node, path, body, limitMs, signal);
       } catch (error) {
         signal?.throwIfAborted();
         if (!(error instanceof Retry || error instanceof HoldfastError)) throw error;
@@ -254,45 +245,65 @@ export class Nodes implements Transport {
         if (error instanceof HoldfastError) throw Object.assign(error, { mayHaveHappened });
         if (problems.size === 0) end += Math.min(limits.longPollMs ?? 0, performance.now() - start);
         problems.set(this.urls[node]!.origin, error.message);
+        this.#noteFailure(route, node, error);
       }
-      route.node = (node + 1) % this.urls.length;
-      const details = [...problems].map((it) => it.join(": ")).join("; ");
-      if (route === this.route) this.calls.failure = this.#discovery.failure = details;
+      limitMs = Math.min(attemptMs, 2 * limitMs);
       const delayMs = timing.withJitter(pauseMs);
       if (performance.now() + delayMs >= end) {
+        const details = [...problems].map((it) => it.join(": ")).join("; ");
         throw new Unavailable(`no node answers (${details})`, "UNAVAILABLE", mayHaveHappened);
       }
       await sleep(delayMs);
     }
   }
 
+  #noteFailure(route: Route, node: number, failure: Retry): void {
+    if (route.node === node) route.node = (node + 1) % this.urls.length;
+    if (!failure.isOtherCluster) this.#acceptsCluster(node, NO_CLUSTER);
+    if (route !== this.route) return;
+    this.failures.noteFailure(this.urls[node]!.origin, failure.message);
+    const addresses = new Set(this.urls.map((it) => it.origin)).size;
+    if (this.failures.takesWarning(addresses)) warn(`No node answers (${this.failures})`);
+  }
+
+  /** Counts the time for which an attempt has waited in vain, so that short calls leave a silent node too. */
+  #noteCallerLeft(route: Route, node: number, due: number): void {
+    const limitMs = timing.allowForDistance(timing.MAX_SILENCE_MS, this.roundTripMs);
+    if (route === this.route && this.failures.noteSilence(this.urls[node]!.origin, due) >= limitMs) {
+      this.#noteFailure(route, node, new Retry("timed out", true));
+    }
+  }
+
   async #attempt(route: Route, node: number, path: string, data: object | null, ms: number, signal?: AbortSignal) {
     const sent = readClocks();
-    const { status, body } = await this.#exchange(route, node, path, data, ms, signal);
+    const { status, body } = await this.#exchange(route, node, path, data, ms, signal).catch((error: unknown) => {
+      const blockMs = (data as { blockMs?: number } | null)?.blockMs ?? 0;
+      if (signal?.aborted) this.#noteCallerLeft(route, node, sent.monotonic + blockMs);
+      throw error;
+    });
     if (status !== 200) throw this.#failure(route, node, status, body);
     // The success of another service must not count as a renewal.
     if (!body.header && !body.nodeId && !body.term) throw new Retry("the answer is not from Holdfast", true);
     const clusterId = (body.header ?? body).clusterId || this.clusterId;
     if (clusterId && !this.clusterId) {
-      await (this.#comparison ??= this.#compareClusters(node, clusterId).finally(() => (this.#comparison = undefined)));
+      this.#comparison ??= this.#compareClusters(node, clusterId).finally(() => (this.#comparison = undefined));
+      await untilAborted(this.#comparison, signal);
     }
     if (!this.#acceptsCluster(node, clusterId)) {
-      throw new Retry(`it belongs to the cluster ${clusterId}, not to ${this.clusterId}`, false);
+      throw new Retry(`it belongs to the cluster ${clusterId}, not to ${this.clusterId}`, false, true);
     }
     if (body.header) this.#leaseTime = { value: body.header.leaseTime ?? "0", seenAt: sent.monotonic };
-    if (route === this.route) {
-      this.calls.answeredAt = performance.now();
-      this.calls.failure = this.#discovery.failure = "";
-    }
+    if (route === this.route) this.failures.noteAnswer();
     return { body, sent, clusterId };
   }
 
   #failure(route: Route, node: number, status: number, problem: Body): Error {
     const { reason = "", detail = `HTTP status ${status}`, mayHaveHappened = !reason } = problem;
-    if (reason === "OTHER_CLUSTER") this.#acceptsCluster(node, problem.metadata!.cluster_id!);
-    if (status >= 500 || reason === "OTHER_CLUSTER" || TEMPORARY.includes(reason)) {
-      return new Retry(detail, mayHaveHappened);
+    if (reason === "OTHER_CLUSTER") {
+      this.#acceptsCluster(node, problem.metadata!.cluster_id!);
+      return new Retry(detail, mayHaveHappened, true);
     }
+    if (status >= 500 || TEMPORARY.includes(reason)) return new Retry(detail, mayHaveHappened);
     // The fault can be that of this address alone.
     if ([401, 403, 404].includes(status)) route.node = (node + 1) % this.urls.length;
     if (reason === "TOO_LATE") this.#leaseTime = undefined;
@@ -302,8 +313,9 @@ export class Nodes implements Transport {
   /** Adopts the cluster of the first answer, unless another address leads to another one. */
   async #compareClusters(first: number, cluster: string): Promise<void> {
     let agreeing = 1;
-    for (const [node, url] of this.urls.entries()) {
-      if (node === first) continue;
+    const all = [...this.urls.entries()];
+    // The addresses before the first have just failed.
+    for (const [node, url] of [...all.slice(first + 1), ...all.slice(0, first)]) {
       const limitMs = 2 * agreeing > this.urls.length ? LAST_OPINION_MS : timing.MAX_ATTEMPT_MS;
       const ms = timing.allowForDistance(limitMs, this.roundTripMs);
       const other = (await this.#exchange(this.route, node, "node", null, ms).catch(() => {}))?.body.clusterId;
@@ -317,10 +329,14 @@ export class Nodes implements Transport {
   }
 
   #acceptsCluster(node: number, cluster: string): boolean {
-    this.#clusterOf.set(node, cluster);
-    // If all addresses lead to another cluster, the own one was restored from a backup or replaced.
-    if (cluster !== this.clusterId && this.urls.every((_, i) => this.#clusterOf.get(i) === cluster)) {
-      [this.clusterId, this.#leaseTime] = [cluster, undefined];
+    if (cluster === this.clusterId) this.#clusterOf.clear();
+    else if (this.clusterId && this.#clusterOf.set(node, cluster).size === this.urls.length) {
+      const others = [...this.#clusterOf.values()].filter((it) => it !== NO_CLUSTER);
+      // If most addresses lead to one other cluster and the rest fail, the own one was restored or replaced.
+      if (2 * others.length > this.urls.length && new Set(others).size === 1) {
+        [this.clusterId, this.#leaseTime] = [others[0]!, undefined];
+        this.#clusterOf.clear();
+      }
     }
     return cluster === this.clusterId;
   }
@@ -360,23 +376,8 @@ export class Nodes implements Transport {
     if (!hasChanged && !signal.aborted) await sleep(timing.withJitter(500)); // without a stream, the caller polls
   }
 
-  #readToken(): string {
-    const file = this.settings.accessTokenFile;
-    const token = file ? firstToken(read(file)) : this.settings.accessToken.trim();
-    if (!(file ? /^[!-~]+$/ : /^[!-~]*$/).test(token)) {
-      throw new InvalidArgument(`the access token ${file && `in ${file} `}must be one word of printable ASCII`);
-    }
-    return token;
-  }
-
   headers(): http.OutgoingHttpHeaders {
-    try {
-      this.#lastToken = this.#readToken();
-    } catch (error) {
-      // A file that is being replaced can be empty or missing for a moment.
-      if (this.#lastToken === undefined) throw error;
-    }
-    const token = this.#lastToken;
+    const token = this.#token.get();
     return {
       "Content-Type": "application/json",
       "User-Agent": `Node.js process ${hostname()} ${process.pid}`.replace(/[^ -~]/g, "?"),
@@ -438,6 +439,16 @@ export class Nodes implements Transport {
       request.end(text);
     });
   }
+}
+
+/** Stops waiting for work that continues without its caller. */
+function untilAborted(work: Promise<void>, signal?: AbortSignal): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const abort = () => reject(signal?.reason);
+    if (signal?.aborted) abort();
+    signal?.addEventListener("abort", abort);
+    void work.then(resolve, reject).finally(() => signal?.removeEventListener("abort", abort));
+  });
 }
 
 function explain({ code = "", message }: NodeJS.ErrnoException, request: http.ClientRequest): Retry {

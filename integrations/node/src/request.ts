@@ -1,12 +1,13 @@
 // The request for one lock or several, and how to end it.
 import { randomBytes } from "node:crypto";
+import { warn } from "./errors.js";
 import { callWithPermit, type Body, type Transport } from "./nodes.js";
 import * as timing from "./timing.js";
 import { urgentAdmission } from "./turns.js";
 
 export const newId = (): string => randomBytes(16).toString("base64");
 
-export const warn = (message: string): void => process.emitWarning(message, "HoldfastWarning");
+export { warn };
 
 const MAX_WARNINGS = 1000;
 const warned = new Set<string>();

@@ -8,12 +8,17 @@ export const FIRST_RETRY_PAUSE_MS = 10; // doubles after each node that fails
 export const MAX_RETRY_PAUSE_MS = 200;
 export const PAUSE_AFTER_ERROR_MS = 50;
 export const ANSWER_AT_ONCE_MS = 1; // asks a node to answer at once; with 0, it would choose the time itself
+export const FIRST_LONG_POLL_MS = 250; // only an answer names the holder, and the caller can leave at any time
+export const FIRST_URGENT_ATTEMPT_MS = 1000; // of a request that other callers wait for; doubles up to MAX_ATTEMPT_MS
+export const MAX_SILENCE_MS = 1000; // for which callers wait in vain at one node, in sum, before the client leaves it
+export const MAX_LATE_RETURN_MS = 1000; // how long a cancelled call waits until it has left the queue
 export const ENDLESS_WAIT_MS = 1e12; // a longer wait is sent as one without a limit
 export const MIN_ATTEMPT_MS = 500; // so that a busy node can answer, however short the TTL is
 
 const ROUND_TRIPS_PER_ATTEMPT = 7; // a new connection with TLS needs up to three, a request through a follower three more
 const MAX_LONG_POLL_MS = 5000;
-const MAX_POLL_PAUSE_MS = 1000;
+const MIN_POLL_PAUSE_MS = 1000;
+const POLL_SPACING_MS = 2; // between the polls of a crowd, as far as its TTLs allow
 const AFTER_END_OF_WAIT_MS = 50;
 const MIN_RELEASE_MS = 1000;
 const CLOCK_RATE = 0.99; // the clock of the cluster can run 1 % faster than this one
@@ -53,8 +58,8 @@ export function answerTime(ttlMs: number, timeoutMs: number): number {
 }
 
 /** The pause of a wait that has no open request. The last poll comes just after the end of the wait. */
-export function pollPause(ttlMs: number, waitLeftMs: number): number {
-  return Math.min(MAX_POLL_PAUSE_MS, ttlMs / 3, waitLeftMs + AFTER_END_OF_WAIT_MS);
+export function pollPause(ttlMs: number, waitLeftMs: number, polling: number): number {
+  return Math.min(Math.max(MIN_POLL_PAUSE_MS, polling * POLL_SPACING_MS), ttlMs / 3, waitLeftMs + AFTER_END_OF_WAIT_MS);
 }
 
 /** How long a renewal waits for one node, so that other nodes can be tried before the lease expires. */

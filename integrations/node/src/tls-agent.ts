@@ -2,6 +2,7 @@
 import https from "node:https";
 import type { Duplex } from "node:stream";
 import type { TLSSocket } from "node:tls";
+import type { TlsFiles } from "./credentials.js";
 import { MAX_HANDSHAKE_MS } from "./timing.js";
 
 /** @internal The options of a request for a `TlsAgent`. */
@@ -19,6 +20,13 @@ export class TlsAgent extends https.Agent {
   /** The connections whose request has given up, with the name of their node. */
   readonly #spare = new Map<TLSSocket, string>();
   readonly #secured = new WeakSet<TLSSocket>();
+
+  constructor(
+    options: https.AgentOptions,
+    private readonly files: TlsFiles,
+  ) {
+    super({ ...options, maxCachedSessions: 0 }); // a resumed session would keep the previous certificate
+  }
 
   override createConnection(options: TlsRequestOptions, done?: (error: Error | null, socket: Duplex) => void) {
     const node = this.getName(options);
@@ -42,7 +50,8 @@ export class TlsAgent extends https.Agent {
   }
 
   #connect(options: TlsRequestOptions): TLSSocket {
-    const socket = super.createConnection(options) as TLSSocket;
+    const withFiles = { ...options, secureContext: this.files.current().context };
+    const socket = super.createConnection(withFiles) as TLSSocket;
     const isInUse = () => this.#secured.has(socket) && !this.#spare.has(socket);
     const timer = setTimeout(() => isInUse() || socket.destroy(new Error("timed out")), MAX_HANDSHAKE_MS).unref();
     return socket

@@ -197,6 +197,38 @@ test("a client loses its locks and continues when all addresses lead to a restor
   assert.equal(refusals, 1);
 });
 
+test("a client continues when most addresses lead to a restored cluster and the rest fail", async () => {
+  let clusters = ["old", "old", "old"];
+  const answer = (clusterId = ""): [number, object] =>
+    clusterId ? [200, { ...GRANT, header: { clusterId } }] : [503, { reason: "NO_LEADER" }];
+  const addresses = await Promise.all([0, 1, 2].map((i) => scripted(() => answer(clusters[i]))));
+  await using locks = connect(addresses, { timeoutMs: 60_000 });
+  const held = await locks.lock("a", { ttlMs: 600_000 });
+  for (const last of ["old", ""]) {
+    clusters = ["new", "new", last];
+    await locks.get("a");
+    assert.equal(held.isHeld, last === "old");
+  }
+});
+
+test("the reason of a signal stays the error, and says what its first call was waiting for", async () => {
+  const waiting = { header: {}, waiting: { holder: { ownerLabel: "worker-7" } } };
+  const [cancel, own] = [new AbortController(), new Error("own")];
+  let acquires = 0;
+  const address = await scripted(({ url }) => {
+    if (url!.endsWith("acquire") && ++acquires === 2) cancel.abort();
+    return [200, waiting];
+  });
+  await using locks = connect(address, { timeoutMs: 60_000 });
+
+  await assert.rejects(locks.lock("a", { signal: cancel.signal }), (it) => it === cancel.signal.reason);
+
+  const reason = cancel.signal.reason as DOMException;
+  assert.equal(reason.name, "AbortError");
+  for (const text of [reason.message, reason.stack!]) assert.match(text, /; holdfast: a is locked by worker-7/);
+  await assert.rejects(locks.lock("a", { signal: AbortSignal.abort(own) }), { message: "own" });
+});
+
 test("the next attempt continues a handshake that waits at the node", async (context) => {
   const folder = mkdtempSync(join(tmpdir(), "holdfast-"));
   context.after(() => rmSync(folder, { recursive: true }));

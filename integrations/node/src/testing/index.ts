@@ -4,6 +4,7 @@ import { MAX_TTL_MS } from "../acquire.js";
 import { CallLimit } from "../call-limit.js";
 import { Client } from "../client.js";
 import { millis } from "../errors.js";
+import { Failures } from "../failures.js";
 import type { Lease } from "../lease.js";
 import { Leases } from "../leases.js";
 import { MAX_CALLS, readClocks, type Answer, type Body, type Limits, type Transport } from "../nodes.js";
@@ -55,7 +56,8 @@ export class InMemoryCluster {
 class MemoryTransport implements Transport {
   readonly settings = { timeoutMs: 10_000 };
   readonly maxQueueMs = Infinity;
-  readonly calls = new CallLimit(MAX_CALLS);
+  readonly failures = new Failures();
+  readonly calls = new CallLimit(MAX_CALLS, this.failures);
   readonly clusterId = "in-memory";
   readonly route = { close() {} };
 

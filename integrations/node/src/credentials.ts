@@ -1,0 +1,99 @@
+// The access token and the TLS files of a client, which can change while it runs.
+import { readFileSync, statSync } from "node:fs";
+import { createSecureContext, type SecureContext } from "node:tls";
+import { InvalidArgument, warn } from "./errors.js";
+
+const MAX_WRITE_MS = 10_000; // after its last change, a file of tokens can be incomplete
+const PEM_BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----.*?-----END \1-----/gs;
+
+function read(file: string): string {
+  try {
+    const bytes = readFileSync(file);
+    if (bytes[0] === 0xfe && bytes[1] === 0xff) bytes.swap16();
+    return new TextDecoder(bytes[0] === 0xff && bytes[1] === 0xfe ? "utf-16le" : "utf-8").decode(bytes);
+  } catch (error) {
+    throw new InvalidArgument(`cannot read ${file}: ${(error as Error).message}`);
+  }
+}
+
+/** @internal A given token, or the first one in a file, which is read for each request. */
+export class AccessToken {
+  #last: string;
+
+  constructor(
+    token: string,
+    private readonly file: string,
+  ) {
+    this.#last = file ? this.#read().token : token.trim();
+    if (!/^[!-~]*$/.test(this.#last)) throw new InvalidArgument("the access token must be one word of printable ASCII");
+  }
+
+  get(): string {
+    if (!this.file) return this.#last;
+    try {
+      const { token, text } = this.#read();
+      const canBeCut = text.endsWith(token) && token.length < this.#last.length;
+      if (!canBeCut || Math.abs(Date.now() - statSync(this.file).mtimeMs) >= MAX_WRITE_MS) this.#last = token;
+    } catch {
+      // A file that is being replaced can be empty or missing for a moment.
+    }
+    return this.#last;
+  }
+
+  /** Reads the file as a node does: "#" begins a comment at the start of a line or after a space. */
+  #read(): { token: string; text: string } {
+    const text = read(this.file);
+    const token = text.replace(/(^|[ \t])#.*/gm, "").trim().split("\n")[0]!.trim();
+    if (/^[!-~]+$/.test(token)) return { token, text };
+    throw new InvalidArgument(`the access token in ${this.file} must be one word of printable ASCII`);
+  }
+}
+
+/** @internal The authority, the certificate and the key, which are read for each new connection. */
+export class TlsFiles {
+  #texts: (string | undefined)[];
+  #context: SecureContext;
+  #problem = "";
+
+  /** @param files the three paths, each of which can be empty */
+  constructor(private readonly files: readonly string[]) {
+    this.#texts = this.#read();
+    this.#context = this.#load(this.#texts);
+  }
+
+  /** Returns the last files that were valid together. It reports invalid ones once. */
+  current(): { context: SecureContext; pem: { ca?: string; cert?: string; key?: string } } {
+    try {
+      const texts = this.#read();
+      const changed = texts.findIndex((it, i) => it !== this.#texts[i] && isIncomplete(it));
+      if (changed >= 0) throw new InvalidArgument(`${this.files[changed]} is incomplete`);
+      if (texts.some((it, i) => it !== this.#texts[i])) [this.#context, this.#texts] = [this.#load(texts), texts];
+      this.#problem = "";
+    } catch (error) {
+      const { message } = error as Error;
+      if (message !== this.#problem) warn(`The previous TLS files stay in use: ${message}`);
+      this.#problem = message;
+    }
+    return { context: this.#context, pem: pemOf(this.#texts) };
+  }
+
+  #read(): (string | undefined)[] {
+    return this.files.map((file) => (file && file !== "system" ? read(file) : undefined));
+  }
+
+  #load(texts: (string | undefined)[]): SecureContext {
+    try {
+      return createSecureContext(pemOf(texts));
+    } catch (error) {
+      throw new InvalidArgument(`cannot use the TLS files ${this.files.filter(Boolean)}: ${(error as Error).message}`);
+    }
+  }
+}
+
+const pemOf = ([ca, cert, key]: (string | undefined)[]) => ({ ca, cert, key: key ?? cert });
+
+/** Node.js accepts such a file of authorities, and then trusts fewer of them or others. */
+function isIncomplete(text = ""): boolean {
+  const rest = text.replace(PEM_BLOCK, "");
+  return rest === text || rest.includes("-----");
+}
