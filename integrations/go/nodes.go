@@ -209,7 +209,7 @@ func (n *nodes) attempt(ctx context.Context, c call, node int) (*answer, *Error)
 		n.leaseTime.set(result.Header.LeaseTime, sent)
 		n.shortcut.follow(c.route, node, result.Header.LeaderID)
 	}
-	if c.route == &n.calls {
+	if c.route == &n.calls && (result.Serving == nil || *result.Serving) {
 		n.failures.noteAnswer()
 	}
 	return result, nil

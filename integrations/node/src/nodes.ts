@@ -293,7 +293,7 @@ export class Nodes implements Transport {
       throw new Retry(`it belongs to the cluster ${clusterId}, not to ${this.clusterId}`, false, true);
     }
     if (body.header) this.#leaseTime = { value: body.header.leaseTime ?? "0", seenAt: sent.monotonic };
-    if (route === this.route) this.failures.noteAnswer();
+    if (route === this.route && body.serving !== false) this.failures.noteAnswer();
     return { body, sent, clusterId };
   }
 

@@ -229,7 +229,8 @@ class Nodes:
             raise _Retry(f"it belongs to the cluster {cluster}, not to {self.cluster_id}", False, True)
         if "header" in answer:
             self._lease_time = answer["header"].get("leaseTime", "0"), sent
-        route.failures.note_answer()
+        if answer.get("serving") is not False:
+            route.failures.note_answer()
         _close_all([pool for other, pool in list(route.opening.items()) if other != node])  # no longer needed
         return Answer(answer, sent, cluster)
 

@@ -5,7 +5,9 @@ import io.holdfast.client.internal.acquire.ObserverGroup;
 import io.holdfast.client.internal.connect.Channels;
 import io.holdfast.client.internal.connect.Namespace;
 import io.holdfast.client.internal.connect.Router;
-import io.holdfast.client.internal.connect.TokenFile;
+import io.holdfast.client.internal.credentials.TlsFiles;
+import io.holdfast.client.internal.credentials.TokenFile;
+import io.holdfast.client.internal.credentials.Variables;
 import io.holdfast.client.internal.lease.Reports;
 import io.holdfast.client.internal.protocol.RequestFields;
 import io.holdfast.client.spi.Agenda;
@@ -21,6 +23,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
@@ -42,6 +45,29 @@ public final class ClientBuilder {
     private Optional<ClientPorts> ports = Optional.empty();
 
     ClientBuilder() {}
+
+    /**
+     * Takes the endpoints and the credentials from the variables that the command line and the other clients read.
+     * Later calls of this builder replace these settings.
+     *
+     * <ul>
+     *   <li>{@code HOLDFAST_ENDPOINTS}; by default, the usual ports of {@code holdfast up}
+     *   <li>{@code HOLDFAST_ACCESS_TOKEN_FILE}, or else {@code HOLDFAST_ACCESS_TOKEN}
+     *   <li>{@code HOLDFAST_TLS_CA} (a file or {@code system}), {@code HOLDFAST_TLS_CERTIFICATE} and
+     *       {@code HOLDFAST_TLS_KEY}
+     * </ul>
+     *
+     * @return this
+     * @throws HoldfastException.InvalidArgument if a variable is invalid
+     */
+    public ClientBuilder fromEnvironment() {
+        return fromVariables(System.getenv());
+    }
+
+    ClientBuilder fromVariables(Map<String, String> variables) {
+        new Variables(variables).applyTo(this);
+        return this;
+    }
 
     /**
      * Sets the nodes to which the client connects first. It finds the others.
@@ -225,8 +251,9 @@ public final class ClientBuilder {
         ClientPorts used = ports.orElseGet(() -> new ClientPorts(
                 ClientClock.SYSTEM,
                 Agenda.thread(),
-                new Channels(
-                        tls.map(ClientTls::credentials).orElseGet(InsecureChannelCredentials::create), accessToken),
+                tls.isPresent()
+                        ? new Channels(new TlsFiles(tls.get()), accessToken)
+                        : new Channels(InsecureChannelCredentials.create(), accessToken),
                 executor.orElse(own)));
         Endpoints connections =
                 namespace.isEmpty() ? used.endpoints() : new Namespace(namespace).apply(used.endpoints());

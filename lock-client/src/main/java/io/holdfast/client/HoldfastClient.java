@@ -99,6 +99,17 @@ public final class HoldfastClient implements AutoCloseable {
         return builder().endpoints(Arrays.asList(endpoints)).build();
     }
 
+    /**
+     * Creates a client from the variables {@code HOLDFAST_ENDPOINTS}, {@code HOLDFAST_TLS_CA} and so on; see
+     * {@link ClientBuilder#fromEnvironment}.
+     *
+     * @return the client
+     * @throws HoldfastException.InvalidArgument if a variable is invalid
+     */
+    public static HoldfastClient fromEnvironment() {
+        return builder().fromEnvironment().build();
+    }
+
     /** {@return a builder with default settings} */
     public static ClientBuilder builder() {
         return new ClientBuilder();
@@ -195,19 +206,19 @@ public final class HoldfastClient implements AutoCloseable {
      */
     @CheckReturnValue
     public Acquisition acquire(LockRequest request, Consumer<Holder> waiting) throws InterruptedException {
-        return acquire(request, router.timeout(), waiting);
+        return acquisition(send(request, router.timeout(), waiting, false));
     }
 
     /** Acquires a lock, and searches for a leader no longer than given. */
     Acquisition acquire(LockRequest request, Duration search, Consumer<Holder> waiting) throws InterruptedException {
-        return acquisition(send(request, search, waiting));
+        return acquisition(send(request, search, waiting, true));
     }
 
     /** Acquires a lock, with a result that can be undone. */
-    LockAcquirer.Result send(LockRequest request, Duration search, Consumer<Holder> waiting)
+    LockAcquirer.Result send(LockRequest request, Duration search, Consumer<Holder> waiting, boolean isManaged)
             throws InterruptedException {
         transactions.releaseBefore(Locks.wantsOf(request));
-        return acquirer.acquire(request, atMostTimeout(search), waiting);
+        return acquirer.acquire(request, atMostTimeout(search), waiting, isManaged);
     }
 
     static Acquisition acquisition(LockAcquirer.Result result) {
@@ -240,20 +251,20 @@ public final class HoldfastClient implements AutoCloseable {
      */
     @CheckReturnValue
     public LockSetAcquisition acquireAll(LockSetRequest request, Consumer<Holder> waiting) throws InterruptedException {
-        return acquireAll(request, router.timeout(), waiting);
+        return setAcquisition(sendAll(request, router.timeout(), waiting, false));
     }
 
     /** Acquires several locks, and searches for a leader no longer than given. */
     LockSetAcquisition acquireAll(LockSetRequest request, Duration search, Consumer<Holder> waiting)
             throws InterruptedException {
-        return setAcquisition(sendAll(request, search, waiting));
+        return setAcquisition(sendAll(request, search, waiting, true));
     }
 
     /** Acquires several locks, with a result that can be undone. */
-    LockAcquirer.Result sendAll(LockSetRequest request, Duration search, Consumer<Holder> waiting)
+    LockAcquirer.Result sendAll(LockSetRequest request, Duration search, Consumer<Holder> waiting, boolean isManaged)
             throws InterruptedException {
         transactions.releaseBefore(request.wants());
-        return acquirer.acquireAll(request, atMostTimeout(search), waiting);
+        return acquirer.acquireAll(request, atMostTimeout(search), waiting, isManaged);
     }
 
     static LockSetAcquisition setAcquisition(LockAcquirer.Result result) {

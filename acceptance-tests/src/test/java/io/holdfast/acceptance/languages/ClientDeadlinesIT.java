@@ -200,7 +200,8 @@ class ClientDeadlinesIT {
             Driver driver = driver(kind, cluster.nodes(), 60);
 
             for (String verb : kind == Kind.JAVA ? List.of("within", "future-within") : List.of("within")) {
-                awaitAnswer(driver, verb + " " + name + " 1000", "Deadline: .*" + name + " .*locked by " + HOLDER + ".*");
+                awaitAnswer(
+                        driver, verb + " " + name + " 1000", "Deadline: .*" + name + " .*locked by " + HOLDER + ".*");
                 await("an empty queue", PATIENCE, () -> waiters(name) == 0);
             }
         });
@@ -278,8 +279,11 @@ class ClientDeadlinesIT {
             await("a waiter for " + name, Duration.ofMinutes(2), () -> waiters(name) == 1);
         }
 
-        await("10 free locks in a row within 500 ms each", PATIENCE, () -> IntStream.range(0, 10)
-                .allMatch(i -> driver.call("within deadlines/free* 500").equals("ok")));
+        await(
+                "10 free locks in a row within 500 ms each",
+                PATIENCE,
+                () -> IntStream.range(0, 10)
+                        .allMatch(i -> driver.call("within deadlines/free* 500").equals("ok")));
         await("5 hand-offs in a row within 500 ms each", PATIENCE, () -> {
             boolean isQuick = true;
             for (int i = 0; i < 5 && isQuick; i++) {

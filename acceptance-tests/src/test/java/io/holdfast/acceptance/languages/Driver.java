@@ -64,10 +64,12 @@ final class Driver implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        Thread.ofPlatform().daemon().start(() -> process.errorReader(UTF_8).lines().forEach(line -> {
-            log.add(line);
-            System.err.println(line);
-        }));
+        Thread.ofPlatform()
+                .daemon()
+                .start(() -> process.errorReader(UTF_8).lines().forEach(line -> {
+                    log.add(line);
+                    System.err.println(line);
+                }));
         Thread.ofPlatform().daemon().start(() -> {
             process.inputReader(UTF_8).lines().forEach(answers::add);
             answers.add("the process has ended");

@@ -3,8 +3,6 @@ package io.holdfast.acceptance.languages;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.client.Acquisition;
-import io.holdfast.client.ClientBuilder;
-import io.holdfast.client.ClientTls;
 import io.holdfast.client.HeldLock;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
@@ -46,22 +44,10 @@ final class JavaDriver {
     private final Map<String, List<FutureTask<Optional<HeldLock>>>> rushes = new HashMap<>();
 
     private JavaDriver() {
-        ClientBuilder builder = HoldfastClient.builder()
-                .endpoints(List.of(System.getenv("HOLDFAST_ENDPOINTS").split(",", -1)))
-                .timeout(Duration.ofSeconds(Long.parseLong(System.getenv("TIMEOUT"))));
-        Optional.ofNullable(System.getenv("HOLDFAST_ACCESS_TOKEN")).ifPresent(builder::accessToken);
-        file("HOLDFAST_ACCESS_TOKEN_FILE").ifPresent(builder::accessTokenFile);
-        if (System.getenv("HOLDFAST_TLS_CA") != null) {
-            builder.tls(new ClientTls(
-                    file("HOLDFAST_TLS_CA").filter(it -> !it.equals(Path.of("system"))),
-                    file("HOLDFAST_TLS_CERTIFICATE"),
-                    file("HOLDFAST_TLS_KEY")));
-        }
-        client = builder.build();
-    }
-
-    private static Optional<Path> file(String variable) {
-        return Optional.ofNullable(System.getenv(variable)).map(Path::of);
+        client = HoldfastClient.builder()
+                .fromEnvironment()
+                .timeout(Duration.ofSeconds(Long.parseLong(System.getenv("TIMEOUT"))))
+                .build();
     }
 
     public static void main(String[] arguments) throws Exception {
@@ -190,7 +176,9 @@ final class JavaDriver {
                     .close();
             return "ok";
         } catch (ExecutionException e) {
-            return e.getCause() instanceof TimeoutException timeout ? "Deadline: " + timeout.getMessage() : e.toString();
+            return e.getCause() instanceof TimeoutException timeout
+                    ? "Deadline: " + timeout.getMessage()
+                    : e.toString();
         }
     }
 

@@ -35,6 +35,9 @@ public final class LockAcquirer {
     /** A node answers after this time at the latest, so that the client notices a frozen node. */
     private static final long MAX_BLOCK_MILLIS = 3_000;
 
+    /** A future can end at any time, and only a response names the holder for its exception. */
+    private static final long FIRST_BLOCK_OF_FUTURE_MILLIS = 500;
+
     /** Time limit for giving up. A place that is not given up leaves the queue when its lease expires. */
     private static final Duration GIVE_UP_TIMEOUT = Duration.ofSeconds(2);
 
@@ -47,6 +50,7 @@ public final class LockAcquirer {
     private final ClientClock clock;
     private final double drift;
     private final ClientObserver observer;
+    private final LateGiveUps lateGiveUps;
     private final AtomicInteger running = new AtomicInteger();
 
     // The open first requests that a node may keep until their lock is granted.
@@ -65,6 +69,7 @@ public final class LockAcquirer {
         this.clock = clock;
         this.drift = drift;
         this.observer = observer;
+        this.lateGiveUps = new LateGiveUps(clock, router.timeout());
     }
 
     /** The result of an acquire. */
@@ -89,30 +94,42 @@ public final class LockAcquirer {
      *
      * @param search how long to search for a leader that answers
      * @param onWaiting receives the present holder each time that a node reports one
+     * @param isManaged whether the client would renew and release the lock, so that the application has no use for a
+     *     grant after an error
      */
-    public Result acquire(LockRequest request, Duration search, Consumer<Holder> onWaiting)
+    public Result acquire(LockRequest request, Duration search, Consumer<Holder> onWaiting, boolean isManaged)
             throws InterruptedException {
         List<String> names = List.of(request.name());
-        return observed(names, request.requestId(), search, tag -> {
+        WaitReport report = WaitReport.begin(names, router.cluster()::failures);
+        boolean givesUpLater = isManaged && request.requestId().isEmpty();
+        return observed(names, request.requestId(), search, report, tag -> {
             AcquireCalls one = new OneLockCalls(router, request, tag);
-            return new Attempt(one, request.owner(), names, request.ttl(), request.maxWait(), search).run(onWaiting);
+            return new Attempt(one, request.owner(), names, request.ttl(), request.maxWait(), search, report)
+                    .run(onWaiting, givesUpLater);
         });
     }
 
     /** Acquires several locks, all or none. The parameters are those of {@link #acquire}. */
-    public Result acquireAll(LockSetRequest request, Duration search, Consumer<Holder> onWaiting)
+    public Result acquireAll(LockSetRequest request, Duration search, Consumer<Holder> onWaiting, boolean isManaged)
             throws InterruptedException {
         List<String> names =
                 request.wants().stream().map(LockSetRequest.Want::name).toList();
-        return observed(names, request.requestId(), search, tag -> {
+        WaitReport report = WaitReport.begin(names, router.cluster()::failures);
+        boolean givesUpLater = isManaged && request.requestId().isEmpty();
+        return observed(names, request.requestId(), search, report, tag -> {
             AcquireCalls set = new LockSetCalls(router, request, tag);
-            return new Attempt(set, request.owner(), names, request.ttl(), request.maxWait(), search).run(onWaiting);
+            return new Attempt(set, request.owner(), names, request.ttl(), request.maxWait(), search, report)
+                    .run(onWaiting, givesUpLater);
         });
     }
 
     /** Runs an attempt with a request tag, and tells the observer how it ends. */
     private Result observed(
-            List<String> names, Optional<String> requestId, Duration search, RequestTags.Tagged<Result> attempt)
+            List<String> names,
+            Optional<String> requestId,
+            Duration search,
+            WaitReport report,
+            RequestTags.Tagged<Result> attempt)
             throws InterruptedException {
         ClientObserver.Asked asked = observer.asked(names);
         Result result;
@@ -120,7 +137,12 @@ public final class LockAcquirer {
         try {
             router.requireOpen();
             result = tags.with(requestId, search, attempt);
-        } catch (InterruptedException | RuntimeException e) {
+        } catch (InterruptedException e) {
+            InterruptedException explained = new InterruptedException("interrupted " + report.describe());
+            explained.setStackTrace(e.getStackTrace());
+            asked.failed(explained);
+            throw explained;
+        } catch (RuntimeException e) {
             asked.failed(e);
             throw e;
         } finally {
@@ -186,6 +208,7 @@ public final class LockAcquirer {
         private final long ttlMillis;
         private final Duration maxWait;
         private final Duration search;
+        private final WaitReport report;
         private final ClientClock.Reading start = clock.read();
 
         // How long the node may wait before it answers the next repetition, and when the last answered one was sent.
@@ -205,7 +228,9 @@ public final class LockAcquirer {
                 List<String> names,
                 Duration ttl,
                 Duration maxWait,
-                Duration search) {
+                Duration search,
+                WaitReport report) {
+            this.report = report;
             this.request = request;
             this.owner = owner;
             this.names = names;
@@ -224,7 +249,7 @@ public final class LockAcquirer {
             return ttlMillis > 0 && clock.nanoTime() - sent.nanos() > TimeUnit.MILLISECONDS.toNanos(ttlMillis) / 2;
         }
 
-        Result run(Consumer<Holder> onWaiting) throws InterruptedException {
+        Result run(Consumer<Holder> onWaiting, boolean givesUpLater) throws InterruptedException {
             try {
                 Result result;
                 try (HoldRegistry.Obtaining call = calls.obtaining(owner, names, search)) {
@@ -235,11 +260,17 @@ public final class LockAcquirer {
                 }
                 return result;
             } catch (InterruptedException e) {
-                abandon();
+                if (abandon(GIVE_UP_TIMEOUT)) {
+                    reportHolder();
+                } else if (givesUpLater) {
+                    lateGiveUps.add(this::abandon);
+                }
                 throw e;
             } catch (HoldfastException.Unavailable e) {
-                // No node would receive that the client gives up. The lock can still be granted until the lease
-                // expires.
+                // No node would receive now that the client gives up, so the lock can still be granted.
+                if (givesUpLater && (isQueued || e.mayHaveTakenEffect())) {
+                    lateGiveUps.add(this::abandon);
+                }
                 throw isQueued && !e.mayHaveTakenEffect()
                         ? new HoldfastException.Unavailable(true, String.valueOf(e.getMessage()))
                         : e;
@@ -272,6 +303,7 @@ public final class LockAcquirer {
                 isQueued = true;
                 Optional<Holder> holder = ((AcquireCalls.Queued) reply).holder();
                 lastHolder = holder.isPresent() ? holder : lastHolder;
+                holder.ifPresent(report::heldBy);
                 holder.ifPresent(onWaiting);
                 if (Thread.interrupted()) {
                     // A call whose response has already arrived does not notice the interrupt.
@@ -309,6 +341,9 @@ public final class LockAcquirer {
 
         private AcquireCalls.Reply send(boolean mayBlock) throws InterruptedException {
             long blockMillis = blockMillis(ttlMillis, mayBlock ? leftNanos() : 0);
+            if (!isQueued && report.isOfFuture()) {
+                blockMillis = Math.min(blockMillis, FIRST_BLOCK_OF_FUTURE_MILLIS);
+            }
             blockNanos = mayBlock ? TimeUnit.MILLISECONDS.toNanos(blockMillis) : 0;
             return request.send(this::call, blockMillis);
         }
@@ -345,12 +380,23 @@ public final class LockAcquirer {
             if (why.reason() != Acquisition.Reason.TIMED_OUT) {
                 return new Result.Refused(why);
             }
+            return new Result.Refused(
+                    new Acquisition.NotGranted(why.reason(), firstHolder().or(() -> lastHolder)));
+        }
+
+        /** Asks for the holder if the caller was interrupted before a response has named one. */
+        private void reportHolder() {
+            if (lastHolder.isEmpty() && !report.isOfFuture()) {
+                Uninterruptibly.run(this::firstHolder).ifPresent(report::heldBy);
+            }
+        }
+
+        private Optional<Holder> firstHolder() throws InterruptedException {
             Optional<Holder> holder = Optional.empty();
             for (int i = 0; i < names.size() && holder.isEmpty(); i++) {
                 holder = holder(names.get(i));
             }
-            return new Result.Refused(
-                    new Acquisition.NotGranted(why.reason(), holder.isPresent() ? holder : lastHolder));
+            return holder;
         }
 
         private Optional<Holder> holder(String name) throws InterruptedException {
@@ -373,21 +419,28 @@ public final class LockAcquirer {
             }
         }
 
+        private void abandon() {
+            var unused = abandon(GIVE_UP_TIMEOUT);
+        }
+
         /**
          * Gives up the place, or the locks unless another request of the session has them too. Interrupts do not stop
          * this.
+         *
+         * @return whether the cluster has confirmed it
          */
-        private void abandon() {
+        private boolean abandon(Duration timeout) {
             try {
                 Uninterruptibly.run(() -> {
-                    Optional<AcquireCalls.Held> late = request.giveUp(GIVE_UP_TIMEOUT);
+                    Optional<AcquireCalls.Held> late = request.giveUp(timeout);
                     if (late.isPresent() && !late.get().isShared()) {
                         undo(late.get().token());
                     }
                     return late;
                 });
+                return true;
             } catch (HoldfastException e) {
-                // No node answers. The place or the locks become free when the lease expires.
+                return false; // the place or the locks become free when the lease expires
             }
         }
 

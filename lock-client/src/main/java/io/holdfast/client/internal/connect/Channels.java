@@ -83,7 +83,7 @@ public final class Channels implements Endpoints {
 
     private final Map<String, Connection> open = new ConcurrentHashMap<>();
     private final Set<Connection> retired = ConcurrentHashMap.newKeySet();
-    private final ChannelCredentials credentials;
+    private final Supplier<ChannelCredentials> credentials;
     private final Optional<Supplier<String>> accessToken;
 
     // A connection that has received nothing since this time is replaced before its next use.
@@ -110,12 +110,14 @@ public final class Channels implements Endpoints {
     private static final class Connection {
         final ManagedChannel channel;
         final NodeSockets sockets;
+        final ChannelCredentials credentials;
         final AtomicInteger calls = new AtomicInteger();
 
         // The present stream of each lane. Changed under this object's monitor.
         final Map<Lane, SharedStream> streams = new ConcurrentHashMap<>();
 
-        Connection(ManagedChannel channel, NodeSockets sockets) {
+        Connection(ManagedChannel channel, NodeSockets sockets, ChannelCredentials credentials) {
+            this.credentials = credentials;
             this.channel = channel;
             this.sockets = sockets;
         }
@@ -156,6 +158,11 @@ public final class Channels implements Endpoints {
      * @param accessToken returns the token for the next call; empty if the calls need none
      */
     public Channels(ChannelCredentials credentials, Optional<Supplier<String>> accessToken) {
+        this(() -> credentials, accessToken);
+    }
+
+    /** Takes credentials that can change. They must be the same object while they are unchanged. */
+    public Channels(Supplier<ChannelCredentials> credentials, Optional<Supplier<String>> accessToken) {
         this.credentials = credentials;
         this.accessToken = accessToken;
     }
@@ -216,7 +223,7 @@ public final class Channels implements Endpoints {
 
     private Connection connection(String endpoint) {
         Connection connection = open.get(endpoint);
-        if (connection == null || isSuspect(connection)) {
+        if (connection == null || isSuspect(connection) || hasOldCredentials(connection)) {
             connection = open.compute(endpoint, this::usable);
         }
         if (connection.channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE
@@ -254,7 +261,7 @@ public final class Channels implements Endpoints {
 
     @Override
     public Optional<TlsMismatch> diagnoseTls(String endpoint) {
-        return TlsProbe.diagnose(endpoint, credentials);
+        return TlsProbe.diagnose(endpoint, credentials.get());
     }
 
     private boolean isSuspect(Connection connection) {
@@ -266,12 +273,19 @@ public final class Channels implements Endpoints {
         return connection.sockets.ageNanos() > (isReady ? MIN_AGE_NANOS : MAX_OPENING_NANOS);
     }
 
+    /** A channel would open its next connection with the credentials that it was created with. */
+    @SuppressWarnings("ReferenceEquality")
+    private boolean hasOldCredentials(Connection connection) {
+        return connection.channel.getState(false) != ConnectivityState.READY
+                && connection.credentials != credentials.get();
+    }
+
     private Connection usable(String endpoint, @Nullable Connection present) {
         if (present != null) {
-            if (!isSuspect(present)) {
+            if (!isSuspect(present) && !hasOldCredentials(present)) {
                 return present;
             }
-            LOG.debug("Nothing arrives from {}: opening another connection", endpoint);
+            LOG.debug("Opening another connection to {}", endpoint);
             retired.add(present);
             retireLater(present);
         }
@@ -300,7 +314,8 @@ public final class Channels implements Endpoints {
         int port = Integer.parseInt(endpoint.substring(colon + 1));
         NodeSockets sockets = new NodeSockets(host, port, shortestResponseNanos::accumulate);
         try {
-            return new Connection(connect(host, port, sockets), sockets);
+            ChannelCredentials present = credentials.get();
+            return new Connection(connect(host, port, sockets, present), sockets, present);
         } catch (IllegalArgumentException e) {
             throw new HoldfastException.InvalidArgument(
                     "endpoints",
@@ -310,8 +325,8 @@ public final class Channels implements Endpoints {
     }
 
     @SuppressWarnings("deprecation") // the replacement is one registry for the whole process
-    private ManagedChannel connect(String host, int port, NodeSockets sockets) {
-        return OkHttpChannelBuilder.forAddress(host, port, credentials)
+    private ManagedChannel connect(String host, int port, NodeSockets sockets, ChannelCredentials present) {
+        return OkHttpChannelBuilder.forAddress(host, port, present)
                 .nameResolverFactory(sockets.resolver())
                 .socketFactory(sockets)
                 .userAgent(ProcessLabel.userAgent())

@@ -29,6 +29,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -84,6 +85,10 @@ public final class ClusterView {
     // Why the last attempt of a discovery failed, as a part of a message; empty after a success.
     private volatile String discoveryFailure = "";
 
+    // The requests of a comparison whose caller has left. Only the thread of the comparison uses them.
+    private final Map<String, Future<GetNodeStatusResponse>> compared = new LinkedHashMap<>();
+
+    private final NodeFailures failures;
     private final ClusterIdentity identity = new ClusterIdentity();
     private final ClusterSelection selection;
 
@@ -111,6 +116,7 @@ public final class ClusterView {
         this.connections = connections;
         this.clock = clock;
         this.endpoints = configured;
+        this.failures = new NodeFailures(clock);
         this.addresses = new MemberAddresses(configured);
         this.membersSeenAt = new AtomicLong(clock.nanoTime());
         this.discovery = new SingleFlight(clock, this::noNodeAnswered);
@@ -156,6 +162,41 @@ public final class ClusterView {
         }
         addresses.failed(endpoint);
         next = endpoints.indexOf(endpoint) + 1;
+    }
+
+    /** Records that the cluster has answered a call. */
+    void answered() {
+        failures.answered();
+    }
+
+    /** Records why an attempt has failed, and logs it if no node has answered for a while. */
+    void failed(String endpoint, CallFailure failure) {
+        failures.failed(endpoint, failure.message());
+        warnOfOutage(() -> tlsHint(endpoint, failure));
+    }
+
+    /** Counts the time for which an attempt has waited in vain, so that short calls leave a silent node too. */
+    void callerLeft(String endpoint, long dueNanos) {
+        if (failures.callerLeft(endpoint, dueNanos) >= nodes.allowForDistance(RetrySchedule.ATTEMPT_NANOS)) {
+            skip(endpoint);
+            failures.failed(endpoint, "no answer in time");
+            warnOfOutage(() -> "");
+        }
+    }
+
+    private void warnOfOutage(Supplier<String> hint) {
+        if (failures.takeWarning(endpoints)) {
+            String problems = failures.describe();
+            // In another thread, because the log can block and the hint needs a connection.
+            Thread warning = new Thread(() -> LOG.warn("No node answers ({}){}", problems, hint.get()), "holdfast-log");
+            warning.setDaemon(true);
+            warning.start();
+        }
+    }
+
+    /** {@return each node that has failed since the last answer, with its problem; empty if there is none} */
+    public String failures() {
+        return failures.describe();
     }
 
     /** {@return the configured endpoints and those of the members} */
@@ -318,6 +359,7 @@ public final class ClusterView {
             String endpoint = all.get(Math.floorMod(first + i, all.size()));
             boolean endsRound = i % all.size() == all.size() - 1;
             long limit = Math.max(NodeCalls.STATUS_NANOS, Math.min(discoveryLimitNanos, end - clock.nanoTime()));
+            long sentNanos = clock.nanoTime();
             try {
                 learn(endpoint, nodes.status(endpoint, false, limit));
                 discoveryLimitNanos = NodeCalls.STATUS_NANOS;
@@ -326,12 +368,16 @@ public final class ClusterView {
             } catch (ClusterIdentity.ForeignNode e) {
                 exclude(endpoint, e);
             } catch (StatusRuntimeException e) {
+                if (Thread.currentThread().isInterrupted()) {
+                    callerLeft(endpoint, sentNanos);
+                }
                 NodeCalls.requireNotInterrupted();
                 CallFailure failure = nodes.diagnosed(endpoint, e);
                 if (failure.isDenied()) {
                     throw failure.toException(false); // all nodes have the same access tokens
                 }
                 next = first + i + 1;
+                failed(endpoint, failure);
                 wasLate |= failure.isLate();
                 String cause = " (last: " + endpoint + ": " + failure.message() + ")";
                 boolean isOver = clock.nanoTime() - end >= 0;
@@ -416,22 +462,22 @@ public final class ClusterView {
             discover(callTimeout);
         }
         // Usually the first node has named all the others as members, and none is left to ask.
-        Map<String, Future<GetNodeStatusResponse>> asked = new LinkedHashMap<>();
         for (String endpoint : configured) {
-            if (!identity.isVerified(endpoint)) {
-                asked.put(
+            if (!identity.isVerified(endpoint) && !compared.containsKey(endpoint)) {
+                compared.put(
                         endpoint,
                         ClusterServiceGrpc.newFutureStub(connections.to(endpoint))
                                 .withDeadlineAfter(nodes.allowForDistance(NodeCalls.STATUS_NANOS), TimeUnit.NANOSECONDS)
                                 .getNodeStatus(GetNodeStatusRequest.getDefaultInstance()));
             }
         }
-        for (Map.Entry<String, Future<GetNodeStatusResponse>> node : asked.entrySet()) {
+        for (Map.Entry<String, Future<GetNodeStatusResponse>> node : compared.entrySet()) {
             try {
                 learn(node.getKey(), node.getValue().get());
             } catch (ExecutionException | StatusRuntimeException e) {
                 LOG.debug("{} does not answer; it is verified before it is used", node.getKey(), e);
             } catch (ClusterIdentity.ForeignNode e) {
+                compared.clear();
                 throw new HoldfastException.InvalidArgument("endpoints", String.valueOf(e.getMessage()));
             }
         }

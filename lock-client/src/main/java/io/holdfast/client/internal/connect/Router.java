@@ -154,9 +154,16 @@ public final class Router implements AutoCloseable {
                 R response = nodes.send(method, request, endpoint, limit, context);
                 calls.answered(endpoint, sent.nanos(), blockNanos > 0);
                 timeouts.answered(clock.nanoTime() - sent.nanos() - blockNanos);
+                cluster.answered();
                 cluster.refreshMembers(endpoint);
                 return new Answered<>(response, sent);
+            } catch (InterruptedException e) {
+                cluster.callerLeft(endpoint, sent.nanos());
+                throw e;
             } catch (StatusRuntimeException e) {
+                if (Thread.currentThread().isInterrupted()) {
+                    cluster.callerLeft(endpoint, sent.nanos() + blockNanos);
+                }
                 NodeCalls.requireNotInterrupted();
                 nodes.requireOpen(context);
                 failure = nodes.diagnosed(endpoint, e);
@@ -165,6 +172,7 @@ public final class Router implements AutoCloseable {
             if (!failure.isRetryable()) {
                 throw failure.toException(schedule.mayHaveArrived() && !method.isSafe());
             }
+            cluster.failed(endpoint, failure);
             // "No answer in time" does not replace an earlier cause that says more.
             cause = failure.isLate() && !cause.isEmpty() ? cause : endpoint + ": " + failure.message();
             // The request stays at a busy node. Another node would forward it there and add to the load.

@@ -1,4 +1,4 @@
-package io.holdfast.client.internal.connect;
+package io.holdfast.client.internal.credentials;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;

@@ -1,7 +1,8 @@
-package io.holdfast.client.internal.connect;
+package io.holdfast.client.internal.credentials;
 
 import io.holdfast.protocol.AccessTokenLines;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
@@ -20,6 +21,9 @@ public final class TokenFile implements Supplier<String> {
 
     private static final Logger LOG = LoggerFactory.getLogger(TokenFile.class);
     private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** How long after its last change a file can be incomplete. */
+    private static final long MAX_WRITE_MILLIS = 10_000;
 
     private final Path file;
 
@@ -61,7 +65,7 @@ public final class TokenFile implements Supplier<String> {
             if (!now.equals(changed)) {
                 // A file that is being written can be incomplete for a moment. The next check reads it again.
                 Optional<String> read = read(file).filter(it -> FORM.matcher(it).matches());
-                if (read.isPresent()) {
+                if (read.isPresent() && !canBeCut(read.get(), now)) {
                     token = read.get();
                     changed = now;
                 }
@@ -69,6 +73,13 @@ public final class TokenFile implements Supplier<String> {
         } catch (IOException e) {
             LOG.warn("Cannot read {} again; the previous access token is used: {}", file, e.toString());
         }
+    }
+
+    /** {@return whether a file that has just changed ends with a token that is shorter than the previous one} */
+    private boolean canBeCut(String read, FileTime changedAt) throws IOException {
+        return read.length() < token.length()
+                && Math.abs(System.currentTimeMillis() - changedAt.toMillis()) < MAX_WRITE_MILLIS
+                && new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1).endsWith(read);
     }
 
     private static Optional<String> read(Path file) throws IOException {
