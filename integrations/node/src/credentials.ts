@@ -1,4 +1,5 @@
 // The access token and the TLS files of a client, which can change while it runs.
+import { X509Certificate, createPrivateKey } from "node:crypto";
 import { readFileSync, statSync } from "node:fs";
 import { createSecureContext, type SecureContext } from "node:tls";
 import { InvalidArgument, warn } from "./errors.js";
@@ -67,7 +68,10 @@ export class TlsFiles {
       const texts = this.#read();
       const changed = texts.findIndex((it, i) => it !== this.#texts[i] && isIncomplete(it));
       if (changed >= 0) throw new InvalidArgument(`${this.files[changed]} is incomplete`);
-      if (texts.some((it, i) => it !== this.#texts[i])) [this.#context, this.#texts] = [this.#load(texts), texts];
+      if (texts.some((it, i) => it !== this.#texts[i])) {
+        this.#checkKey(texts);
+        [this.#context, this.#texts] = [this.#load(texts), texts];
+      }
       this.#problem = "";
     } catch (error) {
       const { message } = error as Error;
@@ -79,6 +83,14 @@ export class TlsFiles {
 
   #read(): (string | undefined)[] {
     return this.files.map((file) => (file && file !== "system" ? read(file) : undefined));
+  }
+
+  /** OpenSSL accepts a key of another type than its certificate, and then shows no certificate. */
+  #checkKey(texts: (string | undefined)[]): void {
+    const { cert, key } = pemOf(texts);
+    if (cert && key && !new X509Certificate(cert).checkPrivateKey(createPrivateKey(key))) {
+      throw new InvalidArgument(`the key does not belong to the certificate in ${this.files[1]}`);
+    }
   }
 
   #load(texts: (string | undefined)[]): SecureContext {

@@ -9,9 +9,11 @@ import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.LockInfo;
 import io.holdfast.client.LockRequest;
 import io.holdfast.jepsen.junit.OnSharedCluster;
+import io.holdfast.jepsen.process.ClassArchive;
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RealCluster;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -25,12 +27,14 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.ThrowingConsumer;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -50,18 +54,25 @@ class ClientDeadlinesIT {
     /** The most connections that a client has for calls, with some to spare for renewals. */
     private static final int MAX_CONNECTIONS = 1_200;
 
-    private RealCluster cluster;
+    /** It has one node, because the Java client would find the others and pass by a proxy. */
+    private static RealCluster cluster;
+
     private HoldfastClient other;
     private final Queue<AutoCloseable> started = new ConcurrentLinkedQueue<>();
 
     @BeforeAll
-    static void build() throws Exception {
+    static void start(@TempDir Path folder) throws Exception {
         Driver.build();
+        cluster = RealCluster.start(folder, 1, ClassArchive.quickJava(), RealCluster.WITH_HTTP_PORT);
+    }
+
+    @AfterAll
+    static void stopNode() {
+        cluster.close();
     }
 
     @BeforeEach
-    void use(RealCluster shared) {
-        cluster = shared;
+    void connect() {
         other = HoldfastClient.builder()
                 .endpoints(List.of(cluster.endpoints().split(",", -1)))
                 .timeout(Duration.ofMinutes(1))
@@ -160,9 +171,9 @@ class ClientDeadlinesIT {
     }
 
     @Test
-    void a_series_of_short_calls_leaves_a_frozen_node() {
-        NodeProcess frozen = cluster.followers().getFirst();
-        List<NodeProcess> nodes = Stream.concat(Stream.of(frozen), cluster.nodes().stream())
+    void a_series_of_short_calls_leaves_a_frozen_node(RealCluster threeNodes) {
+        NodeProcess frozen = threeNodes.followers().getFirst();
+        List<NodeProcess> nodes = Stream.concat(Stream.of(frozen), threeNodes.nodes().stream())
                 .distinct()
                 .toList();
         frozen.pause();
@@ -298,6 +309,7 @@ class ClientDeadlinesIT {
         Grant grant = occupy(name);
         driver.send("lock " + name);
         await("a waiter", PATIENCE, () -> waiters(name) == 1);
+        Thread.sleep(300); // until its first request has ended, which needs no place among the open waits
         long start = System.nanoTime();
         var unused = other.release(grant);
         assertThat(driver.answer()).containsOnlyDigits();
