@@ -34,7 +34,7 @@ func (r *request) acquire(ctx context.Context) (*answer, *Error) {
 		return grant, nil
 	}
 	// The wait ends a little before the deadline, but the caller expects the error of its context or of MaxWait.
-	if err.Reason == "TIMED_OUT" && a.isCutShort && !sleep(ctx, time.Until(a.end)) {
+	if err.Reason == "TIMED_OUT" && a.isCutShort && time.Until(a.end) > 0 && !sleep(ctx, time.Until(a.end)) {
 		err = cancelled(ctx)
 	}
 	return nil, a.nodes.explain(err, r.title, a.knownHolder())

@@ -44,7 +44,7 @@ func (n *nodes) recentLeaseTime(ctx context.Context, timeout time.Duration) (int
 	select {
 	case n.leaseTime.asking <- struct{}{}:
 		defer func() { <-n.leaseTime.asking }()
-	case <-time.After(timeout):
+	case <-after(timeout):
 		return 0, n.limit.silence()
 	case <-ctx.Done():
 		return 0, cancelled(ctx)

@@ -121,7 +121,7 @@ func whenOver(remaining func() time.Duration) (over <-chan struct{}, stop func()
 	var timer *time.Timer
 	mu.Lock()
 	defer mu.Unlock()
-	timer = time.AfterFunc(remaining(), func() {
+	timer = time.AfterFunc(max(remaining(), time.Nanosecond), func() {
 		mu.Lock()
 		defer mu.Unlock()
 		if left := remaining(); left <= 0 {
@@ -206,7 +206,7 @@ func (l *callLimit) awaitPlace(
 			close(own)
 		}
 		l.mu.Unlock()
-	case <-time.After(maxWait):
+	case <-after(maxWait):
 	case <-ctx.Done():
 	}
 	return queue, own, func() {

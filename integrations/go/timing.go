@@ -49,10 +49,21 @@ func deadlineReserve(budget, handOff time.Duration) time.Duration {
 // withJitter returns a random time of about this length, so that callers that have failed together retry apart.
 func withJitter(pause time.Duration) time.Duration { return pause/2 + rand.N(pause) }
 
+// after is like time.After, but starts no timer that is already due. In testing/synctest, such timers of several
+// goroutines share one context of the race detector, which can then crash.
+func after(pause time.Duration) <-chan time.Time {
+	if pause > 0 {
+		return time.After(pause)
+	}
+	over := make(chan time.Time)
+	close(over)
+	return over
+}
+
 // sleep reports whether the time has passed before the context has ended.
 func sleep(ctx context.Context, pause time.Duration) bool {
 	select {
-	case <-time.After(pause):
+	case <-after(pause):
 		return true
 	case <-ctx.Done():
 		return false
