@@ -59,7 +59,7 @@ func otherCluster(problem string, mayHaveHappened bool) *Error {
 }
 
 // noteCluster reports whether an address leads to the client's cluster. If most addresses lead to the same other
-// cluster and the rest have failed, the client's was restored from a backup or replaced, and the client continues there.
+// cluster and the rest have failed, the client's was restored or replaced, and the client continues there.
 func (n *nodes) noteCluster(node int, id string) bool {
 	c := &n.cluster
 	c.mu.Lock()

@@ -168,7 +168,8 @@ func TestEachConnectionComesFromTheDialerAndUsesTheLastValidFiles(t *testing.T) 
 	defer locks.Close()
 	connect := func() error {
 		locks.nodes.calls.closeIdleConnections()
-		_, err := locks.nodes.exchange(t.Context(), call{path: statusPath, route: &locks.nodes.calls, attempt: time.Minute}, 0)
+		status := call{path: statusPath, route: &locks.nodes.calls, attempt: time.Minute}
+		_, err := locks.nodes.exchange(t.Context(), status, 0)
 		return asError(err)
 	}
 	expect(t, connect(), ErrUnavailable, "not trusted")

@@ -32,7 +32,8 @@ type silence struct {
 }
 
 func newFailures(endpoints []string) *failures {
-	return &failures{endpoints: endpoints, problems: make([]string, len(endpoints)), silences: make([]silence, len(endpoints))}
+	count := len(endpoints)
+	return &failures{endpoints: endpoints, problems: make([]string, count), silences: make([]silence, count)}
 }
 
 func (f *failures) noteAnswer() {

@@ -38,7 +38,7 @@ func (c *Cluster) NewClient() *holdfast.Client {
 	return client.(*holdfast.Client)
 }
 
-// CutOff simulates an outage for a client of this cluster: its open and further requests fail until [Cluster.Reconnect].
+// CutOff simulates an outage for one client: its open and further requests fail until [Cluster.Reconnect].
 // Leases continue to expire, so the client loses its locks within their TTL. A call fails with holdfast.ErrUnavailable
 // after 10 s, unless its context ends earlier. In testing/synctest, that takes no real time.
 func (c *Cluster) CutOff(client *holdfast.Client) { c.linkOf(client).cut() }

@@ -219,7 +219,8 @@ export class Acquire {
       // A cancellation or an unknown outcome can have left the request in the queue, or even granted it.
       const isUnknown = this.#cancelled.signal.aborted || !(error instanceof HoldfastError) || error.mayHaveHappened;
       const [{ title }, holder] = [this.request, this.#queue?.holder];
-      this.nodes.failures.explain(error, holder ? `${title} is locked by ${holder}` : `the call was waiting for ${title}`);
+      const cause = holder ? `${title} is locked by ${holder}` : `the call was waiting for ${title}`;
+      this.nodes.failures.explain(error, cause);
       if (isUnknown || this.#isQueued) await briefly((leaving = this.#leave()));
       throw error;
     } finally {
@@ -254,7 +255,8 @@ export class Acquire {
   async #step(): Promise<Answer | void> {
     const { open } = this.waits;
     const [wasFirst, waitedMs] = [this.#isFirst, performance.now() - this.calledAt];
-    const isOpen = this.#leftMs > 0 && (this.#hasWaited ? open.tryQueued(this, waitedMs, wasFirst) : open.tryFirst(this));
+    const isOpen =
+      this.#leftMs > 0 && (this.#hasWaited ? open.tryQueued(this, waitedMs, wasFirst) : open.tryFirst(this));
     let answer: Answer;
     try {
       answer = await this.#sendInTurn(isOpen);

@@ -392,7 +392,8 @@ class Acquire:
     def explain(self, error: BaseException) -> None:
         title = self.request.title
         holder = self._process.holders.get(title)
-        self._process.explain(error, f"{title} is locked by {holder}" if holder else f"the call was waiting for {title}")
+        cause = f"{title} is locked by {holder}" if holder else f"the call was waiting for {title}"
+        self._process.explain(error, cause)
 
     def _on_ended(self, ended: Json) -> None:
         if ended.get("how") == "TIMED_OUT" or not self._left():
