@@ -471,7 +471,7 @@ public final class ClusterView {
                                 .getNodeStatus(GetNodeStatusRequest.getDefaultInstance()));
             }
         }
-        for (Map.Entry<String, Future<GetNodeStatusResponse>> node : compared.entrySet()) {
+        for (Map.Entry<String, Future<GetNodeStatusResponse>> node : List.copyOf(compared.entrySet())) {
             try {
                 learn(node.getKey(), node.getValue().get());
             } catch (ExecutionException | StatusRuntimeException e) {
