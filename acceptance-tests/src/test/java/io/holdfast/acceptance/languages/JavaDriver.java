@@ -3,8 +3,6 @@ package io.holdfast.acceptance.languages;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.client.Acquisition;
-import io.holdfast.client.ClientBuilder;
-import io.holdfast.client.ClientTls;
 import io.holdfast.client.HeldLock;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
@@ -29,11 +27,14 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /** The program of a {@link Driver} for the Java client. It has the commands of the scenarios for all clients. */
 final class JavaDriver {
@@ -43,22 +44,10 @@ final class JavaDriver {
     private final Map<String, List<FutureTask<Optional<HeldLock>>>> rushes = new HashMap<>();
 
     private JavaDriver() {
-        ClientBuilder builder = HoldfastClient.builder()
-                .endpoints(List.of(System.getenv("HOLDFAST_ENDPOINTS").split(",", -1)))
-                .timeout(Duration.ofSeconds(Long.parseLong(System.getenv("TIMEOUT"))));
-        Optional.ofNullable(System.getenv("HOLDFAST_ACCESS_TOKEN")).ifPresent(builder::accessToken);
-        file("HOLDFAST_ACCESS_TOKEN_FILE").ifPresent(builder::accessTokenFile);
-        if (System.getenv("HOLDFAST_TLS_CA") != null) {
-            builder.tls(new ClientTls(
-                    file("HOLDFAST_TLS_CA").filter(it -> !it.equals(Path.of("system"))),
-                    file("HOLDFAST_TLS_CERTIFICATE"),
-                    file("HOLDFAST_TLS_KEY")));
-        }
-        client = builder.build();
-    }
-
-    private static Optional<Path> file(String variable) {
-        return Optional.ofNullable(System.getenv(variable)).map(Path::of);
+        client = HoldfastClient.builder()
+                .fromEnvironment()
+                .timeout(Duration.ofSeconds(Long.parseLong(System.getenv("TIMEOUT"))))
+                .build();
     }
 
     public static void main(String[] arguments) throws Exception {
@@ -71,10 +60,14 @@ final class JavaDriver {
             try {
                 answers.println(driver.run(words.getFirst(), words.size() > 1 ? words.get(1) : "", words));
             } catch (HoldfastException e) {
-                String kind = e.getClass().getSimpleName().replace("LeaseLost", "LockLost");
-                answers.println(kind + " " + e.mayHaveTakenEffect() + ": " + e.getMessage());
+                answers.println(describe(e));
             }
         }
+    }
+
+    private static String describe(HoldfastException e) {
+        String kind = e.getClass().getSimpleName().replace("LeaseLost", "LockLost");
+        return kind + " " + e.mayHaveTakenEffect() + ": " + e.getMessage();
     }
 
     private Object run(String verb, String name, List<String> words) throws Exception {
@@ -86,6 +79,8 @@ final class JavaDriver {
                 yield keep(name, client.locks().holdAll(both, RenewalTerms.PLAIN, (grant, reason) -> {}));
             }
             case "burst" -> burst(name, Integer.parseInt(words.get(2)));
+            case "within" -> within(name, Duration.ofMillis(Long.parseLong(words.get(2))), words);
+            case "future-within" -> futureWithin(name, Long.parseLong(words.get(2)));
             case "rush-end" -> endOfRush(name);
             case "held" -> lock(name).isHeld();
             case "remaining" -> lock(name).remaining().toMillis();
@@ -148,7 +143,43 @@ final class JavaDriver {
                 .map(RenewalTerms.PLAIN::withProgressWithin)
                 .orElse(RenewalTerms.PLAIN);
         terms = option(words, "max_hold").map(terms::withMaxHold).orElse(terms);
-        return client.locks().hold(LockRequest.of(name).withTtl(ttl(words)).withMaxWait(LockRequest.FOREVER), terms);
+        Duration maxWait = option(words, "wait").orElse(LockRequest.FOREVER);
+        return client.locks().hold(LockRequest.of(name).withTtl(ttl(words)).withMaxWait(maxWait), terms);
+    }
+
+    /** Interrupts the call at its deadline. */
+    private String within(String name, Duration deadline, List<String> words) throws Exception {
+        FutureTask<String> call = new FutureTask<>(() -> {
+            try {
+                hold(name, words).close();
+                return "ok";
+            } catch (InterruptedException e) {
+                return "Deadline: " + e.getMessage();
+            } catch (HoldfastException e) {
+                return describe(e);
+            }
+        });
+        Thread caller = Thread.ofPlatform().start(call);
+        if (!caller.join(deadline)) {
+            caller.interrupt();
+        }
+        return call.get();
+    }
+
+    private String futureWithin(String name, long millis) throws InterruptedException {
+        LockRequest request = LockRequest.of(name).withTtl(Duration.ofMinutes(10));
+        try {
+            client.async()
+                    .hold(request.withMaxWait(LockRequest.FOREVER), RenewalTerms.PLAIN, (grant, reason) -> {})
+                    .orTimeout(millis, TimeUnit.MILLISECONDS)
+                    .get()
+                    .close();
+            return "ok";
+        } catch (ExecutionException e) {
+            return e.getCause() instanceof TimeoutException timeout
+                    ? "Deadline: " + timeout.getMessage()
+                    : e.toString();
+        }
     }
 
     private void queue(String name, List<String> words) {
