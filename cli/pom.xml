@@ -72,6 +72,16 @@
   </dependencies>
 
   <build>
+    <resources>
+      <resource>
+        <directory>src/main/resources</directory>
+      </resource>
+      <!-- `holdfast setup` installs it on a host without the Debian package. -->
+      <resource>
+        <directory>../config/systemd</directory>
+        <targetPath>io/holdfast/cli/setup</targetPath>
+      </resource>
+    </resources>
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>

@@ -49,7 +49,11 @@ final class HelpText {
 
     private String write() {
         boolean isExplained = command.name().equals(ConnectionCommand.NAME);
-        text.append(isExplained ? "Connection and output\n" : "Usage: " + help.abbreviatedSynopsis());
+        text.append(
+                isExplained
+                        ? "Connection and output"
+                        : "Usage: " + help.abbreviatedSynopsis().stripTrailing());
+        emptyLine();
         for (String line : command.usageMessage().description()) {
             paragraph(line);
         }
@@ -70,6 +74,11 @@ final class HelpText {
             paragraph(line);
         }
         return text.append('\n').toString();
+    }
+
+    /** The list of all commands leaves no room for empty lines on a screen. */
+    private void emptyLine() {
+        text.append(command.parent() == null ? "" : "\n");
     }
 
     private static boolean isOneOf(OptionSpec option, Set<String> names) {
@@ -122,7 +131,7 @@ final class HelpText {
                         .max()
                         .orElse(0)
                 + 2;
-        text.append('\n');
+        emptyLine();
         help.subcommands().forEach((name, it) -> {
             if (!it.commandSpec().usageMessage().hidden()) {
                 text.append("\n  ").append(padded(name, width));

@@ -35,6 +35,8 @@ import io.holdfast.cli.lock.RenewCommand;
 import io.holdfast.cli.lock.RevokeCommand;
 import io.holdfast.cli.lock.RunCommand;
 import io.holdfast.cli.lock.SessionCommand;
+import io.holdfast.cli.setup.InitCommand;
+import io.holdfast.cli.setup.SetupCommand;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
@@ -63,6 +65,8 @@ final class HoldfastCommand {
             Map.entry("server", ServerCommand::new),
             Map.entry("up", UpCommand::new),
             Map.entry("down", DownCommand::new),
+            Map.entry("init", InitCommand::new),
+            Map.entry("setup", SetupCommand::new),
             Map.entry("demo", DemoCommand::new),
             Map.entry("acquire", AcquireCommand::new),
             Map.entry("release", ReleaseCommand::new),

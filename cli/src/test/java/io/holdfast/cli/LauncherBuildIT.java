@@ -56,6 +56,7 @@ class LauncherBuildIT {
         write("pom.xml", "1");
         write("doors/pom.xml", "");
         write("docs/openapi.json", "");
+        write("config/systemd/holdfast.service", "");
         write("app/pom.xml", "");
         write("app/src/main/a", "a");
         write("app/src/main/b", "b");

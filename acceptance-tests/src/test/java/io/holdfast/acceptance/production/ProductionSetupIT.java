@@ -181,6 +181,24 @@ class ProductionSetupIT {
     }
 
     @Test
+    void an_application_gets_a_folder() throws IOException {
+        String recipe = page("docs/developers/credentials.md")
+                .section("What you need")
+                .shellBlocks()
+                .getFirst()
+                .replace("holdfast up --secure\n", "")
+                .replace("~/.holdfast/local", "cluster")
+                .replace("shop", "kiosk");
+
+        String output = setup.run(
+                STRANGER,
+                "PATH=$PWD:$PATH\n" + recipe + "holdfast acquire orders/kiosk\nholdfast auth whoami\n"
+                        + "unset HOLDFAST_ACCESS_TOKEN_FILE\nholdfast get orders/kiosk || echo refused with $?");
+
+        assertThat(output).contains("orders/kiosk\n  token", "kiosk: acquire=orders/", "refused with 5");
+    }
+
+    @Test
     void up_prints_the_variables_and_keeps_the_secrets_private() throws IOException {
         assertThat(setup.outputOfUp())
                 .contains(Files.readString(folder.resolve("cluster/app.env")), "console    " + site(1))
@@ -843,7 +861,10 @@ class ProductionSetupIT {
                         + setup.address(RAFT + 4) + "' }\n"
                         + "tls: { certificate: tls/n4.pem, key: tls/n4.key, ca: tls/ca.pem, client-ca: tls/ca.pem,"
                         + " raft: required }\n");
-        String add = command("addresses.md", "Add a member", "holdfast cluster add")
+        String add = page("docs/operators/addresses.md")
+                .section("Add a member")
+                .all("`(holdfast cluster add .*?)`")
+                .getFirst()
                 .replace("lock-4:7401", setup.address(CLIENT + 4))
                 .replace("lock-4:7411", setup.address(RAFT + 4));
 

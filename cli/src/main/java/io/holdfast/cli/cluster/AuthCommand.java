@@ -12,6 +12,7 @@ import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.client.PermissionInfo;
 import io.holdfast.client.PrincipalInfo;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,7 +44,7 @@ import picocli.CommandLine.Parameters;
             "",
             "Examples:",
             "  holdfast auth create ops --allow admin",
-            "  holdfast auth create shop --allow acquire=orders/ --allow read=stock/",
+            "  holdfast auth create shop --allow acquire=orders/ --dir shop",
             "  holdfast auth enable"
         })
 public final class AuthCommand {
@@ -88,24 +89,38 @@ public final class AuthCommand {
         @Mixin
         ExpiryOption expiry = new ExpiryOption();
 
-        ExitCode printToken(String token) {
+        @Mixin
+        AccessFolder folder = new AccessFolder();
+
+        /** Prints a new token, or puts it into the folder. */
+        ExitCode deliver(HoldfastClient client, AccessFolder.NewToken newToken) throws InterruptedException {
+            JsonObject json = new JsonObject().put("name", name);
+            String text;
+            if (folder.isGiven()) {
+                Path variables = folder.write(name, client, cluster(), newToken);
+                json.put("envFile", variables.toString());
+                text = folder.advice(variables);
+            } else {
+                text = newToken.make();
+                json.put("token", text);
+            }
             expiry.end().ifPresent(end -> explain("the token expires on " + LocalTimes.text(end)));
-            print(ExpiryOption.put(new JsonObject().put("name", name).put("token", token), expiry.end()), token);
-            return ExitCode.YES;
+            return print(ExpiryOption.put(json, expiry.end()), text);
         }
     }
 
     /** {@code holdfast auth create}. */
     @Command(
             name = "create",
-            description = "Creates a principal, and prints an access token for it.",
+            description = "Gives an application its access: a principal and a token.",
             footer = {
                 "",
                 "The token is not stored anywhere: keep it in a file that only its program can read, and name the file"
                         + " with --access-token-file. A client certificate whose common name is NAME works too.",
-                "With -o json: name, token, expires.",
+                "With -o json: name, expires, and token or envFile.",
                 "",
                 "Examples:",
+                "  holdfast auth create shop --allow acquire=orders/ --dir shop",
                 "  holdfast auth create shop --allow acquire=orders/ > shop-token",
                 "  holdfast auth create cron --allow acquire=jobs/ --allow watch=jobs/"
             })
@@ -120,8 +135,13 @@ public final class AuthCommand {
             if (exists(access, name)) {
                 throw CommandFailure.usage(
                         "name",
-                        "principal '" + name + "' already exists; 'holdfast auth allow' changes its permissions");
+                        "principal '" + name
+                                + "' already exists; 'holdfast auth allow' changes its permissions, and 'holdfast auth token' makes another token");
             }
+            return deliver(client, () -> create(access, parsed));
+        }
+
+        private String create(AccessAdmin access, List<PermissionInfo> parsed) throws InterruptedException {
             access.setPermissions(name, parsed);
             String token;
             try {
@@ -131,7 +151,7 @@ public final class AuthCommand {
                 throw e;
             }
             explain(describe(name, parsed));
-            return printToken(token);
+            return token;
         }
     }
 
@@ -177,7 +197,7 @@ public final class AuthCommand {
             footer = {
                 "",
                 "To replace a token, give the new one to all clients, and then remove the old one with 'auth revoke'.",
-                "With -o json: name, token, expires.",
+                "With -o json: name, expires, and token or envFile.",
                 "",
                 "Examples:",
                 "  holdfast auth token shop --expires 90d > shop-token"
@@ -185,7 +205,7 @@ public final class AuthCommand {
     static final class AddToken extends WithNewToken {
         @Override
         protected ExitCode run(HoldfastClient client) throws InterruptedException {
-            return printToken(expiry.addToken(client.admin().access(), name));
+            return deliver(client, () -> expiry.addToken(client.admin().access(), name));
         }
     }
 

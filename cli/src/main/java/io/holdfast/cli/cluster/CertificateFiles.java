@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  * Makes the files of {@link CertsCommand}. It is a class of its own, because the help of all commands must work without
  * the jars of the server.
  */
-final class CertificateFiles {
+public final class CertificateFiles {
     private CertificateFiles() {}
 
     /** {@return the ids of the members in a configuration, each with the hosts in its addresses} */
@@ -51,7 +51,7 @@ final class CertificateFiles {
      * @param names the names of the certificates and their files
      * @param hosts the hosts of the certificates that belong to nodes
      */
-    static void make(Path folder, List<String> names, Map<String, List<String>> hosts) {
+    public static void make(Path folder, List<String> names, Map<String, List<String>> hosts) {
         Path certificate = folder.resolve("ca.pem");
         Path key = folder.resolve("ca.key");
         if (Files.exists(certificate) != Files.exists(key)) {
@@ -81,13 +81,21 @@ final class CertificateFiles {
         }
     }
 
+    /** Makes the files {@code .pem} and {@code .key} of a client, whose names begin with a path. */
+    static void issueForClient(Path authorityCertificate, Path authorityKey, String name, Path files)
+            throws IOException {
+        try (CertificateAuthority authority = CertificateAuthority.open(authorityCertificate, authorityKey)) {
+            authority.issue(name, List.of(), Path.of(files + ".pem"), Path.of(files + ".key"));
+        }
+    }
+
     /**
      * Renews certificates with the authority in their folder. Changes no file unless all can be signed.
      *
      * @param names the names of the certificates; empty for all that the authority has signed
      * @return the files that were replaced, and when each certificate expires now
      */
-    static Map<Path, Instant> renew(Path folder, List<String> names) {
+    public static Map<Path, Instant> renew(Path folder, List<String> names) {
         Path authority = folder.resolve("ca.pem");
         Path key = folder.resolve("ca.key");
         List<Path> named =

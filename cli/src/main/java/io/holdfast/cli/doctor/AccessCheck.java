@@ -35,7 +35,12 @@ final class AccessCheck {
             if (caller.name().isEmpty() && !caller.isRequired() && !isLocal) {
                 messages.add(
                         "permissions are off, so a client without credentials can do all that an administrator can");
-                next.add("create principals and run 'holdfast auth enable'; see docs/operators/security.md");
+                String auth = ShellWords.program() + " auth ";
+                next.add(auth + "create ops --allow admin --dir ops" + options);
+                next.add(auth + "create APP --allow acquire=PREFIX --dir APP" + options + "  # for each application");
+                next.add(". ops/ops.env && " + auth + "enable  # when all applications use their folders");
+                next.add(
+                        "without TLS, tokens can be read on the network; docs/operators/tls.md shows how to enable it");
             }
             // Asking as another principal would leave a refusal in the audit log.
             boolean isAdministrator = caller.permissions().stream()

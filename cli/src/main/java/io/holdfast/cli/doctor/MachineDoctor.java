@@ -19,10 +19,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Checks whether a node can start on this machine with a configuration. */
-final class MachineDoctor {
+public final class MachineDoctor {
     private static final int OLDEST_JAVA = 21;
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
 
@@ -58,6 +59,17 @@ final class MachineDoctor {
             Finding wrong = new Finding("configuration", Finding.State.PROBLEM, problems, List.of());
             return new Report(false, List.of(java(), wrong));
         }
+        return new Report(true, check(config, encryption, ServiceCheck.check(config)));
+    }
+
+    /**
+     * Makes the checks for a configuration whose files have been read.
+     *
+     * @param encryption the problems of its certificates
+     * @param service the result for its systemd unit; empty if there is none
+     * @return one finding for each check
+     */
+    public static List<Finding> check(ServerConfig config, List<String> encryption, Optional<Finding> service) {
         List<Finding> findings = new ArrayList<>();
         findings.add(java());
         findings.add(Finding.of(
@@ -65,7 +77,7 @@ final class MachineDoctor {
                 config.warnings(),
                 List.of(),
                 config.file() + ": node " + config.node() + " of cluster " + config.cluster()));
-        ServiceCheck.check(config).ifPresent(findings::add);
+        service.ifPresent(findings::add);
         findings.add(Finding.of(
                 "certificates",
                 encryption,
@@ -99,7 +111,7 @@ final class MachineDoctor {
         }
         PortChecks.loopbackName(config).ifPresent(problem -> findings.add(Finding.problem("address", problem)));
         findings.add(members(config));
-        return new Report(true, findings);
+        return findings;
     }
 
     private static Finding java() {

@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Checks a configuration against what the systemd unit of the node forbids, including changes of the operator. */
-final class ServiceCheck {
+public final class ServiceCheck {
     private static final String PROPERTIES = "ExecStart,User,ProtectSystem,ProtectHome,PrivateTmp,StateDirectory,"
             + "LogsDirectory,CacheDirectory,RuntimeDirectory,ReadWritePaths,BindPaths,BindReadOnlyPaths,AmbientCapabilities";
 
@@ -33,7 +33,7 @@ final class ServiceCheck {
     }
 
     /** {@return the result; empty if systemd does not run, or its service {@code holdfast} uses another file} */
-    static Optional<Finding> check(ServerConfig config) throws InterruptedException {
+    public static Optional<Finding> check(ServerConfig config) throws InterruptedException {
         try {
             Process show = new ProcessBuilder("systemctl", "show", "holdfast.service", "--property", PROPERTIES)
                     .redirectError(ProcessBuilder.Redirect.DISCARD)

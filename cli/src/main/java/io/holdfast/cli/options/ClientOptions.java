@@ -137,6 +137,11 @@ public final class ClientOptions {
         return endpoints == null && (variable == null || variable.isBlank());
     }
 
+    /** {@return whether this client encrypts its connections} */
+    public boolean usesTls() {
+        return tls().isPresent();
+    }
+
     /** {@return the file with the authorities that this client trusts, if it has one} */
     public Optional<Path> authorityFile() {
         return tlsCa == null || tlsCa.isBlank() || tlsCa.equals("system")

@@ -1,9 +1,11 @@
 package io.holdfast.cli.process;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 
 /** Creates files that only their owner can read. */
@@ -21,10 +23,15 @@ public final class SecretFiles {
 
     /** Writes a file so that readers see the old text or the new one, but never a part of it. */
     public static void replace(Path file, String text) throws IOException {
+        replace(file, text.getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** Writes a file as {@link #replace(Path, String)} does. */
+    public static void replace(Path file, byte[] content) throws IOException {
         Path draft = file.resolveSibling("." + file.getFileName() + ".new");
         Files.deleteIfExists(draft);
         create(draft);
-        Files.writeString(draft, text);
+        Files.write(draft, content, StandardOpenOption.SYNC, StandardOpenOption.WRITE);
         Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     }
 }

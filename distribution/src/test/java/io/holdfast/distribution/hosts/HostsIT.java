@@ -78,26 +78,51 @@ class HostsIT {
         long start = System.nanoTime();
         installed = TestBed.empty(installation, DEBIAN);
         try (TestBed first = installed) {
-            install(first, builtPackage(), false);
+            installProgram(first, builtPackage());
+            makeCluster(first);
         }
         System.out.println("The installation took "
                 + Duration.ofNanos(System.nanoTime() - start).toSeconds() + " s");
     }
 
-    private static void install(TestBed bed, Path debianPackage, boolean isReleased) throws IOException {
+    private static void installProgram(TestBed bed, Path debianPackage) throws IOException {
         bed.boot(1, 2, 3);
         admitNodes(bed, NODE_ADDRESSES);
         bed.admin().receive(debianPackage, "holdfast_first_amd64.deb");
-        follow(bed, Procedure.WORKING_FOLDER);
         follow(bed, Procedure.INSTALL);
-        List<String> configure = Procedure.CONFIGURE.blocks(2);
-        bed.type(configure.get(0));
-        if (isReleased) {
-            // The package of the last release has neither this script nor the folder of the service.
-            bed.hosts().forEach(host -> host.run("sudo install -d -m 700 -o holdfast -g holdfast /var/lib/holdfast"));
-            bed.admin().receive(Path.of("../config/three-hosts/configure.sh"), "configure.sh");
-        }
-        bed.type(configure.get(1));
+    }
+
+    /** Follows the manual, while a client without credentials asks each host for a lock. */
+    private static void makeCluster(TestBed bed) {
+        bed.admin().run("""
+                cat >stranger <<'END'
+                for try in $(seq 3000); do
+                  for url in http{,s}://lock-{1,2,3}:7431; do
+                    curl -sk -m 2 -o /dev/null -w '%{http_code}\\n' $url/v1/lock/acquire \\
+                      -H 'Content-Type: application/json' -d '{"name": "open", "owner": "w", "ttl": "1h"}' || true
+                  done
+                  sleep 0.1
+                done >answers
+                END
+                sudo systemd-run --unit stranger --uid ops --same-dir bash stranger
+                """);
+
+        assertThat(follow(bed, Procedure.MAKE_CLUSTER))
+                .containsSubsequence(
+                        "n1 runs, and waits for lock-2, lock-3", "n2 runs, and waits for lock-3", "is complete");
+        assertThat(follow(bed, Procedure.APPLICATION)).contains("orders/first\n  token");
+
+        assertThat(bed.admin()
+                        .run("sudo systemctl stop stranger; sort -u answers")
+                        .lines())
+                .contains("401")
+                .doesNotContain("200");
+        assertThat(bed.attempt("holdfast history open").output()).doesNotContain("acquired");
+        bed.type("cp shop/token shop-token");
+    }
+
+    private static void installByHand(TestBed bed) {
+        follow(bed, Procedure.CONFIGURE);
         follow(bed, Procedure.FIRST_START);
         follow(bed, Procedure.PERMISSIONS);
     }
@@ -128,6 +153,92 @@ class HostsIT {
                 .as("the firewall drops connections to the Raft port")
                 .isEqualTo(124);
         assertHealthy(3);
+    }
+
+    @Test
+    void installation_takes_at_most_seven_commands() {
+        String typed =
+                String.join("", Procedure.MAKE_CLUSTER.blocks(1)) + String.join("", Procedure.APPLICATION.blocks(1));
+
+        assertThat(typed.strip().split("\n|&&")).hasSizeLessThanOrEqualTo(7);
+    }
+
+    @Test
+    void installation_from_the_archive() throws IOException {
+        bed = TestBed.empty(folder, DEBIAN);
+        bed.boot(1);
+        Machine host = bed.host(1);
+        // The machine has no Java, so it gets that of the package.
+        host.receive(builtPackage(), "java.deb");
+        host.receive(built("holdfast-*[0-9T].tar.gz"), "holdfast-VERSION.tar.gz");
+        host.run(
+                "dpkg-deb -x java.deb unpacked; sudo mkdir -p /usr/lib/jvm; sudo cp -r unpacked/usr/lib/holdfast/runtime /usr/lib/jvm/own");
+        String unpack = Procedure.read("installation.md").replaceFirst("(?s).*(mkdir -p /opt/holdfast.*?)```.*", "$1");
+        host.run("sudo sh -e <<'END'\n" + unpack + "END");
+
+        String output =
+                host.run("holdfast init lock-1; sudo holdfast setup lock-1.holdfast; . ./ops.env; holdfast acquire a");
+
+        assertThat(output).contains("n1 serves. Cluster prod is complete.", "a\n  token");
+        assertThat(
+                        host.run(
+                                "stat -c %U /proc/$(systemctl show -P MainPID holdfast); sudo stat -c '%U %G %a' /etc/holdfast/lock-1.key"))
+                .isEqualTo("holdfast\nroot holdfast 640\n");
+    }
+
+    @Test
+    void changed_configuration() throws IOException {
+        bootCluster();
+        bed.type("sed -i 's/^bind:/&\\n  metrics: 0.0.0.0:7441/' n?.yaml");
+
+        assertThat(follow(bed, Procedure.CHANGE_CONFIGURATION)).contains("Restart it");
+        follow(bed, Procedure.RESTART);
+
+        assertThat(bed.type("curl -fsS http://lock-2:7441/health")).contains("\"serving\":true");
+        assertThat(bed.attempt("ssh lock-1 sudo holdfast setup - < lock-2.holdfast")
+                        .output())
+                .contains("nothing was changed");
+        assertHealthy(3);
+    }
+
+    @Test
+    void dead_host_and_new_certificates_while_a_service_holds_its_lock() throws IOException {
+        bootCluster();
+        bed.type("sudo systemd-run --unit holder --uid ops -p EnvironmentFile=$PWD/shop/shop.env"
+                + " holdfast run orders/held --ttl 30s sleep 1h");
+        eventually(() -> assertThat(bed.type("holdfast get orders/held")).contains("locked by"));
+        String token = bed.type("holdfast get orders/held").replaceFirst("(?s).*?(token \\d+).*", "$1");
+        bed.host(3).run("sudo systemctl kill --signal KILL holdfast; sudo systemctl disable --now holdfast");
+        bootFourthHost();
+
+        assertThat(follow(bed, Procedure.REPLACE_HOST)).contains("added n4", "n4 serves. Cluster prod is complete.");
+        String before = servedCertificate("lock-4");
+        bed.type(Procedure.RENEW_CERTIFICATES.blocks(2).getFirst());
+
+        eventually(() -> assertThat(servedCertificate("lock-4")).isNotEqualTo(before));
+        assertHealthy(3);
+        assertThat(bed.type("systemctl is-active holder; holdfast get orders/held"))
+                .startsWith("active")
+                .contains(token);
+    }
+
+    @Test
+    void lost_folder() throws IOException {
+        bootCluster();
+        bed.type("rm -r tls n?.yaml *.holdfast access-tokens ops-token ops.env");
+
+        follow(bed, Procedure.LOST_FOLDER);
+        follow(bed, Procedure.CHANGE_AUTHORITY);
+        follow(bed, Procedure.RESTART);
+
+        bed.type(Procedure.RENEW_CERTIFICATES.blocks(2).getFirst());
+        assertHealthy(3);
+    }
+
+    private void bootFourthHost() throws IOException {
+        bed.boot(4);
+        admitNodes(bed, NODE_ADDRESSES + ", 10.0.0.4");
+        bed.type("scp holdfast_*.deb lock-4:holdfast.deb && ssh lock-4 sudo apt-get install -y ./holdfast.deb");
     }
 
     @Test
@@ -263,20 +374,12 @@ class HostsIT {
     @Test
     void new_host() throws IOException {
         bootCluster();
-        bed.boot(4);
-        admitNodes(bed, NODE_ADDRESSES + ", 10.0.0.4");
-        bed.type("""
-                sed -i 's/^bind:/  - id: n4\\n    client: lock-4:7401\\n    raft: lock-4:7411\\n&/' n?.yaml
-                sed 's/^node: n1/node: n4/; s/lock-1\\./lock-4./' n1.yaml >n4.yaml
-                """);
+        bootFourthHost();
 
         follow(bed, Procedure.ADD_MEMBER);
         assertHealthy(4);
 
-        List<String> remove = Procedure.REMOVE_MEMBER.blocks(2);
-        bed.type(remove.get(0));
-        bed.type("rm n3.yaml; sed -i '/id: n3/,+2d' n?.yaml");
-        bed.type(remove.get(1));
+        follow(bed, Procedure.REMOVE_MEMBER);
         assertHealthy(3);
     }
 
@@ -299,10 +402,10 @@ class HostsIT {
                         .output())
                 .contains("already a member, with client lock-3:7401 and raft lock-3:7411");
 
-        List<String> steps = Procedure.MOVE_ONE_MEMBER.blocks(4);
+        List<String> steps = Procedure.MOVE_ONE_MEMBER.blocks(3);
         bed.type(steps.get(0));
         bed.changeDns("s/lock-3 //");
-        steps.subList(1, 4).forEach(bed::type);
+        steps.subList(1, 3).forEach(bed::type);
 
         assertHealthy(3);
         assertThat(bed.type("holdfast cluster members")).contains("node-3:7411").doesNotContain("lock-3");
@@ -340,8 +443,7 @@ class HostsIT {
                 for n in 3 2; do
                   holdfast cluster remove n$n
                   ssh lock-$n sudo systemctl disable --now holdfast
-                  rm n$n.yaml
-                  sed -i "/id: n$n/,+2d" n1.yaml
+                  holdfast init --remove lock-$n
                 done
                 """);
         bed.changeDns("s/lock-1/node-1/");
@@ -385,7 +487,8 @@ class HostsIT {
     @Test
     void upgrade() throws Exception {
         bed = TestBed.empty(folder, DEBIAN);
-        install(bed, releasedPackage(), true);
+        installProgram(bed, releasedPackage());
+        installByHand(bed);
         takeLock();
         String released = bed.type("holdfast --version");
         bed.type("mkdir old; mv holdfast_*.deb old/");
@@ -407,6 +510,8 @@ class HostsIT {
         String next = bed.type("holdfast --version");
         assertThat(released).contains(LAST_RELEASE.substring(0, 7)).isNotEqualTo(next);
         bed.hosts().forEach(host -> assertThat(host.run("holdfast --version")).isEqualTo(next));
+        bed.type("holdfast init && . ./ops.env");
+        follow(bed, Procedure.CHANGE_CONFIGURATION);
         assertHealthy(3);
     }
 
@@ -520,7 +625,11 @@ class HostsIT {
     }
 
     private static Path builtPackage() throws IOException {
-        try (DirectoryStream<Path> packages = Files.newDirectoryStream(Path.of("target"), "holdfast_*.deb")) {
+        return built("holdfast_*.deb");
+    }
+
+    private static Path built(String pattern) throws IOException {
+        try (DirectoryStream<Path> packages = Files.newDirectoryStream(Path.of("target"), pattern)) {
             return packages.iterator().next();
         }
     }

@@ -12,11 +12,15 @@ import java.util.regex.Pattern;
 /** The sections of the operator's pages whose commands {@link HostsIT} runs. */
 enum Procedure {
     PORTS("installation.md", "Ports"),
-    WORKING_FOLDER("installation.md", "Your working folder"),
     INSTALL("installation.md", "Install the program"),
-    CONFIGURE("installation.md", "Configure"),
-    FIRST_START("installation.md", "First start"),
-    PERMISSIONS("security.md", "Permissions"),
+    MAKE_CLUSTER("installation.md", "Make the cluster"),
+    APPLICATION("installation.md", "Give an application its access"),
+    CHANGE_CONFIGURATION("installation.md", "Change the configuration"),
+    CONFIGURE("by-hand.md", "Configure"),
+    FIRST_START("by-hand.md", "First start"),
+    PERMISSIONS("by-hand.md", "Permissions"),
+    REPLACE_HOST("addresses.md", "Replace a host"),
+    LOST_FOLDER("tls.md", "A lost folder"),
     RESTART("maintenance.md", "Restart a node"),
     ADD_MEMBER("addresses.md", "Add a member"),
     REMOVE_MEMBER("addresses.md", "Remove a member"),
@@ -40,11 +44,9 @@ enum Procedure {
 
     private static final Pattern BLOCK = Pattern.compile("(?ms)^( *)```(\\w*)\n(.*?)^ *```$");
 
-    /**
-     * The starts of blocks that get the packages, are not for the Debian package, repeat variables, or are a message.
-     */
+    /** The starts of blocks that get the packages, are not for the Debian package, or are a message. */
     private static final List<String> OTHER_BLOCKS =
-            List.of("VERSION=", "git clone", "mkdir -p /opt/holdfast", "# in your working folder", "Damaged data:");
+            List.of("VERSION=", "git clone", "mkdir -p /opt/holdfast", "mkdir -p /etc/holdfast", "Damaged data:");
 
     private final String page;
     private final String heading;

@@ -18,7 +18,13 @@ class ProcedureTest {
                 .toList();
 
         for (String page : List.of(
-                "installation.md", "maintenance.md", "service.md", "restore.md", "recovery.md", "addresses.md")) {
+                "installation.md",
+                "by-hand.md",
+                "maintenance.md",
+                "service.md",
+                "restore.md",
+                "recovery.md",
+                "addresses.md")) {
             assertThat(Procedure.blocksIn(Procedure.read(page))).as(page).isSubsetOf(known);
         }
     }

@@ -22,6 +22,8 @@ final class TestBed implements AutoCloseable {
     /** A loop of the manual ends with {@code break} after a failure, which must fail the test. */
     private static final String STRICT = "break() { exit 1; }\n";
 
+    private static final String LOAD_VARIABLES = ". ./ops.env";
+
     private final Path folder;
     private final List<Path> earlier;
     private final Path debian;
@@ -93,6 +95,9 @@ final class TestBed implements AutoCloseable {
         String output = admin().run(STRICT + exports + commands);
         System.out.println(output);
         commands.lines().filter(it -> it.startsWith("export ")).forEach(it -> exports += it + "\n");
+        if (commands.contains(LOAD_VARIABLES)) {
+            exports = "[ ! -e ops.env ] || " + LOAD_VARIABLES + "\n";
+        }
         return output;
     }
 

@@ -43,11 +43,13 @@ public final class ConfigFile {
     private final List<FrontDoor> doors;
     private final List<ConfigKey<?>> keys;
     private final Section top;
+    private final boolean needsFiles;
     private final List<Problem> problems = new ArrayList<>();
     private final List<String> warnings = new ArrayList<>();
     private final Map<String, Object> values = new HashMap<>();
 
-    private ConfigFile(Path file, List<FrontDoor> doors, Node.Mapping root) {
+    private ConfigFile(Path file, List<FrontDoor> doors, Node.Mapping root, boolean needsFiles) {
+        this.needsFiles = needsFiles;
         this.file = file;
         this.doors = doors;
         this.keys = ConfigKeys.all(doors);
@@ -67,7 +69,7 @@ public final class ConfigFile {
 
     /** Reads and checks a file like {@link #load(Path)}, for a node with other doors than the usual ones. */
     public static ServerConfig load(Path file, List<FrontDoor> doors) throws ConfigException {
-        return load(file, doors, ConfigFile::refuseOpenRaftPort);
+        return load(file, doors, true, ConfigFile::refuseOpenRaftPort);
     }
 
     /**
@@ -79,14 +81,26 @@ public final class ConfigFile {
      * @throws ConfigException if the file is not valid
      */
     public static ServerConfig loadWithoutNode(Path file) throws ConfigException {
-        return load(file, Doors.ALL, config -> {});
+        return load(file, Doors.ALL, true, config -> {});
     }
 
-    private static ServerConfig load(Path file, List<FrontDoor> doors, Consumer<ConfigFile> lastCheck)
+    /**
+     * Reads and checks a file like {@link #loadWithoutNode}, but does not need the files that it names.
+     *
+     * @param file the file; relative paths in it start at its own folder
+     * @return the configuration, including defaults
+     * @throws ConfigException if the file is not valid
+     */
+    public static ServerConfig loadWithoutFiles(Path file) throws ConfigException {
+        return load(file, Doors.ALL, false, config -> {});
+    }
+
+    private static ServerConfig load(
+            Path file, List<FrontDoor> doors, boolean needsFiles, Consumer<ConfigFile> lastCheck)
             throws ConfigException {
         Path absolute = file.toAbsolutePath().normalize();
         YamlFile yaml = YamlFile.read(absolute);
-        ConfigFile config = new ConfigFile(absolute, doors, yaml.parse());
+        ConfigFile config = new ConfigFile(absolute, doors, yaml.parse(), needsFiles);
         List<MemberConfig> members = config.read();
         lastCheck.accept(config);
         if (!config.problems.isEmpty()) {
@@ -143,7 +157,7 @@ public final class ConfigFile {
         if (value instanceof Optional<?> optional && optional.orElse(null) instanceof Path path) {
             Path found = absolute(key, path);
             boolean isOutput = key.equals(ConfigKeys.AUDIT_FILE);
-            if (!isOutput && !Files.isReadable(found)) {
+            if (needsFiles && !isOutput && !Files.isReadable(found)) {
                 top.refuse(
                         key.name(),
                         key.limit() + "; " + found + " cannot be read" + (isForShell(path) ? ". " + NO_EXPANSION : ""));

@@ -1,0 +1,113 @@
+package io.holdfast.cli.setup;
+
+import io.holdfast.cli.output.CommandFailure;
+import io.holdfast.server.config.HostPort;
+import io.holdfast.server.config.MemberConfig;
+import io.holdfast.server.config.ServerConfig;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Writes the configuration of a node, and changes one without losing the other edits of the operator. */
+final class ConfigurationText {
+    static final String TOKENS = "access-tokens";
+
+    private static final int USUAL_PORT = 7401;
+    private static final int RAFT_OFFSET = 10;
+    private static final Map<String, Integer> OFFSETS = Map.of("redis", 20, "http", 30, "etcd", 50, "zookeeper", 60);
+    private static final int MAX_CLIENT_PORT = 65_535 - 60;
+
+    /** The key, and all lines of its list. A comment or an empty line counts only if the list continues after it. */
+    private static final Pattern MEMBERS = Pattern.compile("(?m)^members:.*\n(?:(?:[ \t]*(?:#.*)?\n)*+[ \t-].*\n)*+");
+
+    private ConfigurationText() {}
+
+    /** {@return the members of a new cluster} */
+    static List<MemberConfig> members(List<String> hosts, ClusterOptions options) {
+        int port = options.clientPort().orElse(USUAL_PORT);
+        if (port < 1_024 || port > MAX_CLIENT_PORT) {
+            throw CommandFailure.usage(
+                    "client-port", "--client-port is " + port + "; it must be 1024 to " + MAX_CLIENT_PORT);
+        }
+        List<MemberConfig> members = new ArrayList<>();
+        for (String host : hosts) {
+            members.add(new MemberConfig(
+                    "n" + (members.size() + 1), new HostPort(host, port), new HostPort(host, port + RAFT_OFFSET)));
+        }
+        return members;
+    }
+
+    /** {@return the file of the first member of a new cluster} */
+    static String create(List<MemberConfig> members, ClusterOptions options) {
+        HostPort client = members.getFirst().client();
+        // A host often resolves its own name to a loopback address, or lacks the address that others use.
+        String listen = HostNames.isLoopback(client.host())
+                ? client.host()
+                : client.host().contains(":") ? "::" : "0.0.0.0";
+        String files = HostNames.fileName(client.host());
+        List<String> lines = new ArrayList<>(List.of(
+                "# After a change, run 'holdfast init', and 'holdfast setup' on the host. holdfast.yaml explains all keys.",
+                "cluster: " + scalar(options.cluster().orElse("prod")),
+                "node: " + members.getFirst().id(),
+                "data: " + scalar(options.data().orElse("/var/lib/holdfast/data")),
+                list(members).stripTrailing(),
+                "bind:",
+                "  client: " + quoted(new HostPort(listen, client.port())),
+                "  raft: " + quoted(new HostPort(listen, client.port() + RAFT_OFFSET))));
+        Stream.concat(Stream.of("http"), options.doors().stream())
+                .forEach(key -> lines.add("  " + key + ": "
+                        + quoted(new HostPort(listen, client.port() + Objects.requireNonNull(OFFSETS.get(key))))));
+        lines.addAll(List.of(
+                "tls:",
+                "  certificate: " + files + ".pem",
+                "  key: " + files + ".key",
+                "  ca: ca.pem",
+                "  raft: required"));
+        lines.addAll(List.of("access:", "  tokens: " + TOKENS));
+        if (options.isDistant()) {
+            lines.addAll(List.of("raft:", "  election-timeout-min: 2s"));
+        }
+        return String.join("\n", lines) + "\n";
+    }
+
+    private static String scalar(String text) {
+        return text.matches("[A-Za-z/][A-Za-z0-9._/-]*") && !text.matches("(?i)null|true|false|yes|no|on|off")
+                ? text
+                : quoted(text);
+    }
+
+    private static String quoted(Object value) {
+        return "'" + value.toString().replace("'", "''") + "'";
+    }
+
+    private static String list(List<MemberConfig> members) {
+        return members.stream()
+                .map(it -> "  - { id: " + scalar(it.id()) + ", client: " + quoted(it.client()) + ", raft: "
+                        + quoted(it.raft()) + (it.priority() == 0 ? "" : ", priority: " + it.priority()) + " }\n")
+                .collect(Collectors.joining("", "members:\n", ""));
+    }
+
+    /** {@return a configuration with other members} The caller must check that the result says what it should. */
+    static String withMembers(String text, List<MemberConfig> members) {
+        String lines = text.replace("\r\n", "\n");
+        return MEMBERS.matcher(lines.endsWith("\n") ? lines : lines + "\n")
+                .replaceFirst(Matcher.quoteReplacement(list(members)));
+    }
+
+    /** {@return the configuration of one member, changed for another one} The caller must check the result. */
+    static String forMember(String text, ServerConfig model, MemberConfig member) {
+        String files = HostNames.fileName(member.client().host());
+        String ownAddress = model.self().client().toString().replaceFirst("\\d+$", "");
+        return text.replaceFirst("(?m)^node:.*", Matcher.quoteReplacement("node: " + scalar(member.id())))
+                .replaceFirst("\\bcertificate: *[^\\s,}]+", "certificate: " + files + ".pem")
+                .replaceFirst("\\bkey: *[^\\s,}]+", "key: " + files + ".key")
+                .replaceAll(
+                        "(?<![\\w.-])" + Pattern.quote(ownAddress),
+                        member.client().toString().replaceFirst("\\d+$", ""));
+    }
+}

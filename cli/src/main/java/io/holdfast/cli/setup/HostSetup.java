@@ -1,0 +1,278 @@
+package io.holdfast.cli.setup;
+
+import io.holdfast.cli.doctor.Finding;
+import io.holdfast.cli.doctor.MachineDoctor;
+import io.holdfast.cli.output.CommandFailure;
+import io.holdfast.cli.output.Printer;
+import io.holdfast.cli.output.ShellWords;
+import io.holdfast.cli.process.SecretFiles;
+import io.holdfast.cli.process.TemporaryFolder;
+import io.holdfast.server.config.ConfigException;
+import io.holdfast.server.config.ConfigFile;
+import io.holdfast.server.config.ConfigKeys;
+import io.holdfast.server.config.ServerConfig;
+import io.holdfast.server.node.StartCheck;
+import io.holdfast.server.node.StartException;
+import io.holdfast.statemachine.disk.Folders;
+import io.holdfast.statemachine.port.Ports;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Checks the file of a host, installs it, and starts the node. Nothing changes before all checks have passed. */
+final class HostSetup {
+    /** A node can start in spite of a problem that these checks find. Other hosts may not run yet. */
+    private static final Set<String> ONLY_WARNINGS =
+            Set.of("configuration", "certificates", "authority", "disk", "members");
+
+    private final Optional<SystemService> service;
+    private final Path folder;
+    private final boolean isBehindNat;
+
+    /** Prepares a setup: as a service of the system, unless the user has named a folder. */
+    HostSetup(Optional<Path> ownFolder, boolean isBehindNat) {
+        this.service = ownFolder.isPresent() ? Optional.empty() : Optional.of(new SystemService());
+        this.folder = ownFolder.map(it -> it.toAbsolutePath().normalize()).orElse(SystemService.CONFIGURATION_FOLDER);
+        this.isBehindNat = isBehindNat;
+    }
+
+    NodeReport run(Path file, boolean isOnlyInstalling, Duration maxWait) throws InterruptedException {
+        boolean isFromStdin = file.toString().equals("-");
+        String title = isFromStdin ? "the input" : file.toString();
+        try (InputStream in = isFromStdin ? System.in : Files.newInputStream(file)) {
+            HostFile content = HostFile.read(in, title);
+            if (service.isPresent()) {
+                service.get().requirePossible();
+            }
+            Optional<ServerConfig> before = installed();
+            check(content, title, before);
+            boolean isChanged = install(content);
+            ServerConfig config = StartCheck.configuration(configuration());
+            Printer.note((isChanged ? "installed the files of " : "unchanged: the files of ") + config.node() + " in "
+                    + folder);
+            if (!isFromStdin) {
+                Printer.note(file + " contains secrets, and is no longer needed on this host: delete your copy");
+            }
+            return start(config, before, isOnlyInstalling, maxWait);
+        } catch (IOException e) {
+            throw CommandFailure.usage("file", "cannot install " + title + " in " + folder + ": " + e);
+        } catch (ConfigException | StartException e) {
+            throw CommandFailure.usage("config", String.valueOf(e.getMessage()));
+        }
+    }
+
+    private Path configuration() {
+        return folder.resolve(HostFile.CONFIGURATION);
+    }
+
+    private Optional<ServerConfig> installed() {
+        try {
+            return Files.exists(configuration())
+                    ? Optional.of(ConfigFile.loadWithoutFiles(configuration()))
+                    : Optional.empty();
+        } catch (ConfigException e) {
+            throw refusal("the present configuration is not valid, so its cluster is unknown. Correct or remove it:\n"
+                    + e.getMessage());
+        }
+    }
+
+    private static CommandFailure refusal(String problem) {
+        return CommandFailure.usage("file", "nothing was changed, because " + problem);
+    }
+
+    // ---- the checks
+
+    private void check(HostFile content, String title, Optional<ServerConfig> before) throws IOException {
+        try (TemporaryFolder draft = TemporaryFolder.create("setup")) {
+            for (Map.Entry<String, byte[]> it : content.files().entrySet()) {
+                SecretFiles.replace(draft.path().resolve(it.getKey()), it.getValue());
+            }
+            try {
+                ServerConfig config = StartCheck.configuration(draft.path().resolve(HostFile.CONFIGURATION));
+                if (HostFile.namedBy(config).size() + 1 != content.files().size()) {
+                    throw HostFile.unusable(title, "contains files that its configuration does not name");
+                }
+                if (before.isPresent()) {
+                    requireSameNode(before.get(), config, title);
+                }
+                requireThisHost(config, title);
+                report(
+                        MachineDoctor.check(
+                                withRealData(config), StartCheck.encryptionProblems(config), Optional.empty()),
+                        draft.path());
+            } catch (ConfigException | StartException e) {
+                throw refusal(title + " is not valid:\n"
+                        + String.valueOf(e.getMessage()).replace(draft.path() + "/", ""));
+            }
+        }
+    }
+
+    /** A relative data folder will be beside the installed configuration, not beside its draft. */
+    private ServerConfig withRealData(ServerConfig draft) {
+        Path drafts = draft.file().resolveSibling("");
+        Map<String, Object> values = new HashMap<>(draft.values());
+        if (draft.data().startsWith(drafts)) {
+            values.put(ConfigKeys.DATA.name(), folder.resolve(drafts.relativize(draft.data())));
+        }
+        return new ServerConfig(configuration(), draft.members(), draft.doors(), values, draft.warnings());
+    }
+
+    private void requireSameNode(ServerConfig before, ServerConfig after, String title) throws IOException {
+        String remedy = ". Use the right file. To give this host up for the other node, stop its service, and move "
+                + folder + " and " + before.data() + " away first";
+        if (!before.cluster().equals(after.cluster()) || !before.node().equals(after.node())) {
+            throw refusal("this host is " + before.node() + " of cluster " + before.cluster() + ", and " + title
+                    + " is for " + after.node() + " of cluster " + after.cluster() + remedy);
+        }
+        // Two clusters often have the same name. While the authority is changed, a file contains the old and the new
+        // one.
+        Collection<? extends Certificate> trusted = authorities(before);
+        if (!trusted.isEmpty() && Collections.disjoint(trusted, authorities(after))) {
+            throw refusal(title + " has another authority than this host, so it belongs to another cluster" + remedy);
+        }
+        if (!before.data().equals(withRealData(after).data()) && Files.exists(before.data())) {
+            throw refusal("the node has its data in " + before.data() + ", and " + title
+                    + " names another folder. Stop the" + " service and move the data first");
+        }
+    }
+
+    private static Collection<? extends Certificate> authorities(ServerConfig config) throws IOException {
+        Optional<Path> file = config.get(ConfigKeys.TLS_CA).filter(Files::exists);
+        if (file.isEmpty()) {
+            return List.of();
+        }
+        try (InputStream in = Files.newInputStream(file.get())) {
+            return CertificateFactory.getInstance("X.509").generateCertificates(in);
+        } catch (CertificateException e) {
+            throw refusal(file.get() + " is damaged, so its cluster is unknown. Correct or remove it");
+        }
+    }
+
+    private void requireThisHost(ServerConfig config, String title) {
+        String host = config.self().client().host();
+        try {
+            InetAddress[] addresses = InetAddress.getAllByName(host);
+            if (!isBehindNat
+                    && Stream.of(addresses)
+                            .noneMatch(it ->
+                                    Ports.tryToBind(it.getHostAddress(), 0).isEmpty())) {
+                throw refusal(
+                        title + " is for " + host + ", and this machine does not have its address "
+                                + addresses[0].getHostAddress()
+                                + ". Use the file of this host. If that address is forwarded to this machine, add --behind-nat");
+            }
+        } catch (UnknownHostException e) {
+            throw refusal(title + " is for " + host
+                    + ", and this machine cannot resolve that name. Add it to DNS or to /etc/hosts on all hosts");
+        }
+    }
+
+    private void report(List<Finding> findings, Path draft) {
+        List<String> problems = new ArrayList<>();
+        for (Finding finding : findings) {
+            if (finding.state() == Finding.State.PROBLEM) {
+                String text = Stream.concat(finding.messages().stream(), finding.next().stream())
+                        .map(it -> it.replace(draft.toString(), folder.toString()))
+                        .collect(Collectors.joining("\n  "));
+                if (ONLY_WARNINGS.contains(finding.check())) {
+                    Printer.note("warning: " + text);
+                } else {
+                    problems.add(text);
+                }
+            }
+        }
+        if (!problems.isEmpty()) {
+            throw refusal("the node could not start:\n  " + String.join("\n  ", problems));
+        }
+    }
+
+    // ---- the changes
+
+    /** {@return whether a file has changed} The configuration comes last, so that it never names a missing file. */
+    private boolean install(HostFile content) throws IOException, InterruptedException {
+        if (service.isPresent()) {
+            service.get().createUserAndFolders();
+        } else if (Files.notExists(folder)) {
+            Files.createDirectories(folder);
+            Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwx------"));
+        }
+        List<String> names = new ArrayList<>(content.files().keySet());
+        names.sort(Comparator.comparing(HostFile.CONFIGURATION::equals));
+        boolean isChanged = false;
+        for (String name : names) {
+            Path file = folder.resolve(name);
+            byte[] bytes = Objects.requireNonNull(content.files().get(name));
+            boolean isSame = Files.exists(file) && Arrays.equals(Files.readAllBytes(file), bytes);
+            if (!isSame && file.equals(configuration()) && Files.exists(file)) {
+                SecretFiles.replace(folder.resolve(name + ".before"), Files.readAllBytes(file));
+            }
+            // A running node must be able to read the file as soon as it has its name.
+            Path draft = folder.resolve("." + name);
+            SecretFiles.replace(draft, bytes);
+            if (service.isPresent()) {
+                service.get().letNodeRead(draft);
+            }
+            Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
+            isChanged |= !isSame;
+        }
+        Folders.force(folder);
+        return isChanged;
+    }
+
+    private NodeReport start(
+            ServerConfig config, Optional<ServerConfig> before, boolean isOnlyInstalling, Duration maxWait)
+            throws IOException, InterruptedException, StartException {
+        NodeWatch node = new NodeWatch(config);
+        boolean isRunning = StartCheck.isFolderInUse(config);
+        if (isRunning
+                && before.filter(it -> !it.values().equals(config.values())).isPresent()) {
+            Printer.note("warning: the node runs with its earlier settings. Restart it, but only one node at a time");
+        }
+        Optional<SystemService> systemd = service.filter(it -> SystemService.hasSystemd());
+        if (systemd.isPresent()) {
+            systemd.get().installUnit();
+        }
+        if (isOnlyInstalling) {
+            return node.report(
+                    NodeReport.State.INSTALLED, "setup has not started " + config.node() + ", because of --no-start");
+        }
+        if (!isRunning && systemd.isEmpty()) {
+            String command = (service.isPresent() ? "sudo -u " + SystemService.USER + " " : "") + ShellWords.program()
+                    + " server --config " + ShellWords.quoted(configuration().toString());
+            return node.report(
+                    NodeReport.State.INSTALLED,
+                    "Start " + config.node()
+                            + " with this command. If its cluster already runs, repeat setup afterwards:\n  "
+                            + command);
+        }
+        if (!isRunning) {
+            Optional<String> failure = systemd.get().start(config);
+            if (failure.isPresent()) {
+                return node.report(NodeReport.State.FAILED, config.node() + " has not started:\n" + failure.get());
+            }
+        }
+        return node.await(maxWait);
+    }
+}

@@ -1,0 +1,137 @@
+package io.holdfast.cli.setup;
+
+import io.holdfast.cli.cluster.VariablesFile;
+import io.holdfast.cli.options.OutputOptions;
+import io.holdfast.cli.output.ExitCode;
+import io.holdfast.cli.output.JsonObject;
+import io.holdfast.cli.output.ShellWords;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code holdfast init}. */
+@Command(
+        name = "init",
+        description = "Makes the files of a secure cluster on your hosts.",
+        footer = {
+            "",
+            "Run it on your own machine, in a folder that you keep secret. It contacts no host, and prints the next"
+                    + " steps. The cluster has TLS at each port, and requires credentials.",
+            "You can edit n1.yaml and the others. 'holdfast init' without hosts then packs them into the hosts' files"
+                    + " again. It never replaces the authority.",
+            "",
+            "Examples:",
+            "  holdfast init lock-1 lock-2 lock-3",
+            "  holdfast init --remove lock-3 --add lock-4",
+            "  holdfast init --renew"
+        })
+public final class InitCommand implements Callable<ExitCode> {
+    @Parameters(arity = "0..*", paramLabel = "HOST", description = "The names or IP addresses of three or five hosts.")
+    private List<String> hosts = List.of();
+
+    @Option(names = "--dir", paramLabel = "DIR", description = "The folder for all files (default: the present one).")
+    private Path folder = Path.of("");
+
+    @Option(names = "--cluster", paramLabel = "NAME", description = "The name of the cluster (default: prod).")
+    private @Nullable String cluster;
+
+    @Option(names = "--redis", description = "Also serve Redis clients, on port 7421.")
+    private boolean hasRedis;
+
+    @Option(names = "--etcd", description = "Also serve etcd clients, on port 7451.")
+    private boolean hasEtcd;
+
+    @Option(names = "--zookeeper", description = "Also serve ZooKeeper clients, on port 7461.")
+    private boolean hasZooKeeper;
+
+    @Option(names = "--distant", description = "Longer timeouts, for hosts in different regions.")
+    private boolean isDistant;
+
+    @Option(
+            names = "--client-port",
+            paramLabel = "PORT",
+            description = "Another port than 7401. All others move with it.")
+    private @Nullable Integer clientPort;
+
+    @Option(
+            names = "--data",
+            paramLabel = "DIR",
+            description = "The data folder on each host (default: /var/lib/holdfast/data).")
+    private @Nullable String data;
+
+    @Option(names = "--add", paramLabel = "HOST", description = "Add a host to the files of an existing cluster.")
+    private List<String> added = List.of();
+
+    @Option(names = "--remove", paramLabel = "HOST", description = "Remove a host from those files.")
+    private List<String> removed = List.of();
+
+    @Option(names = "--renew", description = "Make the hosts' certificates valid for a year from now.")
+    private boolean isRenewing;
+
+    @Mixin
+    private OutputOptions output = new OutputOptions();
+
+    @Override
+    public ExitCode call() {
+        List<String> doors = Stream.of(hasRedis ? "redis" : "", hasEtcd ? "etcd" : "", hasZooKeeper ? "zookeeper" : "")
+                .filter(it -> !it.isEmpty())
+                .toList();
+        ClusterOptions options = new ClusterOptions(
+                Optional.ofNullable(cluster),
+                doors,
+                isDistant,
+                Optional.ofNullable(clientPort),
+                Optional.ofNullable(data));
+        OperatorFolder.Result result = new OperatorFolder(folder).update(hosts, options, added, removed, isRenewing);
+        return output.print(json(result), text(result));
+    }
+
+    private static JsonObject json(OperatorFolder.Result result) {
+        return new JsonObject()
+                .put("cluster", result.cluster())
+                .put("envFile", result.variables().toString())
+                .put(
+                        "hosts",
+                        result.hosts().stream()
+                                .map(it -> new JsonObject()
+                                        .put("id", it.id())
+                                        .put("host", it.name())
+                                        .put("file", it.file().toString()))
+                                .toList())
+                .put("removed", result.removedIds());
+    }
+
+    private String text(OperatorFolder.Result result) {
+        String program = ShellWords.program();
+        String load = VariablesFile.loadCommand(result.variables());
+        List<String> lines = new ArrayList<>();
+        lines.add("The files of cluster " + result.cluster() + " are in "
+                + folder.toAbsolutePath().normalize() + ".");
+        lines.add("Keep this folder secret, and keep a copy: later changes need it.");
+        if (!result.removedIds().isEmpty()) {
+            lines.add("\nRemove the old member from the cluster, and stop its service if its host still runs:");
+            lines.add("  " + load);
+            result.removedIds().forEach(id -> lines.add("  " + program + " cluster remove " + id));
+        }
+        lines.add("\nInstall the program on each host, and give the host its file. It is as secret as this folder:");
+        result.hosts()
+                .forEach(it -> lines.add("  ssh " + it.name() + " sudo holdfast setup - < "
+                        + ShellWords.quoted(it.file().toString())));
+        lines.add("Or copy the file to its host, and run 'sudo holdfast setup FILE' there.");
+        if (hosts.isEmpty()) {
+            lines.add("\nThen check the cluster:\n  " + load + "\n  " + program + " doctor");
+        } else {
+            lines.add("\nThen become the administrator, and give an application its access:");
+            lines.add("  " + load + "\n  " + program + " auth create shop --allow acquire=orders/ --dir shop");
+        }
+        return String.join("\n", lines);
+    }
+}

@@ -1,0 +1,156 @@
+package io.holdfast.cli.setup;
+
+import io.holdfast.cli.output.Durations;
+import io.holdfast.cli.output.Printer;
+import io.holdfast.client.ClientBuilder;
+import io.holdfast.client.ClientTls;
+import io.holdfast.client.ClusterStatus;
+import io.holdfast.client.HoldfastClient;
+import io.holdfast.client.HoldfastException;
+import io.holdfast.client.MemberInfo;
+import io.holdfast.server.config.ConfigKeys;
+import io.holdfast.server.config.MemberConfig;
+import io.holdfast.server.config.ServerConfig;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/** Waits until a running node serves or depends on other hosts, and adds a new node to its cluster. */
+final class NodeWatch {
+    private static final Duration PAUSE = Duration.ofMillis(500);
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration CATCH_UP = Duration.ofMinutes(5);
+
+    /** A node that has just started needs a moment to find the leader. */
+    private static final int CHECKS_BEFORE_WAITING = 4;
+
+    private final ServerConfig config;
+    private String lastProblem = "it does not answer";
+
+    NodeWatch(ServerConfig config) {
+        this.config = config;
+    }
+
+    NodeReport report(NodeReport.State state, String message) {
+        return new NodeReport(config.node(), config.cluster(), state, message);
+    }
+
+    NodeReport await(Duration maxWait) throws IOException, InterruptedException {
+        long start = System.nanoTime();
+        int checksWithoutLeader = 0;
+        do {
+            // A client remembers the nodes that have failed, and here they are expected to appear.
+            try (HoldfastClient client = client()) {
+                ClusterStatus status = client.clusterStatus(false);
+                Optional<ClusterStatus.Node> own =
+                        nodeOf(status, config.self()).filter(ClusterStatus.Node::isReachable);
+                List<String> silent = silent(status);
+                if (own.filter(it -> it.health().isServing()).isPresent()) {
+                    return serving(silent);
+                }
+                own.ifPresent(it ->
+                        lastProblem = it.waiting().isEmpty() ? "it has no leader, or has not caught up" : it.waiting());
+                checksWithoutLeader = status.leader().isEmpty() ? checksWithoutLeader + 1 : 0;
+                if (own.isPresent() && !silent.isEmpty() && checksWithoutLeader >= CHECKS_BEFORE_WAITING) {
+                    return report(
+                            NodeReport.State.WAITING,
+                            config.node() + " runs, and waits for " + String.join(", ", silent)
+                                    + ". Run 'holdfast setup' there."
+                                    + " If you have, check the firewalls, and run 'holdfast doctor'.");
+                }
+                Optional<NodeReport> obstacle = status.leader().isPresent() ? addIfNew(client) : Optional.empty();
+                if (obstacle.isPresent()) {
+                    return obstacle.get();
+                }
+            } catch (HoldfastException.Denied e) {
+                return report(
+                        NodeReport.State.WAITING,
+                        config.node()
+                                + " runs, but setup has no access token to check or add it. Run 'holdfast doctor' as an administrator.");
+            } catch (HoldfastException e) {
+                lastProblem = String.valueOf(e.getMessage());
+            }
+            Thread.sleep(PAUSE);
+        } while (Duration.ofNanos(System.nanoTime() - start).compareTo(maxWait) < 0);
+        return report(
+                NodeReport.State.FAILED,
+                config.node() + " does not serve after " + Durations.text(maxWait) + ": " + lastProblem
+                        + "\nRun 'holdfast doctor' on your own machine.");
+    }
+
+    /** The node's own credentials are enough, so the host's file needs no others. */
+    private HoldfastClient client() throws IOException {
+        ClientBuilder client = HoldfastClient.builder()
+                .endpoints(config.members().stream()
+                        .map(it -> it.client().toString())
+                        .toList())
+                .timeout(CALL_TIMEOUT);
+        config.get(ConfigKeys.TLS_CA)
+                .ifPresent(authority -> client.tls(new ClientTls(
+                        Optional.of(authority),
+                        config.get(ConfigKeys.TLS_CERTIFICATE),
+                        config.get(ConfigKeys.TLS_KEY))));
+        Optional<Path> tokens = config.get(ConfigKeys.ACCESS_TOKENS);
+        if (tokens.isPresent()) {
+            OperatorFolder.tokensIn(tokens.get()).stream().findFirst().ifPresent(client::accessToken);
+        }
+        return client.build();
+    }
+
+    private static Optional<ClusterStatus.Node> nodeOf(ClusterStatus status, MemberConfig member) {
+        return status.nodes().stream()
+                .filter(it -> it.endpoint().equals(member.client().toString()))
+                .findFirst();
+    }
+
+    /** {@return the other hosts that do not answer} */
+    private List<String> silent(ClusterStatus status) {
+        return config.members().stream()
+                .filter(it -> !it.equals(config.self())
+                        && nodeOf(status, it)
+                                .filter(ClusterStatus.Node::isReachable)
+                                .isEmpty())
+                .map(it -> it.client().host())
+                .toList();
+    }
+
+    private NodeReport serving(List<String> silent) {
+        String start = config.node() + " serves. ";
+        return report(
+                NodeReport.State.SERVING,
+                silent.isEmpty()
+                        ? start + "Cluster " + config.cluster() + " is complete."
+                        : start + "Cluster " + config.cluster() + " still lacks " + String.join(", ", silent) + ".");
+    }
+
+    /** {@return why this node must not be added yet; empty if it is a member now} */
+    private Optional<NodeReport> addIfNew(HoldfastClient client) throws InterruptedException {
+        List<String> members =
+                client.admin().members().members().stream().map(MemberInfo::id).toList();
+        if (members.contains(config.node())) {
+            return Optional.empty();
+        }
+        // Beside a dead member, one more would raise the majority. An old file must not bring a removed host back.
+        List<String> unknown = members.stream()
+                .filter(id -> config.members().stream().noneMatch(it -> it.id().equals(id)))
+                .toList();
+        if (!unknown.isEmpty()) {
+            return Optional.of(report(
+                    NodeReport.State.FAILED,
+                    config.node() + " runs, but was not added, because the cluster has the member " + unknown.getFirst()
+                            + ", which this file does not list. If you have removed its host, run 'holdfast cluster remove "
+                            + unknown.getFirst()
+                            + "' on your own machine, and repeat setup. Otherwise use a newer file."));
+        }
+        MemberConfig self = config.self();
+        var unused = client.admin()
+                .addMember(
+                        new MemberInfo(
+                                self.id(), self.client().toString(), self.raft().toString()),
+                        CATCH_UP);
+        Printer.note("added " + self.id() + " to cluster " + config.cluster());
+        return Optional.empty();
+    }
+}

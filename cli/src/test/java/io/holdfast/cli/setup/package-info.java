@@ -1,0 +1,4 @@
+@NullMarked
+package io.holdfast.cli.setup;
+
+import org.jspecify.annotations.NullMarked;
