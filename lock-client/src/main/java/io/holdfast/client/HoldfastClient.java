@@ -266,7 +266,8 @@ public final class HoldfastClient implements AutoCloseable {
             throws InterruptedException {
         return transactions.ask(
                 request.wants(),
-                transactionId -> acquirer.acquireAll(request, transactionId, atMostTimeout(search), waiting, isManaged));
+                transactionId ->
+                        acquirer.acquireAll(request, transactionId, atMostTimeout(search), waiting, isManaged));
     }
 
     static LockSetAcquisition setAcquisition(LockAcquirer.Result result) {

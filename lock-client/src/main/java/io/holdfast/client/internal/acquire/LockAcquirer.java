@@ -98,7 +98,8 @@ public final class LockAcquirer {
      * @param isManaged whether the client would renew and release the lock, so that the application has no use for a
      *     grant after an error
      */
-    public Result acquire(LockRequest request, long transactionId, Duration search, Consumer<Holder> onWaiting, boolean isManaged)
+    public Result acquire(
+            LockRequest request, long transactionId, Duration search, Consumer<Holder> onWaiting, boolean isManaged)
             throws InterruptedException {
         List<String> names = List.of(request.name());
         WaitReport report = WaitReport.begin(names, router.cluster()::failures);
@@ -111,7 +112,8 @@ public final class LockAcquirer {
     }
 
     /** Acquires several locks, all or none. The parameters are those of {@link #acquire}. */
-    public Result acquireAll(LockSetRequest request, long transactionId, Duration search, Consumer<Holder> onWaiting, boolean isManaged)
+    public Result acquireAll(
+            LockSetRequest request, long transactionId, Duration search, Consumer<Holder> onWaiting, boolean isManaged)
             throws InterruptedException {
         List<String> names =
                 request.wants().stream().map(LockSetRequest.Want::name).toList();
