@@ -146,8 +146,8 @@ upgrade:
   # it, and older versions can no longer read the log. To be able to go back after an upgrade, set this to the present
   # level ('holdfast cluster status -o json' shows it) on at least one node before the upgrade. Remove it later. If you
   # copy this file, leave this key out: in a later version the number would hold the cluster back.
-  # Default: 11. Allowed: 1 to 11.
-  max-feature-level: 11
+  # Default: 12. Allowed: 1 to 12.
+  max-feature-level: 12
 
 grpc:
   # Maximum size of a request; a larger one is refused with REQUEST_TOO_LARGE.

@@ -16,7 +16,7 @@ import java.util.Optional;
  */
 final class UpgradeCheck {
     /** The highest feature level of this version. */
-    static final int NEWEST_LEVEL = 11;
+    static final int NEWEST_LEVEL = 12;
 
     private static final int PRINCIPALS_LEVEL = 4;
     private static final int STORE_LIMIT_LEVEL = 5;

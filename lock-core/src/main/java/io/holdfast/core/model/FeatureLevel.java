@@ -3,7 +3,7 @@ package io.holdfast.core.model;
 /** Feature levels. A cluster uses the commands of a level when all its nodes support that level. */
 public final class FeatureLevel {
     /** The highest feature level that this version supports. */
-    public static final int NEWEST = 11;
+    public static final int NEWEST = 12;
 
     /** The level at which a cluster starts: exclusive locks, sessions and queues. */
     public static final int FIRST = 1;
