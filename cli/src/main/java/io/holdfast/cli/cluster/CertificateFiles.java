@@ -1,5 +1,6 @@
 package io.holdfast.cli.cluster;
 
+import io.netty.util.NetUtil;
 import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.cli.output.Printer;
 import io.holdfast.server.config.ConfigException;
@@ -42,6 +43,10 @@ final class CertificateFiles {
         } catch (ConfigException e) {
             throw CommandFailure.usage("config", String.valueOf(e.getMessage()));
         }
+    }
+
+    static boolean isIpv6Address(String host) {
+        return NetUtil.isValidIpV6Address(host);
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.holdfast.cli.cluster;
 
+import java.util.stream.Stream;
 import io.holdfast.cli.options.OutputOptions;
 import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.cli.output.ExitCode;
@@ -42,7 +43,8 @@ public final class CertsCommand implements Callable<ExitCode> {
             arity = "0..*",
             paramLabel = "HOST",
             description = "The host in the 'client' and 'raft' address of a node. If it has several names or IP"
-                    + " addresses, separate them with commas.")
+                    + " addresses, separate them with commas. The first one names the files; fd00::1 becomes"
+                    + " ipv6-fd00--1.")
     private List<String> hosts = List.of();
 
     @Option(
@@ -117,10 +119,17 @@ public final class CertsCommand implements Callable<ExitCode> {
             nodes.putAll(CertificateFiles.members(config));
         }
         for (String host : hosts) {
-            List<String> names = List.of(host.split(",", -1));
-            nodes.put(names.getFirst(), names);
+            List<String> names = Stream.of(host.split(",", -1))
+                    .map(name -> name.replaceFirst("^\\[(.*:.*)]$", "$1"))
+                    .toList();
+            nodes.put(fileName(names.getFirst()), names);
         }
         return nodes;
+    }
+
+    /** A file name has no colon, because {@code scp} would take its beginning for a host. */
+    private static String fileName(String host) {
+        return CertificateFiles.isIpv6Address(host) ? "ipv6-" + host.replace(':', '-') : host;
     }
 
     private void requireNewFiles(List<String> names) {

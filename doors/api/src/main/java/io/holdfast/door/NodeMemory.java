@@ -1,5 +1,8 @@
 package io.holdfast.door;
 
+import java.util.function.Consumer;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -18,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>These rules apply only to <em>passing</em> memory: requests, answers and events, which are free again soon.
  * Waiters, watches and open streams are <em>lasting</em> memory. That has a {@link Ceiling}, so that it can neither use
- * up the passing memory nor look like load.
+ * up the passing memory nor look like load. At a ceiling, the client that holds most is refused. The others continue
+ * in a reserve above it.
  *
  * <p>An answer or event that passes from one thread to another travels as a {@link Counted}. It counts from the thread
  * that produces it. If its connection is closed, it is dropped at once, in whichever queue it waits.
@@ -40,8 +44,11 @@ public final class NodeMemory {
     /** The name of the node's {@link Ceiling} in messages and in the manual. */
     private static final String NODE_CEILING = "waiting-memory";
 
-    /** A client with at most this much lasting memory can exceed a ceiling by an eighth. */
+    /** A client with at most this much lasting memory never counts as the one that holds most. */
     private static final int FEW_LASTING_BYTES = 8 << 10;
+
+    /** The reserve is this fraction of its ceiling. */
+    private static final int RESERVE_DIVISOR = 8;
 
     private final long maxBytes;
     private final Ceiling ceiling;
@@ -50,6 +57,10 @@ public final class NodeMemory {
     private final List<NodeMemory> limits;
 
     private final Set<Account> open = new LinkedHashSet<>();
+
+    /** The bytes of {@link #makeLasting}, by client. */
+    private final Map<Object, Long> waitingByClient = new HashMap<>();
+
     private volatile int openCount;
     private volatile long passingBytes;
     private volatile long lastingBytes;
@@ -104,7 +115,16 @@ public final class NodeMemory {
      * @return the account of the connection
      */
     public Account open(Runnable evict) {
-        Account account = new Account(evict);
+        return open(evict, ceiling -> evict.run());
+    }
+
+    /**
+     * Like {@link #open(Runnable)}.
+     *
+     * @param evictAtCeiling closes the connection instead, if it holds most of the lasting memory at a ceiling
+     */
+    public Account open(Runnable evict, Consumer<Ceiling> evictAtCeiling) {
+        Account account = new Account(evict, evictAtCeiling);
         synchronized (lock()) {
             for (NodeMemory limit : limits) {
                 limit.open.add(account);
@@ -140,43 +160,49 @@ public final class NodeMemory {
         return (double) lastingBytes / ceiling.bytes;
     }
 
-    /**
-     * Returns the ceiling that further lasting memory would exceed. The first few waiters or watches of a client fit
-     * also when other clients have reached it.
-     *
-     * @param added the further bytes
-     * @param ofClient the bytes that the client would then have
-     */
-    private Optional<Ceiling> exceededCeiling(long added, long ofClient) {
-        for (NodeMemory limit : limits) {
-            long reserve = ofClient <= FEW_LASTING_BYTES ? limit.ceiling.bytes / 8 : 0;
-            if (limit.lastingBytes + added > limit.ceiling.bytes + reserve) {
-                return Optional.of(limit.ceiling);
-            }
-        }
-        return Optional.empty();
+    /** {@return whether further lasting memory exceeds the ceiling and this much of the reserve} */
+    private boolean exceeds(long added, long reserveBytes) {
+        return lastingBytes + added > ceiling.bytes + reserveBytes;
+    }
+
+    private long reserveBytes() {
+        return ceiling.bytes / RESERVE_DIVISOR;
+    }
+
+    /** {@return whether a client with this much lasting memory may use the reserve} Needs the lock. */
+    private boolean mayUseReserve(long ofClient) {
+        return ofClient <= FEW_LASTING_BYTES
+                || open.stream().anyMatch(it -> it.wantedLasting > ofClient)
+                || waitingByClient.values().stream().anyMatch(bytes -> bytes > ofClient);
     }
 
     /**
-     * Turns bytes that {@link #add} has counted into lasting memory, until {@link #freeLasting}.
+     * Turns bytes that {@link #add} has counted into lasting memory, until {@link #freeLasting}. No closed connection
+     * would free them, so they leave half of the reserve to watches and to the first waiters of further clients.
      *
+     * @param client identifies the client
      * @param moved the bytes
-     * @param ofClient the bytes of the client, including these
      * @return the ceiling that prevents it, if any
      */
-    public Optional<Ceiling> makeLasting(long moved, long ofClient) {
+    public Optional<Ceiling> makeLasting(Object client, long moved) {
         synchronized (lock()) {
-            Optional<Ceiling> exceeded = exceededCeiling(moved, ofClient);
-            if (exceeded.isEmpty()) {
-                change(-moved, moved);
+            long ofClient = waitingByClient.getOrDefault(client, 0L) + moved;
+            long reserve = ofClient <= FEW_LASTING_BYTES ? reserveBytes() : reserveBytes() / 2;
+            if (exceeds(moved, reserve) || (exceeds(moved, 0) && !mayUseReserve(ofClient))) {
+                return Optional.of(ceiling);
             }
-            return exceeded;
+            waitingByClient.put(client, ofClient);
+            change(-moved, moved);
+            return Optional.empty();
         }
     }
 
     /** Frees bytes of {@link #makeLasting}. */
-    public void freeLasting(long freed) {
-        change(0, -freed);
+    public void freeLasting(Object client, long freed) {
+        synchronized (lock()) {
+            waitingByClient.computeIfPresent(client, (key, bytes) -> bytes == freed ? null : bytes - freed);
+            change(0, -freed);
+        }
     }
 
     /**
@@ -244,6 +270,7 @@ public final class NodeMemory {
     /** The memory of one connection. After it is closed, it counts nothing and keeps no content. */
     public final class Account implements AutoCloseable {
         private final Runnable evict;
+        private final Consumer<Ceiling> evictAtCeiling;
         private volatile long own;
         private volatile long ofShared;
 
@@ -254,8 +281,9 @@ public final class NodeMemory {
         private @Nullable Counted<?> newest;
         private volatile boolean isClosed;
 
-        private Account(Runnable evict) {
+        private Account(Runnable evict, Consumer<Ceiling> evictAtCeiling) {
             this.evict = evict;
+            this.evictAtCeiling = evictAtCeiling;
         }
 
         /** Adds bytes that the thread of the connection holds, or frees them if the number is negative. */
@@ -271,10 +299,62 @@ public final class NodeMemory {
             closeConnections(evicted);
         }
 
-        /** {@return the ceiling that a further waiter or watch of this size would exceed} It must then be refused. */
+        /** {@return the ceiling that further lasting memory of this size would exceed} It closes no connection. */
         public Optional<Ceiling> exceededCeiling(long added) {
-            long wanted = wantedLasting + added;
-            return NodeMemory.this.exceededCeiling(wanted - lasting, wanted);
+            synchronized (lock()) {
+                long wanted = wantedLasting + added;
+                for (NodeMemory limit : limits) {
+                    if (limit.exceeds(wanted - lasting, limit.reserveBytes())
+                            || (limit.exceeds(wanted - lasting, 0) && !limit.mayUseReserve(wanted))) {
+                        return Optional.of(limit.ceiling);
+                    }
+                }
+                return Optional.empty();
+            }
+        }
+
+        /**
+         * Makes room for a further waiter or watch of this size. If the reserve is used up, connections that hold more
+         * than this one are closed, the largest first.
+         *
+         * @return the ceiling at which the request must be refused, in a form that the library of the client repeats
+         */
+        public Optional<Ceiling> makeRoom(long added) {
+            List<Runnable> evictions = new ArrayList<>(0);
+            Optional<Ceiling> exceeded = Optional.empty();
+            synchronized (lock()) {
+                long wanted = wantedLasting + added;
+                for (int i = 0; i < limits.size() && exceeded.isEmpty() && !isClosed; i++) {
+                    NodeMemory limit = limits.get(i);
+                    if (limit.exceeds(wanted - lasting, 0) && !useReserve(limit, wanted, evictions)) {
+                        exceeded = Optional.of(limit.ceiling);
+                    }
+                }
+            }
+            evictions.forEach(Runnable::run);
+            return exceeded;
+        }
+
+        /** {@return whether the wanted bytes fit} It adds what must run without the lock to the evictions. */
+        private boolean useReserve(NodeMemory limit, long wanted, List<Runnable> evictions) {
+            if (!limit.mayUseReserve(wanted)) {
+                return false;
+            }
+            while (limit.exceeds(wanted - lasting, limit.reserveBytes())) {
+                Account largest = Collections.max(limit.open, Comparator.comparingLong(it -> it.wantedLasting));
+                if (largest.wantedLasting <= Math.max(wanted, FEW_LASTING_BYTES)) {
+                    return false;
+                }
+                largest.close();
+                evictions.add(() -> largest.evictAtCeiling.accept(limit.ceiling));
+            }
+            return true;
+        }
+
+        /** Refuses a waiter or watch by closing the connection, for a protocol whose libraries repeat no error. */
+        public void closeAt(Ceiling exceeded) {
+            close();
+            evictAtCeiling.accept(exceeded);
         }
 
         /**
@@ -295,11 +375,7 @@ public final class NodeMemory {
                 long moved = wantedLasting - lasting;
                 // A node that is nearly full would close other connections for it.
                 NodeMemory node = limits.getLast();
-                if (moved < 0
-                        || (node.bytes() <= node.maxBytes / 12 * 11
-                                && NodeMemory.this
-                                        .exceededCeiling(moved, wantedLasting)
-                                        .isEmpty())) {
+                if (moved < 0 || (node.bytes() <= node.maxBytes / 12 * 11 && exceededCeiling(0).isEmpty())) {
                     lasting += moved;
                     own -= moved;
                     change(-moved, moved);
@@ -406,7 +482,7 @@ public final class NodeMemory {
                     newest.unlink();
                 }
                 addOwn(-own);
-                freeLasting(lasting);
+                change(0, -lasting);
                 lasting = 0;
             }
         }

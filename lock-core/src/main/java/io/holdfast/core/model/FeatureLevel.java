@@ -179,7 +179,7 @@ public final class FeatureLevel {
     /** From this feature level on, an etcd gate does not show a value that one of its contenders has too. */
     public static final int HIDDEN_CONTENDER_VALUES = 10;
 
-    /** Only at this feature level, a Redis script sees at most a second as the TTL of another protocol's lock. */
+    /** At this feature level, each Redis script sees at most a second as the TTL of another protocol's lock. */
     public static final int SHORT_TTL_IN_SCRIPTS = 10;
 
     /** From this feature level on, a revocation can end the ZooKeeper session or the etcd lease of the holder. */
@@ -198,6 +198,9 @@ public final class FeatureLevel {
 
     /** From this feature level on, an etcd key keeps a token that its client has received before the grant. */
     public static final int EARLY_ETCD_TOKENS = 11;
+
+    /** From this feature level on, a Redis script sees a TTL that makes its library try again without a message. */
+    public static final int LIMITED_REDIS_SLEEPS = 12;
 
     private FeatureLevel() {}
 }

@@ -137,7 +137,7 @@ final class DoorConnection implements DoorClient {
 
     @Override
     public boolean knowsPermissions() {
-        return access.knowsPermissions();
+        return permissions.check();
     }
 
     @Override

@@ -17,12 +17,22 @@ public record PortCounts(LongAdder tooMany, LongAdder tooLarge, LongAdder tooSlo
         this(new LongAdder(), new LongAdder(), new LongAdder());
     }
 
-    /** {@return the memory of a connection until it ends} If the limit closes it, it counts as too slow. */
+    /**
+     * {@return the memory of a connection until it ends} If the limit closes it, it counts as too slow. If a ceiling
+     * does, the client gets no error, so the log and {@code doctor} name the limit.
+     */
     public NodeMemory.Account account(Channel client, NodeMemory buffers) {
-        NodeMemory.Account account = buffers.open(() -> {
-            tooSlow.increment();
-            MemoryGuard.abort(client);
-        });
+        NodeMemory.Account account = buffers.open(
+                () -> {
+                    tooSlow.increment();
+                    MemoryGuard.abort(client);
+                },
+                ceiling -> {
+                    ClientEntry.of(client)
+                            .recordUnsupported("watches, subscriptions or waiters above " + ceiling.name()
+                                    + ", for which the connection was closed");
+                    MemoryGuard.abort(client);
+                });
         var unused = client.closeFuture().addListener(closed -> account.close());
         return account;
     }

@@ -1,5 +1,7 @@
 package io.holdfast.server.net;
 
+import org.slf4j.LoggerFactory;
+import org.slf4j.Logger;
 import io.netty.channel.nio.AbstractNioChannel;
 import java.time.Duration;
 import java.util.concurrent.Future;
@@ -14,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  * otherwise wait for the node for ever, and the node for the client.
  */
 final class StalledOutput {
+    private static final Logger LOG = LoggerFactory.getLogger(StalledOutput.class);
+
     /** The number of checks within the timeout. */
     private static final int CHECKS = 4;
 
@@ -58,6 +62,11 @@ final class StalledOutput {
         connection.unsafe().forceFlush();
         if (checksWithoutProgress > CHECKS && connection.isOpen()) {
             closedConnections.increment();
+            LOG.warn(
+                    "The connection from {} is closed, because its client has read no output for {} s"
+                            + " (network.dead-peer-timeout)",
+                    connection.remoteAddress(),
+                    timeout.toSeconds());
             MemoryGuard.abort(connection);
         }
     }

@@ -15,7 +15,7 @@ public final class UnsupportedRequests {
     /** Clients choose the names of their requests, so all further kinds count as one (invariant I8). */
     static final int MAX_KINDS = 50;
 
-    private static final int MAX_KIND_CHARS = 100;
+    private static final int MAX_KIND_CHARS = 200;
     private static final Pattern UNPRINTABLE = Pattern.compile("[^ -~]");
 
     private final Map<String, Seen> byKind = new TreeMap<>();

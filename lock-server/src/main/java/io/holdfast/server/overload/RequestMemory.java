@@ -85,7 +85,7 @@ public final class RequestMemory {
                 synchronized (Pool.this) {
                     reservedByShare.merge(share, bytes, (held, added) -> held + added == 0 ? null : held + added);
                     if (bytes < 0 && lasting > 0) {
-                        memory.freeLasting(lasting);
+                        memory.freeLasting(share, lasting);
                         lasting = 0;
                     } else {
                         passing += bytes;
@@ -101,7 +101,7 @@ public final class RequestMemory {
                     if (lasting > 0 || passing < bytes) {
                         return Optional.empty(); // it is lasting already, or released
                     }
-                    Optional<Ceiling> exceeded = memory.makeLasting(bytes, reservedByShare.getOrDefault(share, 0L));
+                    Optional<Ceiling> exceeded = memory.makeLasting(share, bytes);
                     if (exceeded.isEmpty()) {
                         passing -= bytes;
                         reservedBytes -= bytes;

@@ -1,5 +1,6 @@
 package io.holdfast.etcd.server;
 
+import io.holdfast.door.NodeMemory.Ceiling;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
@@ -273,13 +274,16 @@ final class EtcdCall {
         return isLasting ? 0 : CALL_BYTES + token.length() + transport.streamBytes();
     }
 
-    /** {@return the error for the client, if the call cannot wait with this much further memory} */
-    Optional<EtcdError> refusalToWait(long bytes) {
-        return connection
-                .limits()
-                .buffers()
-                .exceededCeiling(ownPassingBytes() + bytes)
-                .map(limit -> EtcdError.own(EtcdCode.RESOURCE_EXHAUSTED, limit.refusal()));
+    /**
+     * Makes room for the call to wait with this much further memory, or else throws {@link EtcdError.Thrown}. Libraries
+     * repeat a call only after the code {@code UNAVAILABLE}.
+     */
+    void makeRoomToWait(long bytes) {
+        Optional<Ceiling> exceeded = connection.limits().buffers().makeRoom(ownPassingBytes() + bytes);
+        if (exceeded.isPresent()) {
+            connection.recordUnsupported("a watch or waiter above " + exceeded.get().name());
+            throw EtcdError.own(EtcdCode.UNAVAILABLE, exceeded.get().refusal()).exception();
+        }
     }
 
     /** Runs a step later, unless the call is closed by then. */

@@ -129,10 +129,7 @@ final class LockCall {
     /** Only now is it known that the call waits. If it is refused, it leaves the queue like a cancelled one. */
     private void startWaiting(Turn turn) {
         long ofWatches = 2 * KeyWatch.bytes(KeyRange.of(turn.getKey(), ByteString.EMPTY));
-        Optional<EtcdError> refusal = call.refusalToWait(bytes() + ofWatches);
-        if (refusal.isPresent()) {
-            throw refusal.get().exception();
-        }
+        call.makeRoomToWait(bytes() + ofWatches);
         call.makeLasting();
         call.count(-bytes());
         call.countLasting(bytes());

@@ -29,11 +29,7 @@ final class ObserveStream implements EtcdCall.Handler {
     @Override
     public void onRequest(Message request) {
         name = ((LeaderRequest) request).getName();
-        Optional<EtcdError> refusal =
-                call.refusalToWait(2L * name.size() + KeyWatch.bytes(ElectionCalls.candidates(name)));
-        if (refusal.isPresent()) {
-            throw refusal.get().exception();
-        }
+        call.makeRoomToWait(2L * name.size() + KeyWatch.bytes(ElectionCalls.candidates(name)));
         call.countLasting(2L * name.size());
         findLeader();
     }

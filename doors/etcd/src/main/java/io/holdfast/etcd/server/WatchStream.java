@@ -107,6 +107,8 @@ final class WatchStream implements EtcdCall.Handler {
             send(revision, created.setWatchId(NO_WATCH).setCanceled(true).setCancelReason(refusal));
             return;
         }
+        // This ends the whole stream, because no library repeats a watch that was cancelled.
+        call.makeRoomToWait(KeyWatch.bytes(range));
         long id = request.getWatchId() != 0 ? request.getWatchId() : unusedId();
         send(revision, created.setWatchId(id));
         long from = request.getStartRevision() != 0 ? request.getStartRevision() : revision + 1;
@@ -130,7 +132,7 @@ final class WatchStream implements EtcdCall.Handler {
         if (id != 0 && watches.containsKey(id)) {
             return "mvcc: duplicate watch ID provided on the WatchStream";
         }
-        return call.refusalToWait(KeyWatch.bytes(range)).map(EtcdError::text).orElse("");
+        return "";
     }
 
     private long unusedId() {

@@ -36,12 +36,11 @@ final class HashCommands {
             }
             return new RedisReply.Array(values);
         });
-        CommandTable.add(
-                commands,
-                "hexists",
-                3,
-                Kind.READ,
-                (request, arguments) -> RedisReply.of(field(request, arguments.get(1), arguments.get(2)) != null));
+        CommandTable.add(commands, "hexists", 3, Kind.READ, (request, arguments) -> {
+            boolean exists = field(request, arguments.get(1), arguments.get(2)) != null;
+            request.expectHash(arguments.get(1));
+            return RedisReply.of(exists);
+        });
         CommandTable.add(commands, "hstrlen", 3, Kind.READ, (request, arguments) -> {
             String value = field(request, arguments.get(1), arguments.get(2));
             return new RedisReply.Int(value == null ? 0 : value.length());

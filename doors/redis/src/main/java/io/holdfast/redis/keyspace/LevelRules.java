@@ -1,5 +1,6 @@
 package io.holdfast.redis.keyspace;
 
+import io.holdfast.redis.keyspace.library.LibrarySleeps;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.redis.script.LuaDialect;
 
@@ -34,9 +35,20 @@ record LevelRules(int featureLevel) {
         return featureLevel >= FeatureLevel.REDIS_EXPIRY_PER_ENTRY;
     }
 
-    /** {@return whether a script sees only a short TTL for the lock of another protocol} */
-    boolean shortensTtlInScripts() {
-        return featureLevel == FeatureLevel.SHORT_TTL_IN_SCRIPTS;
+    /**
+     * {@return the longest TTL that a script sees for the lock of another protocol} See
+     * {@link LibrarySleeps#longestTtlMillis}.
+     */
+    long longestTtlInScript(String source, boolean expectsHash) {
+        if (limitsSleeps()) {
+            return LibrarySleeps.longestTtlMillis(source, expectsHash);
+        }
+        return featureLevel == FeatureLevel.SHORT_TTL_IN_SCRIPTS ? LibrarySleeps.POLL_MILLIS : Long.MAX_VALUE;
+    }
+
+    /** {@return whether {@link LibrarySleeps} applies} */
+    boolean limitsSleeps() {
+        return featureLevel >= FeatureLevel.LIMITED_REDIS_SLEEPS;
     }
 
     /** {@return whether waiting clients get a message when another protocol frees their lock} */

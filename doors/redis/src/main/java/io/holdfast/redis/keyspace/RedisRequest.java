@@ -1,5 +1,6 @@
 package io.holdfast.redis.keyspace;
 
+import io.holdfast.redis.keyspace.library.LibrarySleeps;
 import io.holdfast.core.history.Digest;
 import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.keyspace.OverBudgetException;
@@ -56,9 +57,6 @@ final class RedisRequest {
     /** A command that changes a value without a copy cannot be undone. It has one key, and fewer messages than this. */
     private static final int MESSAGES_OF_ONE_KEY = 16;
 
-    /** The longest TTL that a script sees for the lock of another protocol at feature level 10. */
-    private static final long MAX_OTHER_TTL_MILLIS = 1_000;
-
     private static final String NO_PERMISSION = "NOPERM this user has no permissions to ";
 
     final KeyspaceLimits limits;
@@ -92,10 +90,14 @@ final class RedisRequest {
     /** The locks of other protocols that scripts have found, and whether a script of Spring Integration has. */
     private final Map<String, Boolean> awaited = new TreeMap<>();
 
+    /** Those of these locks for which the running script has called {@code HEXISTS}. */
+    private final Set<String> expectedHashes = new TreeSet<>();
+
     private int database;
     private long randomDraws;
     private boolean inScript;
-    private boolean isSpringScript;
+    private String scriptSource = "";
+    private boolean hasScriptFoundOtherHold;
     private boolean inTransaction;
 
     /** Whether this request cannot be refused after its first change, so that values need no copy. */
@@ -245,15 +247,18 @@ final class RedisRequest {
         int outerDatabase = database;
         undoLog.beginScript();
         inScript = true;
-        isSpringScript = SpringChannels.isOwnScript(script.source());
+        scriptSource = script.source();
+        hasScriptFoundOtherHold = false;
+        expectedHashes.clear();
         try {
-            return script.run(
+            RedisReply reply = script.run(
                     rules.dialect(),
                     keyArguments,
                     otherArguments,
                     new ScriptCalls(this, isReadOnly),
                     limits.maxScriptSteps(),
                     budget);
+            return hasScriptFoundOtherHold && rules.limitsSleeps() ? LibrarySleeps.limited(scriptSource, reply) : reply;
         } catch (ScriptRefusedException e) {
             undo(outerMessages);
             return new RedisReply.ErrorReply(SCRIPT_REFUSED + e.getMessage());
@@ -535,6 +540,13 @@ final class RedisRequest {
         return true;
     }
 
+    /** Notes that the running command has asked for a field of a key, which it has just read. */
+    void expectHash(String key) {
+        if (inScript && awaited.containsKey(nameOf(key))) {
+            expectedHashes.add(nameOf(key));
+        }
+    }
+
     /** {@return when a key expires; empty if it does not exist} */
     OptionalLong deadlineMillis(String key) {
         String name = nameOf(key);
@@ -543,7 +555,7 @@ final class RedisRequest {
             return OptionalLong.of(stored.deadlineMillis);
         }
         Optional<KeyHolds.OtherHold> other = findOtherHold(name);
-        long longest = inScript && rules.shortensTtlInScripts() ? MAX_OTHER_TTL_MILLIS : Long.MAX_VALUE;
+        long longest = inScript ? rules.longestTtlInScript(scriptSource, expectedHashes.contains(name)) : Long.MAX_VALUE;
         return other.isPresent()
                 ? OptionalLong.of(nowMillis + Math.min(longest, other.get().remainingMillis()))
                 : OptionalLong.empty();
@@ -706,7 +718,8 @@ final class RedisRequest {
         Optional<KeyHolds.OtherHold> other = holds.otherHold(name);
         if (other.isPresent() && inScript && rules.hasReleaseMessages()) {
             budget.chargeWork(awaited.containsKey(name) ? 0 : WORK_PER_CHANGE);
-            awaited.merge(name, isSpringScript, Boolean::logicalOr);
+            awaited.merge(name, SpringChannels.isOwnScript(scriptSource), Boolean::logicalOr);
+            hasScriptFoundOtherHold = true;
         }
         return other;
     }

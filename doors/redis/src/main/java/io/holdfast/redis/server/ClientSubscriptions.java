@@ -57,7 +57,10 @@ final class ClientSubscriptions implements Subscriptions.Subscriber {
         return channels.isEmpty() && patterns.isEmpty();
     }
 
-    /** Refuses a subscription that exceeds a limit or lacks a permission. */
+    /**
+     * Refuses a subscription that exceeds a limit or lacks a permission. At a ceiling for memory, the connection is
+     * closed first: libraries subscribe again after a lost connection, but not after an error.
+     */
     void checkSubscription(List<String> words, boolean isPattern) {
         if (channels.size() + patterns.size() + words.size() > MAX_SUBSCRIPTIONS) {
             throw new CommandException("ERR too many subscriptions: at most " + MAX_SUBSCRIPTIONS + " per connection");
@@ -66,12 +69,15 @@ final class ClientSubscriptions implements Subscriptions.Subscriber {
         for (String name : words.subList(1, words.size())) {
             added += (isPattern ? patterns : channels).contains(name) ? 0 : bytesOf(name, isPattern);
             if (!(isPattern ? canUsePattern(name) : canUseChannel(name))) {
+                commands.subscriptionRefused(words);
                 throw new CommandException(
                         "NOPERM this user has no permissions to access one of the channels used as arguments");
             }
         }
-        Optional<Ceiling> exceeded = added == 0 ? Optional.empty() : memory.exceededCeiling(added);
+        Optional<Ceiling> exceeded = added == 0 ? Optional.empty() : memory.makeRoom(added);
         if (exceeded.isPresent()) {
+            memory.closeAt(exceeded.get());
+            connection.close();
             throw new CommandException("ERR " + exceeded.get().refusal());
         }
     }

@@ -40,6 +40,9 @@ public interface CommandSubmitter {
         return true;
     }
 
+    /** Reports a command that was refused because of {@link #canSubscribe}. */
+    default void subscriptionRefused(List<String> words) {}
+
     /** {@return whether the client can read the key with a stored name, and so can learn of its changes} */
     default boolean canRead(String name) {
         return true;

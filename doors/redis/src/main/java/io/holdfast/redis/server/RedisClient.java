@@ -1,5 +1,6 @@
 package io.holdfast.redis.server;
 
+import io.holdfast.redis.keyspace.library.LibraryPermissions;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -135,9 +136,24 @@ final class RedisClient implements CommandSubmitter {
                 // The keyspace checks the permissions, but cannot write to the audit log.
                 String action = words.get(words.getFirst().equals(BlockingCommands.WAIT) ? 3 : 0);
                 node.auditRefusal(caller, action, Map.of("message", error.text()));
+                explainRefusal(words, caller.get());
             }
             return reply;
         });
+    }
+
+    @Override
+    public void subscriptionRefused(List<String> words) {
+        caller().ifPresent(it -> explainRefusal(words, it));
+    }
+
+    /** Some libraries ignore a refusal, so the log and {@code doctor} name the permission. Any thread can call it. */
+    private void explainRefusal(List<String> words, DoorCaller caller) {
+        List<String> writable = caller.writable().stream().map(Bytes::encodeUtf8).toList();
+        LibraryPermissions.missing(
+                        words, writable, channel -> ReplicatedKeyspace.canSubscribe(channel, caller.writable()))
+                .ifPresent(missing ->
+                        node.limits().activity().recordUnsupported(missing + " for the principal " + caller.name()));
     }
 
     private static RequestClass classify(List<String> command) {

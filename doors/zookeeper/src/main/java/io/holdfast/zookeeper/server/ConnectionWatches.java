@@ -59,19 +59,21 @@ final class ConnectionWatches {
         boolean isExists = read.opCode() == OpCode.EXISTS;
         if (read.setsWatch() && (error == KeeperError.OK || (isExists && error == KeeperError.NO_NODE))) {
             if (!admits(read.path())) {
-                return KeeperError.SYSTEM_ERROR;
+                return KeeperError.CONNECTION_LOSS;
             }
             add(read.path(), isExists || read.opCode() == OpCode.GET_DATA ? DATA : CHILDREN);
         }
         return error;
     }
 
-    /** {@return whether there is memory to watch a path} A reply has no text, so the log names the limit. */
+    /**
+     * {@return whether there is memory to watch a path} If not, the connection is closed: libraries set their watches
+     * again after a lost connection, but Curator ignores an error in a background call.
+     */
     private boolean admits(String path) {
-        Optional<Ceiling> exceeded = kindsByPath.containsKey(path)
-                ? Optional.empty()
-                : limits.buffers().exceededCeiling(bytes(path));
-        exceeded.ifPresent(limit -> limits.activity().recordUnsupported("a watch above " + limit.name()));
+        Optional<Ceiling> exceeded =
+                kindsByPath.containsKey(path) ? Optional.empty() : limits.buffers().makeRoom(bytes(path));
+        exceeded.ifPresent(limits.buffers()::closeAt);
         return exceeded.isEmpty();
     }
 
@@ -88,7 +90,7 @@ final class ConnectionWatches {
             return KeeperError.NO_AUTH;
         }
         if (!admits(request.path())) {
-            return KeeperError.SYSTEM_ERROR;
+            return KeeperError.CONNECTION_LOSS;
         }
         add(request.path(), request.isRecursive() ? RECURSIVE : PERSISTENT);
         return KeeperError.OK;
