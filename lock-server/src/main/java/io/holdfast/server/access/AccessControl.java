@@ -59,7 +59,6 @@ public final class AccessControl {
 
     private final Optional<AccessTokens> tokens;
     private final AuditLog audit;
-    private final ClientLimits limits;
     private final Set<CheckedCall<?, ?>> streams = ConcurrentHashMap.newKeySet();
 
     /** As it is stored, with the tokens that have expired. Credentials are checked with {@link #policy()}. */
@@ -78,17 +77,10 @@ public final class AccessControl {
      *
      * @param tokens the content of the file {@code access.tokens}; a client with one of them can do everything
      * @param audit records refusals and administration
-     * @param limits limits for each client
      */
-    public AccessControl(Optional<AccessTokens> tokens, AuditLog audit, ClientLimits limits) {
+    public AccessControl(Optional<AccessTokens> tokens, AuditLog audit) {
         this.tokens = tokens;
         this.audit = audit;
-        this.limits = limits;
-    }
-
-    /** Creates it without limits for clients. */
-    public AccessControl(Optional<AccessTokens> tokens, AuditLog audit) {
-        this(tokens, audit, ClientLimits.NONE);
     }
 
     private static Metadata.Key<String> key(String name) {
@@ -171,11 +163,6 @@ public final class AccessControl {
                 ErrorReason.NO_LEADER,
                 "this node has not caught up with a leader, so it does not know the permissions;"
                         + " try again, or ask another node");
-    }
-
-    /** {@return the limits for each client} */
-    public ClientLimits limits() {
-        return limits;
     }
 
     /** {@return the record of refusals and administration} */
@@ -328,9 +315,9 @@ public final class AccessControl {
         return Optional.empty();
     }
 
-    /** Checks the permissions for each request of a service. */
-    public ServerServiceDefinition secure(ServerServiceDefinition service) {
-        return ServerInterceptors.intercept(service, new PermissionCheck(this));
+    /** Checks the permissions for each request of a service, and counts it for the limit of its client. */
+    public ServerServiceDefinition secure(ServerServiceDefinition service, ClientLimits limits) {
+        return ServerInterceptors.intercept(service, new PermissionCheck(this, limits));
     }
 
     /**

@@ -9,22 +9,29 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/** TLS and access control, for the ports of this node and for its connections to other nodes. Thread safe. */
+/** TLS, access control and limits, for the ports of this node and for its connections to other nodes. Thread safe. */
 public final class DoorSecurity {
     /** No encryption, and everybody can do everything. */
     public static final DoorSecurity NONE = plain(new AccessControl(Optional.empty(), AuditLog.NONE));
 
     private final Optional<NodeCertificates> certificates;
     private final AccessControl access;
+    private final ClientLimits limits;
 
-    private DoorSecurity(Optional<NodeCertificates> certificates, AccessControl access) {
+    private DoorSecurity(Optional<NodeCertificates> certificates, AccessControl access, ClientLimits limits) {
+        this.limits = limits;
         this.certificates = certificates;
         this.access = access;
     }
 
-    /** {@return access control without encryption} */
+    /** {@return access control without encryption and without limits for clients} */
     public static DoorSecurity plain(AccessControl access) {
-        return new DoorSecurity(Optional.empty(), access);
+        return plain(access, ClientLimits.NONE);
+    }
+
+    /** {@return access control without encryption} */
+    public static DoorSecurity plain(AccessControl access, ClientLimits limits) {
+        return new DoorSecurity(Optional.empty(), access, limits);
     }
 
     /**
@@ -38,7 +45,7 @@ public final class DoorSecurity {
         Optional<Path> tokenFile = config.get(ConfigKeys.ACCESS_TOKENS);
         Optional<AccessTokens> tokens = tokenFile.isEmpty() ? Optional.empty() : Optional.of(tokens(tokenFile.get()));
         return new DoorSecurity(
-                NodeCertificates.of(config), new AccessControl(tokens, AuditLog.of(config), ClientLimits.of(config)));
+                NodeCertificates.of(config), new AccessControl(tokens, AuditLog.of(config)), ClientLimits.of(config));
     }
 
     /** {@return the certificates of this node; empty without encryption} */
@@ -61,7 +68,7 @@ public final class DoorSecurity {
 
     /** {@return the limits for each client, and the memory that all ports share} */
     public ClientLimits limits() {
-        return access.limits();
+        return limits;
     }
 
     /** Secures a connection to another node. */

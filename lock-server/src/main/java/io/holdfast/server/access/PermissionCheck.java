@@ -1,5 +1,6 @@
 package io.holdfast.server.access;
 
+import io.holdfast.server.net.ClientLimits;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Deadline;
@@ -26,8 +27,10 @@ final class PermissionCheck implements ServerInterceptor {
             Metadata.Key.of("holdfast-tries-other-nodes", Metadata.ASCII_STRING_MARSHALLER);
 
     private final AccessControl access;
+    private final ClientLimits limits;
 
-    PermissionCheck(AccessControl access) {
+    PermissionCheck(AccessControl access, ClientLimits limits) {
+        this.limits = limits;
         this.access = access;
     }
 
@@ -72,7 +75,7 @@ final class PermissionCheck implements ServerInterceptor {
             // The node that received a request from the client has counted it.
             if (!access.isForwarded(headers, known)
                     && MethodPermissions.classOf(call.getMethodDescriptor()).isRateLimited()) {
-                access.limits().countRequest(() -> name(known, call.getAttributes()));
+                limits.countRequest(() -> name(known, call.getAttributes()));
             }
             caller = known;
         } catch (RuntimeException e) {

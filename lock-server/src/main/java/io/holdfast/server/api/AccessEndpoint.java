@@ -1,5 +1,7 @@
 package io.holdfast.server.api;
 
+import io.holdfast.server.routing.CallAnswers;
+import io.holdfast.server.routing.LocalReads;
 import com.google.protobuf.ByteString;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.core.command.Command;
@@ -40,19 +42,21 @@ final class AccessEndpoint extends AccessServiceGrpc.AccessServiceImplBase {
 
     private final ReplicatedStore store;
     private final LeaderRouter router;
+    private final LocalReads reads;
     private final ResponseMapper responses;
     private final SecureRandom random = new SecureRandom();
 
-    AccessEndpoint(ReplicatedStore store, LeaderRouter router, ResponseMapper responses) {
+    AccessEndpoint(ReplicatedStore store, LeaderRouter router, LocalReads reads, ResponseMapper responses) {
         this.store = store;
         this.router = router;
+        this.reads = reads;
         this.responses = responses;
     }
 
     @Override
     public void getCaller(GetCallerRequest request, StreamObserver<GetCallerResponse> out) {
         Caller caller = CallProperties.ofRequest().caller();
-        router.readHere(
+        reads.readHere(
                 AccessServiceGrpc.getGetCallerMethod(),
                 out,
                 () -> GetCallerResponse.newBuilder()

@@ -1,5 +1,6 @@
 package io.holdfast.server.api;
 
+import io.holdfast.server.routing.LocalReads;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.holdfast.server.api.convert.CommandMapper;
@@ -30,7 +31,7 @@ public final class ApiServices {
             Identity identity,
             ReplicatedStore store,
             Cluster cluster,
-            LeaderRouter router,
+            LeaderRouter router, LocalReads reads,
             PeerForwarder peers,
             Operations operations,
             WatchHub watchers,
@@ -40,21 +41,21 @@ public final class ApiServices {
                 () -> store.featureLevel().leaseTimeNanos(),
                 () -> store.featureLevel().value());
         ResponseMapper responses = new ResponseMapper(identity.nodeId(), cluster::clusterId);
-        sessions = new SessionEndpoint(store, router, commands, responses, config);
+        sessions = new SessionEndpoint(store, router, reads, commands, responses, config);
         backups = new BackupSender(identity.nodeId(), operations, BACKUP_TIMEOUT);
         definitions = Stream.of(
-                        new LockEndpoint(store, router, commands, responses, config),
+                        new LockEndpoint(store, router, reads, commands, responses, config),
                         sessions,
                         new InspectEndpoint(
                                 store,
-                                router,
+                                router, reads,
                                 responses,
                                 config,
-                                new ClientList(identity.nodeId(), cluster, store, router, limits.registry())),
+                                new ClientList(identity.nodeId(), cluster, store, router, reads, limits.registry())),
                         new ClusterEndpoint(
-                                identity, cluster, store, router, peers, operations, backups, commands, responses),
+                                identity, cluster, store, router, reads, peers, operations, backups, commands, responses),
                         new WatchEndpoint(watchers, cluster::restoredIndex),
-                        new AccessEndpoint(store, router, responses))
+                        new AccessEndpoint(store, router, reads, responses))
                 .map(service -> StrictRequests.parse(service.bindService(), config.maxRequestBytes(), onTooLarge))
                 .map(service -> ServerInterceptors.intercept(service, new ClusterIdCheck(identity, cluster)))
                 .toList();

@@ -1,5 +1,7 @@
 package io.holdfast.server.api;
 
+import io.holdfast.server.routing.CallAnswers;
+import io.holdfast.server.routing.LocalReads;
 import io.holdfast.core.model.ClientOrigin;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
@@ -61,17 +63,19 @@ final class ClientList {
     private final Cluster cluster;
     private final ReplicatedStore store;
     private final LeaderRouter router;
+    private final LocalReads reads;
     private final ClientRegistry registry;
     private final Semaphore underWay = new Semaphore(MAX_UNDER_WAY);
 
     /** The latest count of all locks. This object guards it. */
     private @Nullable CompletableFuture<Counts> latest;
 
-    ClientList(String nodeId, Cluster cluster, ReplicatedStore store, LeaderRouter router, ClientRegistry registry) {
+    ClientList(String nodeId, Cluster cluster, ReplicatedStore store, LeaderRouter router, LocalReads reads, ClientRegistry registry) {
         this.nodeId = nodeId;
         this.cluster = cluster;
         this.store = store;
         this.router = router;
+        this.reads = reads;
         this.registry = registry;
     }
 
@@ -197,9 +201,9 @@ final class ClientList {
 
     private CompletionStage<ListClientsResponse> here(ListClientsRequest request) {
         if (request.getLock().isEmpty()) {
-            return countAll().thenCompose(counts -> router.readHere(() -> select(request, counts)));
+            return countAll().thenCompose(counts -> reads.readHere(() -> select(request, counts)));
         }
-        return router.readHere(() -> {
+        return reads.readHere(() -> {
             Counts counts = new Counts(registry);
             LockName name = new LockName(request.getLock());
             store.readStale(table -> table.lock(name, Integer.MAX_VALUE))
@@ -294,7 +298,7 @@ final class ClientList {
         if (shared == null
                 || shared.isCompletedExceptionally()
                 || (shared.isDone() && System.nanoTime() - shared.join().usableUntilNanos > 0)) {
-            shared = router.readHere(this::count).toCompletableFuture();
+            shared = reads.readHere(this::count).toCompletableFuture();
             latest = shared;
         }
         return shared;

@@ -1,5 +1,7 @@
 package io.holdfast.server.api;
 
+import io.holdfast.server.routing.CallAnswers;
+import io.holdfast.server.routing.LocalReads;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.core.LockTable;
@@ -63,6 +65,7 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
     private final Cluster cluster;
     private final ReplicatedStore store;
     private final LeaderRouter router;
+    private final LocalReads reads;
     private final PeerForwarder peers;
     private final Operations operations;
     private final BackupSender backups;
@@ -74,7 +77,7 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
             Identity identity,
             Cluster cluster,
             ReplicatedStore store,
-            LeaderRouter router,
+            LeaderRouter router, LocalReads reads,
             PeerForwarder peers,
             Operations operations,
             BackupSender backups,
@@ -84,13 +87,14 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
         this.cluster = cluster;
         this.store = store;
         this.router = router;
+        this.reads = reads;
         this.peers = peers;
         this.operations = operations;
         this.backups = backups;
         this.commands = commands;
         this.responses = responses;
         this.digests = new StateDigests(
-                query -> router.readHere(() -> store.readStale(query)), ClusterEndpoint::after, System::nanoTime);
+                query -> reads.readHere(() -> store.readStale(query)), ClusterEndpoint::after, System::nanoTime);
     }
 
     private static Runnable after(Duration delay, Runnable action) {
@@ -102,12 +106,12 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
     @Override
     public void getNodeStatus(GetNodeStatusRequest request, StreamObserver<GetNodeStatusResponse> out) {
         boolean isKnown = isCallerKnown();
-        LeaderRouter.answer(
+        CallAnswers.answer(
                 ClusterServiceGrpc.getGetNodeStatusMethod(),
                 out,
                 isKnown && request.getDigest()
-                        ? digests.request().thenCompose(state -> router.readHere(() -> status(state)))
-                        : router.readHere(() -> isKnown ? status() : withoutData(status())));
+                        ? digests.request().thenCompose(state -> reads.readHere(() -> status(state)))
+                        : reads.readHere(() -> isKnown ? status() : withoutData(status())));
     }
 
     /** A node that does not know the permissions yet tells everybody its state, but nothing about the data. */
@@ -166,7 +170,7 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
                 .sorted(Comparator.comparing(Cluster.Member::id))
                 .map(this::memberStatus)
                 .toList();
-        LeaderRouter.answer(
+        CallAnswers.answer(
                 ClusterServiceGrpc.getListNodeStatusesMethod(),
                 out,
                 CompletableFuture.allOf(statuses.toArray(CompletableFuture[]::new))
@@ -182,7 +186,7 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
         MemberStatus.Builder answer = MemberStatus.newBuilder().setMember(member(member));
         boolean isKnown = isCallerKnown();
         CompletionStage<GetNodeStatusResponse> status =
-                member.id().equals(identity.nodeId()) ? router.readHere(() -> status()) : peers.status(member);
+                member.id().equals(identity.nodeId()) ? reads.readHere(() -> status()) : peers.status(member);
         return status.toCompletableFuture()
                 .copy()
                 .orTimeout(STATUS_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
@@ -290,7 +294,7 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
 
     @Override
     public void takeSnapshot(TakeSnapshotRequest request, StreamObserver<TakeSnapshotResponse> out) {
-        LeaderRouter.answer(
+        CallAnswers.answer(
                 ClusterServiceGrpc.getTakeSnapshotMethod(),
                 out,
                 operations

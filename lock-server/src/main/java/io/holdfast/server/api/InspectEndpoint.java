@@ -1,5 +1,7 @@
 package io.holdfast.server.api;
 
+import io.holdfast.server.routing.CallAnswers;
+import io.holdfast.server.routing.LocalReads;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.core.LockTable;
 import io.holdfast.core.history.HeldAt;
@@ -64,6 +66,7 @@ final class InspectEndpoint extends InspectServiceGrpc.InspectServiceImplBase {
 
     private final ReplicatedStore store;
     private final LeaderRouter router;
+    private final LocalReads reads;
     private final ResponseMapper responses;
     private final GrpcConfig limits;
     private final TopLocks topLocks;
@@ -72,17 +75,18 @@ final class InspectEndpoint extends InspectServiceGrpc.InspectServiceImplBase {
 
     InspectEndpoint(
             ReplicatedStore store,
-            LeaderRouter router,
+            LeaderRouter router, LocalReads reads,
             ResponseMapper responses,
             GrpcConfig limits,
             ClientList clients) {
         this.clients = clients;
         this.store = store;
         this.router = router;
+        this.reads = reads;
         this.responses = responses;
         this.limits = limits;
-        this.topLocks = new TopLocks(store, router::readHere);
-        this.recipes = new RecipeSearch(store, router);
+        this.topLocks = new TopLocks(store, reads::readHere);
+        this.recipes = new RecipeSearch(store, reads);
     }
 
     @Override
@@ -146,12 +150,12 @@ final class InspectEndpoint extends InspectServiceGrpc.InspectServiceImplBase {
 
     @Override
     public void listClients(ListClientsRequest request, StreamObserver<ListClientsResponse> out) {
-        LeaderRouter.answer(InspectServiceGrpc.getListClientsMethod(), out, clients.list(request));
+        CallAnswers.answer(InspectServiceGrpc.getListClientsMethod(), out, clients.list(request));
     }
 
     @Override
     public void listUnknownRecipes(ListUnknownRecipesRequest request, StreamObserver<ListUnknownRecipesResponse> out) {
-        LeaderRouter.answer(InspectServiceGrpc.getListUnknownRecipesMethod(), out, recipes.run());
+        CallAnswers.answer(InspectServiceGrpc.getListUnknownRecipesMethod(), out, recipes.run());
     }
 
     @Override
@@ -197,7 +201,7 @@ final class InspectEndpoint extends InspectServiceGrpc.InspectServiceImplBase {
         } catch (RuntimeException e) {
             response = CompletableFuture.failedFuture(e);
         }
-        LeaderRouter.answer(InspectServiceGrpc.getListTopLocksMethod(), out, response);
+        CallAnswers.answer(InspectServiceGrpc.getListTopLocksMethod(), out, response);
     }
 
     private ListTopLocksResponse topLocks(ListTopLocksRequest request, TopLocks.Rankings rankings, int size) {

@@ -1,5 +1,7 @@
 package io.holdfast.server.api;
 
+import io.holdfast.server.routing.CallAnswers;
+import io.holdfast.server.routing.LocalReads;
 import io.grpc.MethodDescriptor;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.core.LockTable;
@@ -82,18 +84,20 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
 
     private final ReplicatedStore store;
     private final LeaderRouter router;
+    private final LocalReads reads;
     private final CommandMapper commands;
     private final ResponseMapper responses;
     private final GrpcConfig limits;
 
     LockEndpoint(
             ReplicatedStore store,
-            LeaderRouter router,
+            LeaderRouter router, LocalReads reads,
             CommandMapper commands,
             ResponseMapper responses,
             GrpcConfig limits) {
         this.store = store;
         this.router = router;
+        this.reads = reads;
         this.commands = commands;
         this.responses = responses;
         this.limits = limits;
@@ -233,7 +237,7 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
                         .anyMatch(origin -> origin.requests() > 1))
                 .value();
         // The thread of the read also makes the response. That of a set can be large, and must not delay renewals.
-        return holds.size() == 1 ? router.readAfterWrite(read) : router.readHere(read);
+        return holds.size() == 1 ? reads.readAfterWrite(read) : reads.readHere(read);
     }
 
     @Override
@@ -415,7 +419,7 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
                     (Answer<T> answer) -> toResponse.apply(answer.value(), responses.header(answer)));
             return;
         }
-        router.readHere(method, out, () -> {
+        reads.readHere(method, out, () -> {
             Function<LockTable, T> query = toQuery.apply(request);
             OptionalLong ageMillis = store.staleMillis(); // before the read, which is then not older
             Answer<T> answer = store.readStale(query);

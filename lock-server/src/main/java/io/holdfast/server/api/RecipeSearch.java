@@ -1,10 +1,11 @@
 package io.holdfast.server.api;
 
+import io.holdfast.server.routing.CallAnswers;
 import io.holdfast.core.LockTable;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.LockName;
 import io.holdfast.server.proposer.ReplicatedStore;
-import io.holdfast.server.routing.LeaderRouter;
+import io.holdfast.server.routing.LocalReads;
 import io.holdfast.v1.ListUnknownRecipesResponse;
 import io.holdfast.v1.ListUnknownRecipesResponse.Use;
 import java.util.ArrayList;
@@ -31,19 +32,19 @@ final class RecipeSearch {
     private static final Pattern ADDITIONS = Pattern.compile("^/|/$|@redis-db\\d+$");
 
     private final ReplicatedStore store;
-    private final LeaderRouter router;
+    private final LocalReads reads;
 
     /** The latest search, which all callers share while it runs. This object guards it. */
     private @Nullable CompletableFuture<ListUnknownRecipesResponse> latest;
 
-    RecipeSearch(ReplicatedStore store, LeaderRouter router) {
+    RecipeSearch(ReplicatedStore store, LocalReads reads) {
         this.store = store;
-        this.router = router;
+        this.reads = reads;
     }
 
     synchronized CompletionStage<ListUnknownRecipesResponse> run() {
         if (latest == null || latest.isDone()) {
-            latest = router.readHere(this::search).toCompletableFuture();
+            latest = reads.readHere(this::search).toCompletableFuture();
         }
         return latest;
     }

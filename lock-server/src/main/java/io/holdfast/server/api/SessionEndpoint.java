@@ -1,5 +1,7 @@
 package io.holdfast.server.api;
 
+import io.holdfast.server.routing.CallAnswers;
+import io.holdfast.server.routing.LocalReads;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.core.LockTable;
@@ -57,6 +59,7 @@ final class SessionEndpoint extends SessionServiceGrpc.SessionServiceImplBase {
 
     private final ReplicatedStore store;
     private final LeaderRouter router;
+    private final LocalReads reads;
     private final CommandMapper commands;
     private final ResponseMapper responses;
     private final GrpcConfig limits;
@@ -64,12 +67,13 @@ final class SessionEndpoint extends SessionServiceGrpc.SessionServiceImplBase {
 
     SessionEndpoint(
             ReplicatedStore store,
-            LeaderRouter router,
+            LeaderRouter router, LocalReads reads,
             CommandMapper commands,
             ResponseMapper responses,
             GrpcConfig limits) {
         this.store = store;
         this.router = router;
+        this.reads = reads;
         this.commands = commands;
         this.responses = responses;
         this.limits = limits;
@@ -129,7 +133,7 @@ final class SessionEndpoint extends SessionServiceGrpc.SessionServiceImplBase {
         if (request.getSessionHoldsCount() == 0) {
             return CompletableFuture.completedFuture(renewed);
         }
-        return router.readAfterWrite(() -> renewed.toBuilder()
+        return reads.readAfterWrite(() -> renewed.toBuilder()
                 .setSessionHolds(
                         store.readStale(table -> sessionHolds(request, table)).value())
                 .build());

@@ -45,6 +45,7 @@ final class DoorConnection implements DoorClient {
 
     private final DoorEndpoint endpoint;
     private final AccessControl access;
+    private final ClientLimits nodeLimits;
     private final SocketAddress address;
     private final ConnectionLimits limits;
     private final int maxCommandBytes;
@@ -79,6 +80,7 @@ final class DoorConnection implements DoorClient {
             DoorEndpoint endpoint,
             KeyspaceReads.OfConnection reads,
             AccessControl access,
+            ClientLimits nodeLimits,
             SocketAddress address,
             ConnectionLimits limits,
             int maxCommandBytes,
@@ -89,6 +91,7 @@ final class DoorConnection implements DoorClient {
         this.endpoint = endpoint;
         this.reads = reads;
         this.access = access;
+        this.nodeLimits = nodeLimits;
         this.address = address;
         this.limits = limits;
         this.maxCommandBytes = maxCommandBytes;
@@ -106,6 +109,7 @@ final class DoorConnection implements DoorClient {
                 endpoint,
                 reads,
                 access,
+                nodeLimits,
                 address,
                 limits,
                 maxCommandBytes,
@@ -225,7 +229,7 @@ final class DoorConnection implements DoorClient {
             if (isRenewal) {
                 connection.recordRenewal();
             }
-            Reservation memory = access.limits()
+            Reservation memory = nodeLimits
                     .requestMemory()
                     .reserve(connection.key(), requestClass.name(), isRenewal, PENDING_BYTES + encoded.length());
             if (memory == null) {
@@ -256,7 +260,7 @@ final class DoorConnection implements DoorClient {
         if (credentials.get().filter(it -> it.can(Permission.READ, "")).isEmpty()) {
             return Optional.empty();
         }
-        ClientRegistry.Traffic port = access.limits().registry().of(ClientLimits.Port.of(endpoint.door()));
+        ClientRegistry.Traffic port = nodeLimits.registry().of(ClientLimits.Port.of(endpoint.door()));
         if (!port.admitList(endpoint.nanoTime())) {
             throw new RejectedExecutionException("this port lists its connections at most "
                     + ClientRegistry.MAX_LISTS_PER_SECOND + " times a second; try again later");
@@ -305,10 +309,10 @@ final class DoorConnection implements DoorClient {
         Bytes encoded = command.apply(sender.shown);
         try {
             // Renewals and releases are exempt, because a client at its limit must not lose its locks.
-            if (access.limits().limitsRequests()
+            if (nodeLimits.limitsRequests()
                     && requestClass.isRateLimited()
                     && !endpoint.isFromHolder(command.apply(ANYBODY))) {
-                access.limits().countRequest(() -> sender.shown.name().isEmpty() ? host() : sender.shown.name());
+                nodeLimits.countRequest(() -> sender.shown.name().isEmpty() ? host() : sender.shown.name());
             }
         } catch (ApiException e) {
             reply.complete(refuse(Refusal.OVER_LIMIT, String.valueOf(e.getMessage())));

@@ -1,5 +1,7 @@
 package io.holdfast.server.doors;
 
+import io.holdfast.server.routing.CallAnswers;
+import io.holdfast.server.routing.LocalReads;
 import com.google.protobuf.Struct;
 import com.google.protobuf.Value;
 import io.grpc.BindableService;
@@ -111,7 +113,7 @@ public final class DoorMembers implements BindableService {
                 .addMethod(
                         DESCRIBE,
                         ServerCalls.asyncUnaryCall((request, out) ->
-                                LeaderRouter.answer(DESCRIBE, out, CompletableFuture.completedFuture(describe()))))
+                                CallAnswers.answer(DESCRIBE, out, CompletableFuture.completedFuture(describe()))))
                 .build();
     }
 

@@ -91,13 +91,13 @@ public final class DoorPort implements AutoCloseable {
         }
         AccessControl access = security.access();
         ClientLimits.Port port = ClientLimits.Port.of(door);
-        PortCounts counts = access.limits().counts(port);
+        PortCounts counts = security.limits().counts(port);
         ConfigKey<Long> maxBufferBytes = ConfigKeys.maxBufferBytes(door);
-        NodeMemory buffers = access.limits().memory().part(maxBufferBytes.name(), config.get(maxBufferBytes));
+        NodeMemory buffers = security.limits().memory().part(maxBufferBytes.name(), config.get(maxBufferBytes));
         Optional<SslContext> tls = security.certificates().map(NodeCertificates::serverContext);
         int maxConnections = config.get(ConfigKeys.maxConnections(door));
         ChannelFactory<ServerChannel> limited =
-                () -> LimitedServerChannel.create(maxConnections, port, access.limits(), tls);
+                () -> LimitedServerChannel.create(maxConnections, port, security.limits(), tls);
         Supplier<Progress> progress = () -> progress(access, services.cluster());
         Duration leaderWait = config.get(ConfigKeys.LEADER_WAIT);
         notifier = new DoorNotifier(door, opened, endpoint.localReplies());
@@ -125,6 +125,7 @@ public final class DoorPort implements AutoCloseable {
                                 endpoint,
                                 reads.new OfConnection(ClientEntry.of(client).key(), limits.buffers()),
                                 access,
+                                security.limits(),
                                 client.remoteAddress(),
                                 limits,
                                 services.maxCommandBytes(),

@@ -22,6 +22,7 @@ public final class GuardedServices {
 
     private final AccessControl access;
     private final CallMemory callMemory;
+    private final ClientLimits limits;
     private final ServerInterceptor metrics;
     private final List<ServerServiceDefinition> guarded;
 
@@ -39,6 +40,7 @@ public final class GuardedServices {
             ClientLimits limits,
             ServerInterceptor metrics) {
         this.access = access;
+        this.limits = limits;
         this.metrics = metrics;
         callMemory = new CallMemory(limits.requestMemory(), access::isForwarded);
         Runnable onTooLarge = limits.counts(ClientLimits.Port.CLIENT).tooLarge()::increment;
@@ -69,7 +71,7 @@ public final class GuardedServices {
     /** {@return a further service with the same checks} */
     ServerServiceDefinition guard(ServerServiceDefinition service) {
         return ServerInterceptors.intercept(
-                access.secure(ServerInterceptors.intercept(service, CallRecords.identifying(access))),
+                access.secure(ServerInterceptors.intercept(service, CallRecords.identifying(access)), limits),
                 callMemory,
                 CallRecords.counting(access));
     }

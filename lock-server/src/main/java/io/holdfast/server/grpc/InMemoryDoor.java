@@ -1,5 +1,6 @@
 package io.holdfast.server.grpc;
 
+import io.holdfast.server.routing.LocalReads;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.holdfast.core.model.FeatureLevel;
@@ -65,13 +66,13 @@ public final class InMemoryDoor {
                 cluster,
                 store,
                 peers,
+                DoorSecurity.NONE.access(),
                 GRPC.leaderWait(),
-                Executors.newSingleThreadScheduledExecutor(),
-                Runnable::run,
-                Runnable::run);
+                Executors.newSingleThreadScheduledExecutor());
+        LocalReads reads = new LocalReads(DoorSecurity.NONE.access(), Runnable::run, Runnable::run);
         Identity identity = new Identity("memory", NODE, "in memory", FeatureLevel.NEWEST);
         return new ApiServices(
-                        GRPC, identity, store, cluster, router, peers, new NoOperations(), watchers, ClientLimits.NONE)
+                        GRPC, identity, store, cluster, router, reads, peers, new NoOperations(), watchers, ClientLimits.NONE)
                 .definitions().stream()
                         .map(service ->
                                 ServerInterceptors.intercept(StrictRequests.forServer(service), new StrictRequests()))

@@ -210,7 +210,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
 
     /** {@return how often the clients of this port have reached its limits} */
     PortCounts counts() {
-        return site.security().access().limits().counts(ClientLimits.Port.HTTP);
+        return site.security().limits().counts(ClientLimits.Port.HTTP);
     }
 
     /** Refuses a request that is not complete or not readable. Whatever follows on the connection is ignored. */

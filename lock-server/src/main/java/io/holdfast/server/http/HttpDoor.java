@@ -113,7 +113,7 @@ public final class HttpDoor implements AutoCloseable {
                 .channelFactory(() -> LimitedServerChannel.create(
                         options.maxConnections(),
                         ClientLimits.Port.HTTP,
-                        security.access().limits(),
+                        security.limits(),
                         security.certificates().map(NodeCertificates::httpServerContext)))
                 .childOption(ChannelOption.TCP_NODELAY, true)
                 .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
@@ -139,7 +139,7 @@ public final class HttpDoor implements AutoCloseable {
         HttpConnection connection = new HttpConnection(site, options.requestTimeout());
         NodeMemory.Account answers = connection
                 .counts()
-                .account(client, site.security().access().limits().memory());
+                .account(client, site.security().limits().memory());
         client.attr(HttpConnection.MEMORY).set(new ConnectionMemory(answers, ClientChannel.outputSlices(client)));
         ChannelPipeline handlers = client.pipeline();
         handlers.addLast(new IdleStateHandler(/* observeOutput= */ true, 0, 0, IDLE_SECONDS, TimeUnit.SECONDS))

@@ -1,5 +1,6 @@
 package io.holdfast.server.node;
 
+import io.holdfast.server.leadership.LeaderReturn;
 import io.grpc.BindableService;
 import io.holdfast.core.LockTable;
 import io.holdfast.core.model.Limit;
@@ -168,6 +169,7 @@ public final class Node implements AutoCloseable {
                 proposer,
                 cluster,
                 path.router(),
+                path.reads(),
                 path.peers(),
                 operations,
                 watchers,
@@ -296,128 +298,12 @@ public final class Node implements AutoCloseable {
 
     private void addMetrics(RaftNode started, HealthMonitor health) {
         metrics.watchHealth(health::health);
-        metrics.watchWaits(
-                "holdfast",
-                () -> proposer.readStale(table -> table.longestWaitNanos("")).value());
-        OldestHolds holds = new OldestHolds(
-                (after, most, visitor) -> proposer.readStale(table -> table.visitHoldAges(after, most, visitor))
-                        .value());
-        metrics.watchHolds("holdfast", "", holds);
-        for (FrontDoor protocol : config.doors()) {
-            String keyspace = protocol.keyspace().id();
-            metrics.watchHolds(protocol.name(), keyspace, holds);
-            metrics.watchWaits(
-                    protocol.name(),
-                    () -> proposer.readStale(table -> table.longestWaitNanos(keyspace))
-                            .value());
-        }
-        metrics.gauge(
-                "holdfast.backup.last.success.timestamp.seconds",
-                "When this node last sent a complete backup, in seconds since 1970; 0 if it has not since its start",
-                operations,
-                it -> it.lastBackup().getEpochSecond());
-        metrics.counter(
-                "holdfast.audit.lines.lost",
-                "Lines that could not be written to the audit log",
-                security.access().audit(),
-                AuditLog::lostLines);
-        metrics.counter(
-                "holdfast.log.lines.lost",
-                "Lines of the log that were dropped, because they could not be written",
-                this,
-                it -> ProcessOutput.installed().map(ProcessOutput::lostLines).orElse(0L));
-        metrics.watchDisk(config.data());
-        metrics.watchCluster(cluster);
-        metrics.gauge(
-                "holdfast.disk.bad",
-                "1 while the data folder's disk is nearly full or takes no log entries",
-                started,
-                it -> it.disk().isBad() ? 1 : 0);
-        metrics.gauge(
-                "holdfast.feature.level",
-                "The cluster's feature level",
-                proposer,
-                it -> it.readStale(LockTable::featureLevel).value());
-        metrics.gauge(
-                "holdfast.store.bytes",
-                "Memory that sessions, locks, waiters and keys need",
-                cluster,
-                it -> it.memory().bytes());
-        metrics.gauge(
-                "holdfast.store.limit.bytes",
-                "The limit store-mib, in bytes",
-                cluster,
-                it -> it.memory().limitBytes());
-        metrics.gauge(
-                "holdfast.store.data.ratio",
-                "The used part of the limit store-percent-for-data",
-                cluster,
-                it -> it.memory().usedPartOf(Limit.STORE_PERCENT_FOR_DATA));
-        metrics.gauge(
-                "holdfast.store.principal.ratio",
-                "The part of the limit store-percent-per-principal that the fullest principal uses",
-                cluster,
-                it -> it.memory().usedPartOf(Limit.STORE_PERCENT_PER_PRINCIPAL));
-        metrics.gauge(
-                "holdfast.calls.bytes",
-                "Memory of the requests and responses under way",
-                limits.requestMemory(),
-                RequestMemory::usedBytes);
-        metrics.gauge(
-                "holdfast.waiting.memory.ratio",
-                "The used part of the limit waiting-memory, for waiting requests and watches",
-                limits.memory(),
-                NodeMemory::lastingRatio);
-        metrics.counter(
-                "holdfast.renewals",
-                "Renewals that this node has executed as the leader",
-                proposer,
-                Proposer::executedRenewals);
-        metrics.counter(
-                "holdfast.renewals.full.entries",
-                "Log entries that left a renewal waiting, because other renewals had filled their part",
-                proposer,
-                Proposer::entriesFullOfRenewals);
-        security.certificates()
-                .ifPresent(certificates -> metrics.gauge(
-                        "holdfast.certificate.expiry.timestamp.seconds",
-                        "When the certificate of this node expires, in seconds since 1970",
-                        certificates,
-                        it -> it.expires().getEpochSecond()));
-        metrics.gauge(
-                "holdfast.access.tokens.expiring",
-                "Access tokens that expire soon",
-                security.access(),
-                it -> it.nearTokenEnds().size());
-        watchLimits(started.portCounts());
-        metrics.gauge("holdfast.watchers", "Watchers of this node", watchers, WatchHub::watcherCount);
-    }
-
-    private void watchLimits(RaftPortCounts raftPort) {
-        metrics.counter(
-                "holdfast.connections.refused",
-                "Connections that were closed because of clients.max-connections-per-address",
-                limits,
-                ClientLimits::refusedConnections);
-        metrics.counter(
-                "holdfast.requests.refused",
-                "Requests that were refused because of clients.max-requests-per-second",
-                limits,
-                ClientLimits::refusedRequests);
-        List<ClientLimits.Port> ports = Stream.concat(
-                        Stream.of(ClientLimits.Port.CLIENT, ClientLimits.Port.HTTP),
-                        config.doors().stream().map(ClientLimits.Port::of))
-                .toList();
-        for (ClientLimits.Port port : ports) {
-            metrics.watchTraffic(port.name(), limits.registry().of(port));
-            metrics.watchPort(
-                    port.name(),
-                    limits.counts(port),
-                    it -> it.tooMany().sum(),
-                    it -> it.tooLarge().sum(),
-                    it -> it.tooSlow().sum());
-        }
-        metrics.watchPort("raft", raftPort, RaftPortCounts::tooMany, RaftPortCounts::tooLarge, RaftPortCounts::tooSlow);
+        NodeMeters meters = new NodeMeters(metrics);
+        meters.watchLocks(proposer, config.doors());
+        meters.watchStore(cluster);
+        meters.watchOperation(config.data(), started, operations);
+        meters.watchSecurity(security);
+        meters.watchLimits(limits, watchers, config.doors(), started.portCounts());
     }
 
     private RaftNode startRaft() throws StartException {

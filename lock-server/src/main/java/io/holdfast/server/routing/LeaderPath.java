@@ -40,6 +40,7 @@ public final class LeaderPath implements AutoCloseable {
             threads("holdfast-after-write", 1, MAX_WAITING_READS_AFTER_WRITES);
     private final PeerForwarder peers;
     private final LeaderRouter router;
+    private final LocalReads reads;
 
     /**
      * The limits for requests that are sent to the leader.
@@ -67,12 +68,18 @@ public final class LeaderPath implements AutoCloseable {
         peers = new PeerForwarder(
                 nodeId, cluster, settings.forwardTimeout, settings.maxCallsPerConnection, forwardThreads, security);
         router = new LeaderRouter(
-                nodeId, cluster, store, peers, settings.leaderWait, timer, readThreads, afterWriteThread);
+                nodeId, cluster, store, peers, security.access(), settings.leaderWait, timer);
+        reads = new LocalReads(security.access(), readThreads, afterWriteThread);
     }
 
     /** {@return the router that sends requests to the leader} */
     public LeaderRouter router() {
         return router;
+    }
+
+    /** {@return what runs the reads that need no leader} */
+    public LocalReads reads() {
+        return reads;
     }
 
     /** {@return the connections to the other nodes} */

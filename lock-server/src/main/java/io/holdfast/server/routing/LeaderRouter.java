@@ -1,5 +1,6 @@
 package io.holdfast.server.routing;
 
+import io.holdfast.server.access.AccessControl;
 import static io.holdfast.server.routing.PeerForwarder.NO_DEADLINE;
 
 import io.grpc.CallOptions;
@@ -55,9 +56,8 @@ public final class LeaderRouter {
     private final Cluster cluster;
     private final ReplicatedStore store;
     private final PeerForwarder peers;
+    private final AccessControl access;
     private final Retries retries;
-    private final Executor readThreads;
-    private final Executor afterWriteThread;
     private final AtomicBoolean hasSuccess = new AtomicBoolean();
 
     /**
@@ -65,26 +65,22 @@ public final class LeaderRouter {
      *
      * @param leaderWait how long a request waits for the election of a leader
      * @param timer starts the next attempts
-     * @param readThreads runs reads of this node's state: they wait while a log entry is applied
-     * @param afterWriteThread runs the reads of {@link #readAfterWrite}
      */
     public LeaderRouter(
             String nodeId,
             Cluster cluster,
             ReplicatedStore store,
             PeerForwarder peers,
+            AccessControl access,
             Duration leaderWait,
-            ScheduledExecutorService timer,
-            Executor readThreads,
-            Executor afterWriteThread) {
+            ScheduledExecutorService timer) {
         this.nodeId = nodeId;
         this.cluster = cluster;
         this.store = store;
         this.peers = peers;
         this.retries =
                 new Retries(leaderWait, System::nanoTime, (delay, next) -> UnlessStopped.schedule(timer, delay, next));
-        this.readThreads = readThreads;
-        this.afterWriteThread = afterWriteThread;
+        this.access = access;
     }
 
     /**
@@ -157,41 +153,6 @@ public final class LeaderRouter {
         });
     }
 
-    /**
-     * Reads the state of this node, which can be older than that of the leader. The permission is confirmed afterwards,
-     * because the read can have waited for a snapshot with other permissions (invariant I9).
-     */
-    public <A> void readHere(MethodDescriptor<?, A> method, StreamObserver<A> out, Supplier<A> read) {
-        RequestProperties request = CallProperties.ofRequest();
-        answer(method, out, readHere(() -> {
-            A response = read.get();
-            var unused = peers.access().confirm(request);
-            return response;
-        }));
-    }
-
-    /** Reads the state of this node, for a response that needs more than that. */
-    public <T> CompletionStage<T> readHere(Supplier<T> read) {
-        return readOn(readThreads, read);
-    }
-
-    /**
-     * Runs a short read that completes the response to a write. It does not queue behind other reads, which could
-     * otherwise make a renewal fail.
-     */
-    public <T> CompletionStage<T> readAfterWrite(Supplier<T> read) {
-        return readOn(afterWriteThread, read);
-    }
-
-    private static <T> CompletionStage<T> readOn(Executor threads, Supplier<T> read) {
-        try {
-            return CompletableFuture.supplyAsync(read, threads);
-        } catch (RejectedExecutionException e) {
-            return CompletableFuture.failedFuture(
-                    ApiException.because(ErrorReason.OVERLOADED, "too many reads are waiting; try again later"));
-        }
-    }
-
     /** {@return see {@link Cluster#forwardTripNanos}} */
     public long forwardTripNanos() {
         return cluster.forwardTripNanos();
@@ -200,27 +161,7 @@ public final class LeaderRouter {
     /** Sends a request of this node itself to another member, whether that leads or not. */
     public <Q, A> CompletionStage<A> ask(
             Cluster.Member member, MethodDescriptor<Q, A> method, Q request, Duration timeout) {
-        return peers.ask(member, method, request, timeout, peers.access().confirm(RequestProperties.OF_NODE));
-    }
-
-    /** Answers a call with a result of this node. */
-    public static <A> void answer(MethodDescriptor<?, A> method, StreamObserver<A> out, CompletionStage<A> result) {
-        ignoreCancellation(out);
-        var unused = result.whenComplete((response, failure) -> {
-            if (failure == null) {
-                out.onNext(response);
-                out.onCompleted();
-            } else {
-                out.onError(StatusMapper.of(failure, method.getFullMethodName()));
-            }
-        });
-    }
-
-    /** Without a handler, the response to a call that its client has cancelled would throw an exception. */
-    private static void ignoreCancellation(StreamObserver<?> out) {
-        if (out instanceof ServerCallStreamObserver<?> call) {
-            call.setOnCancelHandler(() -> {});
-        }
+        return peers.ask(member, method, request, timeout, access.confirm(RequestProperties.OF_NODE));
     }
 
     /**
@@ -282,7 +223,7 @@ public final class LeaderRouter {
     /** Makes one attempt at {@link Destination#HERE}, if the request still has its permission. */
     public <A> CompletionStage<A> runHere(RequestProperties properties, Supplier<CompletionStage<A>> run) {
         try {
-            var unused = peers.access().confirm(properties);
+            var unused = access.confirm(properties);
             return run.get();
         } catch (RuntimeException e) {
             return CompletableFuture.failedFuture(e);
@@ -298,7 +239,7 @@ public final class LeaderRouter {
         Context before = context.attach();
         try {
             RequestProperties properties = request.properties();
-            CallOptions onBehalf = peers.access().confirm(properties);
+            CallOptions onBehalf = access.confirm(properties);
             Cluster.Member leader = otherLeader(properties);
             return request.isOnStream() && request.isSparse()
                     ? peers.forwardOnStream(leader, request, properties.timeLeft(peers.timeout()), onBehalf)

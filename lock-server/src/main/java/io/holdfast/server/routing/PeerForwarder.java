@@ -180,10 +180,6 @@ public final class PeerForwarder implements AutoCloseable {
         return classification.isRenewal() ? renewalWindow : bulkWindow;
     }
 
-    AccessControl access() {
-        return security.access();
-    }
-
     Duration timeout() {
         return timeout;
     }
@@ -247,7 +243,7 @@ public final class PeerForwarder implements AutoCloseable {
             Cluster.Member member, ForwardedRequest<Q, A> request, Duration timeLeft, CallOptions options) {
         ForwardPeer peer = peer(member);
         // The headers of a stream count for all its calls.
-        Object headers = List.of(member.id(), cluster.clusterId(), access().credentialsOf(options));
+        Object headers = List.of(member.id(), cluster.clusterId(), security.access().credentialsOf(options));
         ForwardStream stream = peer.streamFor(
                 request.route(),
                 headers,
@@ -332,7 +328,7 @@ public final class PeerForwarder implements AutoCloseable {
      * all clients that move too (invariant I11). Must be called regularly, by one thread at a time.
      */
     public void keepConnections(List<Cluster.Member> members) {
-        if (System.nanoTime() - keptNanos < KEEP_NANOS || !access().knowsPermissions()) {
+        if (System.nanoTime() - keptNanos < KEEP_NANOS || !security.access().knowsPermissions()) {
             return;
         }
         keptNanos = System.nanoTime();

@@ -97,7 +97,7 @@ public final class Retries {
             return Duration.ofNanos(nanoTime.getAsLong() - firstNanos);
         }
 
-        /** Lets {@link #PERSISTENCE} begin again at a time when the cluster has worked for the same client. */
+        /** Restarts {@link #PERSISTENCE} at the time when this node last applied a command of the same client. */
         public void sawProgress(long atNanos) {
             if (isPersisting && atNanos - persistsSinceNanos > 0) {
                 persistsSinceNanos = atNanos;

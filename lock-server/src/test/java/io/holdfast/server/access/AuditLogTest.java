@@ -1,5 +1,6 @@
 package io.holdfast.server.access;
 
+import io.holdfast.server.net.ClientLimits;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Context;
@@ -35,7 +36,7 @@ class AuditLogTest {
         try (AuditLog audit = AuditLog.of(ConfigFile.load(config))) {
             audit.open();
             AtomicReference<ServerCall<RevokeRequest, RevokeResponse>> handled = new AtomicReference<>();
-            PermissionCheck check = new PermissionCheck(new AccessControl(Optional.empty(), audit));
+            PermissionCheck check = new PermissionCheck(new AccessControl(Optional.empty(), audit), ClientLimits.NONE);
             ServerCall.Listener<RevokeRequest> listener = CallProperties.begin(Context.ROOT, new Metadata(), null)
                     .call(() -> check.interceptCall(new RevokeCall(), new Metadata(), (call, headers) -> {
                         handled.set(call);

@@ -102,7 +102,7 @@ class CallMemoryTest {
     }
 
     private void nearlyFill() {
-        security.access().limits().memory().add(MAX_BYTES / 3 * 2 - ROOM);
+        security.limits().memory().add(MAX_BYTES / 3 * 2 - ROOM);
     }
 
     private static AcquireRequest large(String name) {
@@ -233,7 +233,7 @@ class CallMemoryTest {
             ManagedChannel channel = isForwarded ? follower.channel : door.channel;
             var locks = LockServiceGrpc.newBlockingStub(channel);
             var unused = locks.acquire(Requests.acquire("other", "holder").build());
-            security.access().limits().memory().open(() -> {}).addLasting(MAX_BYTES / 3 * 2 - ROOM);
+            security.limits().memory().open(() -> {}).addLasting(MAX_BYTES / 3 * 2 - ROOM);
 
             ErrorInfo refusal = TestDoor.infoOf((StatusRuntimeException) acquireUntilRefused(channel, 60_000));
 
@@ -325,7 +325,7 @@ class CallMemoryTest {
         await().atMost(Duration.ofSeconds(60)).until(() -> !responses.isEmpty());
 
         assertThat(door.callBytes()).isGreaterThan(100_000);
-        assertThat(security.access().limits().memory().passingBytes()).isLessThan(10_000);
+        assertThat(security.limits().memory().passingBytes()).isLessThan(10_000);
 
         watch.cancel("the client leaves", null);
         await().atMost(Duration.ofSeconds(60)).until(() -> door.callBytes() == 0);
@@ -595,7 +595,7 @@ class CallMemoryTest {
             request.addWantsBuilder().setName("lock-" + i).setTerms(large("any").getTerms());
         }
 
-        security.access().limits().memory().add(MAX_BYTES - ROOM);
+        security.limits().memory().add(MAX_BYTES - ROOM);
         assertThatThrownBy(() -> door.locks().acquireAll(request.build())).hasMessageContaining("fill the memory");
 
         await().until(() -> door.callBytes() == MAX_BYTES - ROOM);

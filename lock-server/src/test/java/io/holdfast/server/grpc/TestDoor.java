@@ -74,8 +74,8 @@ public final class TestDoor implements AutoCloseable {
     public static DoorSecurity withMemory(long bytes) {
         return DoorSecurity.plain(new AccessControl(
                 Optional.empty(),
-                AuditLog.NONE,
-                new ClientLimits(Optional.empty(), Optional.empty(), bytes, System::nanoTime)));
+                AuditLog.NONE),
+                new ClientLimits(Optional.empty(), Optional.empty(), bytes, System::nanoTime));
     }
 
     TestDoor(String nodeId, GrpcConfig config, int port, DoorSecurity security) {
@@ -85,7 +85,7 @@ public final class TestDoor implements AutoCloseable {
         this.path = new LeaderPath(nodeId, config.toLeader(), cluster, store, timer, security);
         Identity identity = new Identity("test", nodeId, "1.2.3", FeatureLevel.NEWEST);
         this.api =
-                new ApiServices(config, identity, store, cluster, path.router(), path.peers(), operations, hub, limits);
+                new ApiServices(config, identity, store, cluster, path.router(), path.reads(), path.peers(), operations, hub, limits);
         this.doorEndpoints = Doors.ALL.stream()
                 .map(it -> new DoorEndpoint(it, store, path.router(), timer, limits.memory()))
                 .toList();

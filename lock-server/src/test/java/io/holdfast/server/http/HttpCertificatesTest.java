@@ -85,7 +85,7 @@ class HttpCertificatesTest {
             tls: { certificate: node.pem, key: node.key, ca: ca.pem, client-ca: ca.pem }
             """ + more);
         security = DoorSecurity.of(ConfigFile.load(file));
-        grpc = TestDoor.leading(DoorSecurity.plain(security.access()));
+        grpc = TestDoor.leading(DoorSecurity.plain(security.access(), security.limits()));
         door = HttpDoor.start(
                 new HttpDoor.Options(new HostPort("127.0.0.1", 0), 100, 1 << 20, Duration.ofSeconds(10)),
                 grpc.services.local().stream()

@@ -69,7 +69,7 @@ class HttpDoorTest {
 
     private Duration requestTimeout = Duration.ofMinutes(5);
     private final DoorSecurity plain = TestDoor.withMemory(MAX_UNSENT);
-    private final NodeMemory unsent = plain.access().limits().memory();
+    private final NodeMemory unsent = plain.limits().memory();
     private final List<Thread> callThreads = new CopyOnWriteArrayList<>();
     private TestDoor grpc;
     private HttpDoor door;
@@ -530,7 +530,7 @@ class HttpDoorTest {
     void unread_answers_count_until_the_limit_closes_their_connection() throws IOException {
         holdLargeValues(8);
         LongAdder closed =
-                plain.access().limits().counts(ClientLimits.Port.HTTP).tooSlow();
+                plain.limits().counts(ClientLimits.Port.HTTP).tooSlow();
         long closedBefore = closed.sum();
         try (Socket slow = connect()) {
             write(slow, "GET /v1/locks HTTP/1.1\r\nHost: localhost\r\n\r\n".repeat(500));

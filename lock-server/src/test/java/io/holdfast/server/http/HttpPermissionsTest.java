@@ -136,11 +136,11 @@ class HttpPermissionsTest {
         HttpRequest request =
                 get("/metrics").header("Authorization", "Bearer " + token).build();
         // Other tests share this list of connections.
-        var before = access.limits().registry().clients().toList();
+        var before = security.limits().registry().clients().toList();
         // The connection stays open only if the whole body is read.
         assertThat(client.send(request, BodyHandlers.ofString()).statusCode()).isEqualTo(200);
 
-        assertThat(access.limits()
+        assertThat(security.limits()
                         .registry()
                         .clients()
                         .filter(it -> !before.contains(it))

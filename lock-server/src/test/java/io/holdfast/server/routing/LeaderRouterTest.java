@@ -148,7 +148,7 @@ class LeaderRouterTest {
         var idle = new DefaultEventLoop(); // it starts a thread only for a task
         var peers = new PeerForwarder("n1", leader.cluster, Duration.ZERO, 1, idle, DoorSecurity.NONE);
         var router = new LeaderRouter(
-                "n1", leader.cluster, leader.store, peers, Duration.ZERO, idle, Runnable::run, Runnable::run);
+                "n1", leader.cluster, leader.store, peers, DoorSecurity.NONE.access(), Duration.ZERO, idle);
         CompletableFuture<AcquireResponse> operation = new CompletableFuture<>();
         List<WeakReference<Object>> requests = new ArrayList<>();
         ServerCallHandler<AcquireRequest, AcquireResponse> handler = ServerCalls.asyncUnaryCall((request, out) -> {

@@ -1,4 +1,4 @@
-package io.holdfast.server.node;
+package io.holdfast.server.leadership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.holdfast.server.node;
+package io.holdfast.server.leadership;
 
 import io.holdfast.server.health.Health;
 import io.holdfast.server.health.Trouble.Kind;
@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * <p>Each attempt makes the next delay four times as long, so a node that keeps failing soon causes no more elections.
  * A file keeps the count across crashes. The priorities of Ratis have no such delay, and would also refuse votes.
  */
-final class LeaderReturn {
+public final class LeaderReturn {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderReturn.class);
 
     static final String FILE = "leader-returns";
@@ -69,7 +69,7 @@ final class LeaderReturn {
      * @param request asks the leader
      * @param background runs what waits for the disk or the leader
      */
-    LeaderReturn(
+    public LeaderReturn(
             Path dataFolder,
             Duration delay,
             ToIntFunction<String> priorities,
@@ -98,7 +98,7 @@ final class LeaderReturn {
     }
 
     /** Must be called several times a second. */
-    void poll(Health health) {
+    public void poll(Health health) {
         long now = nanoTime.getAsLong();
         String leader = health.leader().orElse("");
         boolean isLeading = leader.equals(health.node());
@@ -138,7 +138,7 @@ final class LeaderReturn {
     }
 
     /** Deletes the count, after a long leadership or a planned stop. Any thread can call it. */
-    void forget() {
+    public void forget() {
         try {
             Files.deleteIfExists(file);
         } catch (IOException e) {
