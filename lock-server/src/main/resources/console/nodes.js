@@ -3,7 +3,7 @@
 import { isLimited, may } from './access.js'
 import { get, post } from './api.js'
 import { cluster } from './cluster.js'
-import { confirm, date, errorNote, field, h, number, repeat, table, update } from './ui.js'
+import { confirm, date, duration, errorNote, field, h, number, repeat, table, update } from './ui.js'
 
 const BYTES = ['B', 'KiB', 'MiB', 'GiB', 'TiB']
 
@@ -15,6 +15,13 @@ function size(bytes) {
 /** Each node reports the same access tokens, and the start page names them once. */
 const isOfNode = trouble => trouble.kind !== 'TOKEN_EXPIRES'
 
+/** Says when a member with a higher priority than the leader asks for the leadership. */
+function priorityText({ priority, leadershipAttemptMs, leadershipObstacle }) {
+  if (leadershipAttemptMs === undefined) return ` priority ${priority}`
+  const when = Number(leadershipAttemptMs) ? `in ${duration(Math.ceil(leadershipAttemptMs / 1000) * 1000)}` : 'now'
+  return ` priority ${priority}, asks for the leadership ${when}${leadershipObstacle ? `; ${leadershipObstacle}` : ''}`
+}
+
 /** A row for each node, with a last cell for its actions if there are any. */
 export function nodeTable(actions) {
   const ahead = Math.max(0, ...cluster.members.map(it => Number(it.status?.appliedIndex || 0)))
@@ -25,7 +32,8 @@ export function nodeTable(actions) {
     const role = status && (status.nodeId === cluster.leader ? 'leader' : status.waiting ? 'waiting' : status.role.toLowerCase())
     return h('tr', { 'data-key': member.nodeId },
       h('td', null, h('span', { class: `dot ${status ? (trouble ? 'warn' : 'good') : 'bad'}` }), member.nodeId),
-      h('td', null, role && h('b', { class: role }, role), role && trouble && ', ', trouble && h('span', { class: 'trouble' }, trouble)),
+      h('td', null, role && h('b', { class: role }, role), role && trouble && ', ', trouble && h('span', { class: 'trouble' }, trouble),
+        status?.priority > 0 && h('small', null, priorityText(status))),
       h('td', { class: 'number' }, status && number(ahead - status.appliedIndex)),
       h('td', { class: 'number' }, status && number(status.leases)),
       h('td', { class: 'number' }, status?.diskFreeBytes && size(status.diskFreeBytes)),
@@ -70,9 +78,12 @@ export function nodes(root) {
 }
 
 function transfer(nodeId) {
+  const priority = cluster.members.find(it => it.member.nodeId === nodeId)?.status?.priority
+  const preferred = cluster.members.filter(it => it.status?.priority > priority).map(it => it.member.nodeId)
   confirm({
     title: `Make ${nodeId} the leader?`,
-    risk: `All requests wait while ${nodeId} takes over, usually for less than a second. No lock is lost.`,
+    risk: `All requests wait while ${nodeId} takes over, usually for less than a second. No lock is lost.`
+      + (preferred.length > 0 ? ` The leadership will return to ${preferred.join(' or ')}, which has a higher priority.` : ''),
     button: `Make ${nodeId} the leader`,
     run: async () => `${(await post('/v1/leadership/transfer', { nodeId, ifLeaderId: cluster.leader })).leaderId} leads now.`,
   })

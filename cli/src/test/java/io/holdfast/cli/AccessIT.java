@@ -8,9 +8,12 @@ import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.ConfigText;
 import io.holdfast.server.config.MemberConfig;
 import io.holdfast.server.node.Node;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -86,6 +89,23 @@ class AccessIT {
         assertThat(CommandLineRun.of(command).code()).isZero();
 
         assertThat(Files.readAllBytes(certs.resolve("shop.p12"))).isNotEqualTo(forBrowsers);
+    }
+
+    @Test
+    void an_ipv6_address_gets_a_certificate_with_or_without_brackets() throws Exception {
+        Path certs = folder.resolve("ipv6");
+
+        CommandLineRun made = CommandLineRun.of("certs", "[fd00::1]", "--client", "a", "--dir", certs.toString());
+
+        assertThat(made.out()).contains("certificate: ipv6-fd00--1.pem");
+        try (InputStream file = Files.newInputStream(certs.resolve("ipv6-fd00--1.pem"))) {
+            X509Certificate certificate =
+                    (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(file);
+            assertThat(certificate.getSubjectAlternativeNames()).containsExactly(List.of(7, "fd00:0:0:0:0:0:0:1"));
+        }
+        assertThat(CommandLineRun.of("certs", "--renew", "fd00::1", "--dir", certs.toString())
+                        .out())
+                .contains("ipv6-fd00--1.pem");
     }
 
     /** A node refuses this file, and its error recommends this command. */

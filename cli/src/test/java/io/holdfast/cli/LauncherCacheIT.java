@@ -23,8 +23,8 @@ class LauncherCacheIT {
     private static final String JAVA = """
             #!/bin/sh
             case $1 in -XX:AOTMode=record) [ -z "$FAILS" ] || exit 1 ;; esac
-            case $1 in -XX:AOTMode=create) echo "$@ $JAVA_TOOL_OPTIONS" >"${2#*=}" ;; esac
-            echo "$@ arenas=$MALLOC_ARENA_MAX"
+            case $1 in -XX:AOTMode=create) echo "$@ $JAVA_TOOL_OPTIONS $NOTIFY_SOCKET" >"${2#*=}" ;; esac
+            echo "$@ arenas=$MALLOC_ARENA_MAX notifies=$NOTIFY_SOCKET"
             """;
     private static final String USES_CACHE = "-XX:AOTCache=";
 
@@ -113,6 +113,18 @@ class LauncherCacheIT {
                 .singleElement()
                 .satisfies(it -> assertThat(it).content().doesNotContain("javaagent"));
         assertThat(run("holdfast", "server", variables)).contains(USES_CACHE).doesNotContain("creating");
+    }
+
+    @Test
+    void only_the_real_node_can_tell_systemd_that_it_has_started() throws Exception {
+        String socket = folder.resolve("of-systemd").toString();
+
+        assertThat(run("holdfast", "server", waiting(Map.of("NOTIFY_SOCKET", socket))))
+                .contains("notifies=" + socket);
+
+        assertThat(cachedFiles())
+                .singleElement()
+                .satisfies(it -> assertThat(it).content().doesNotContain(socket));
     }
 
     @Test

@@ -46,6 +46,7 @@ public record ClusterStatus(String cluster, Optional<String> leader, long term, 
      * @param featureLevelKnown the highest feature level that it supports and permits; 0 if it did not answer
      * @param waiting what it waits for before it joins the cluster, in words; empty if it has joined
      * @param health whether it serves clients, and what is wrong with it
+     * @param priority its priority as the leader; empty if it did not answer, or has an older version
      */
     public record Node(
             String id,
@@ -59,7 +60,53 @@ public record ClusterStatus(String cluster, Optional<String> leader, long term, 
             int featureLevel,
             int featureLevelKnown,
             String waiting,
-            NodeHealth health) {
+            NodeHealth health,
+            Optional<NodePriority> priority) {
+        /**
+         * Creates the status of a node whose priority is unknown.
+         *
+         * @param id see the record
+         * @param endpoint see the record
+         * @param role see the record
+         * @param isReachable see the record
+         * @param appliedIndex see the record
+         * @param digest see the record
+         * @param leases see the record
+         * @param version see the record
+         * @param featureLevel see the record
+         * @param featureLevelKnown see the record
+         * @param waiting see the record
+         * @param health see the record
+         */
+        public Node(
+                String id,
+                String endpoint,
+                String role,
+                boolean isReachable,
+                long appliedIndex,
+                String digest,
+                long leases,
+                String version,
+                int featureLevel,
+                int featureLevelKnown,
+                String waiting,
+                NodeHealth health) {
+            this(
+                    id,
+                    endpoint,
+                    role,
+                    isReachable,
+                    appliedIndex,
+                    digest,
+                    leases,
+                    version,
+                    featureLevel,
+                    featureLevelKnown,
+                    waiting,
+                    health,
+                    Optional.empty());
+        }
+
         /**
          * Creates the status of a node whose health is unknown.
          *

@@ -89,6 +89,28 @@ class ProgramDiagnosisIT {
     }
 
     @Test
+    void doctor_names_the_permission_that_a_library_lacks() throws Exception {
+        String shop = cluster.createPrincipal("shop", "acquire=orders:");
+        Login login = new Login(cluster.address(follower, "redis"), false, "shop", shop, TTL, Optional.empty());
+        String likeSpring = "AUTH " + shop + "\r\nSUBSCRIBE orders-channel\r\nQUIT\r\n";
+        try (RedissonVersion redisson = RedissonVersion.current(login)) {
+            assertThatThrownBy(redisson.lock("getLock", "orders:1")::close).hasMessageContaining("NOPERM");
+            assertThat(send("redis", likeSpring)).contains("NOPERM");
+
+            assertThat(holdfast("doctor"))
+                    .contains(
+                            "Redisson without the permission acquire=redisson_unlock_latch:{orders: for the principal shop",
+                            "Spring Integration without the permission acquire=orders-channel for the principal shop");
+
+            cluster.allow(
+                    "shop", "acquire=orders:", "acquire=redisson_unlock_latch:{orders:", "acquire=orders-channel");
+            cluster.nodes().heal();
+            redisson.lock("getLock", "orders:2").close();
+            assertThat(send("redis", likeSpring)).doesNotContain("NOPERM");
+        }
+    }
+
+    @Test
     void a_zookeeper_client_with_sasl_reports_auth_failed() throws Exception {
         CompletableFuture<WatchedEvent> failed = new CompletableFuture<>();
         Configuration.setConfiguration(new DigestLogin());

@@ -1,6 +1,5 @@
 package io.holdfast.cli.cluster;
 
-import io.netty.util.NetUtil;
 import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.cli.output.Printer;
 import io.holdfast.server.config.ConfigException;
@@ -8,6 +7,7 @@ import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.MemberConfig;
 import io.holdfast.server.tls.CertificateAuthority;
 import io.holdfast.server.tls.CertificateRenewal;
+import io.netty.util.NetUtil;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -1,6 +1,7 @@
 package io.holdfast.cli.cluster;
 
 import io.holdfast.cli.doctor.ClusterProblems;
+import io.holdfast.cli.doctor.Priorities;
 import io.holdfast.cli.options.ClientCommand;
 import io.holdfast.cli.output.ExitCode;
 import io.holdfast.cli.output.JsonObject;
@@ -25,7 +26,8 @@ import picocli.CommandLine.Option;
         },
         footer = {"", "Examples:", "  holdfast cluster status", "  holdfast cluster members"})
 public final class ClusterCommand {
-    private static final List<String> HEADS = List.of("NODE", "ENDPOINT", "ROLE", "APPLIED INDEX", "DIGEST", "LEASES");
+    private static final List<String> HEADS =
+            List.of("NODE", "ENDPOINT", "ROLE", "APPLIED INDEX", "DIGEST", "LEASES", "PRIORITY");
 
     /** {@code holdfast cluster status}. */
     @Command(
@@ -38,7 +40,8 @@ public final class ClusterCommand {
                 "'holdfast doctor' shows more, and what to do.",
                 "With -o json: cluster, clusterId, leader, term, problems[], nodes[] (id, endpoint, role, reachable,"
                         + " appliedIndex, digest, leases, version, serving, troubles[] (kind, message), featureLevel,"
-                        + " featureLevelKnown).",
+                        + " featureLevelKnown, priority). A node with a higher priority than the leader also has"
+                        + " leadershipAttemptMs and leadershipObstacle.",
                 "Exit code: 0 the cluster has a leader, 3 it has none. With --check also 1: it has a leader, but"
                         + " something needs attention.",
                 "",
@@ -66,6 +69,7 @@ public final class ClusterCommand {
         String leader = status.leader()
                 .map(id -> "leader " + id + ", term " + status.term())
                 .orElse("no leader");
+        int columns = Priorities.areUsed(status) ? HEADS.size() : HEADS.size() - 1;
         List<List<String>> rows = status.nodes().stream()
                 .map(node -> List.of(
                         node.id(),
@@ -73,13 +77,16 @@ public final class ClusterCommand {
                         role(node),
                         node.isReachable() ? Long.toString(node.appliedIndex()) : "",
                         node.digest(),
-                        node.isReachable() ? Long.toString(node.leases()) : ""))
+                        node.isReachable() ? Long.toString(node.leases()) : "",
+                        node.priority().map(it -> Integer.toString(it.value())).orElse("")))
+                .map(row -> row.subList(0, columns))
                 .toList();
         StringBuilder text = new StringBuilder("cluster");
         text.append(status.cluster().isEmpty() ? "" : " " + status.cluster());
-        text.append(": ").append(leader).append('\n').append(TextTable.of(HEADS, rows));
+        text.append(": ").append(leader).append('\n').append(TextTable.of(HEADS.subList(0, columns), rows));
         text.append(status.clusterId().isEmpty() ? "" : "\ncluster id " + status.clusterId());
         text.append(featureLevels(status.nodes()));
+        Priorities.attempts(status).forEach(attempt -> text.append('\n').append(attempt));
         ClusterProblems.of(status).forEach(problem -> text.append('\n').append(problem));
         return text.toString();
     }
@@ -121,7 +128,7 @@ public final class ClusterCommand {
     }
 
     private static JsonObject json(ClusterStatus.Node node) {
-        return new JsonObject()
+        JsonObject json = new JsonObject()
                 .put("id", node.id())
                 .put("endpoint", node.endpoint())
                 .put("role", node.role())
@@ -140,5 +147,12 @@ public final class ClusterCommand {
                                 .toList())
                 .put("featureLevel", node.featureLevel())
                 .put("featureLevelKnown", node.featureLevelKnown());
+        node.priority().ifPresent(priority -> {
+            json.put("priority", priority.value());
+            priority.nextAttempt()
+                    .ifPresent(time -> json.put("leadershipAttemptMs", time.toMillis())
+                            .put("leadershipObstacle", priority.obstacle()));
+        });
+        return json;
     }
 }

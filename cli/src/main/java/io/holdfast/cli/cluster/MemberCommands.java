@@ -1,5 +1,6 @@
 package io.holdfast.cli.cluster;
 
+import io.holdfast.cli.doctor.Priorities;
 import io.holdfast.cli.options.ClientCommand;
 import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.cli.output.Durations;
@@ -7,6 +8,7 @@ import io.holdfast.cli.output.ExitCode;
 import io.holdfast.cli.output.JsonObject;
 import io.holdfast.cli.output.Printer;
 import io.holdfast.cli.output.TextTable;
+import io.holdfast.client.ClusterStatus;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.client.MemberInfo;
@@ -167,7 +169,10 @@ final class MemberCommands {
             description = "Makes another member the leader.",
             footer = {
                 "",
-                "The new leader must have caught up. If it has not within 2 seconds, the present one continues.",
+                "The new leader must be ready, have applied the log, and reach the other members. If it does not within 2"
+                        + " seconds, the present one continues, and the error names the cause.",
+                "A warning names each member that will take the leadership because of its priority. With -o json:"
+                        + " leader, returnsTo[].",
                 "Exit code: 0 done, 1 not possible, 3 no leader within --timeout.",
                 "",
                 "Examples:",
@@ -184,7 +189,26 @@ final class MemberCommands {
         @Override
         protected ExitCode run(HoldfastClient client) throws InterruptedException {
             String leader = client.admin().transferLeadership(Optional.ofNullable(id));
-            return print(new JsonObject().put("leader", leader), leader + " is the leader");
+            List<ClusterStatus.Node> returning = returningFrom(leader, client);
+            returning.forEach(node -> Printer.note("warning: " + Priorities.warning(node, leader)));
+            return print(
+                    new JsonObject()
+                            .put("leader", leader)
+                            .put(
+                                    "returnsTo",
+                                    returning.stream()
+                                            .map(ClusterStatus.Node::id)
+                                            .toList()),
+                    leader + " is the leader");
+        }
+
+        private static List<ClusterStatus.Node> returningFrom(String leader, HoldfastClient client)
+                throws InterruptedException {
+            try {
+                return Priorities.returningFrom(leader, client.admin().nodes());
+            } catch (HoldfastException e) {
+                return List.of(); // the transfer has succeeded nevertheless
+            }
         }
     }
 

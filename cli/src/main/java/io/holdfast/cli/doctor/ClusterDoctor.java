@@ -69,6 +69,7 @@ final class ClusterDoctor {
                 certificates(status),
                 locks));
         findings.addAll(programs);
+        Priorities.check(status).ifPresent(findings::add);
         slowNodes(status).ifPresent(findings::add);
         tokens(status).ifPresent(findings::add);
         AccessCheck.check(client, status, options, isLocal).ifPresent(findings::add);

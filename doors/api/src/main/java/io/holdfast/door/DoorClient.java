@@ -19,8 +19,8 @@ public interface DoorClient {
     ConnectionLimits limits();
 
     /**
-     * {@return whether the node knows the current permissions} Until then, a door refuses everything (invariant I9).
-     * If the node has already served the connection, it closes it instead, because libraries repeat no error.
+     * {@return whether the node knows the current permissions} Until then, a door refuses everything (invariant I9). If
+     * the node has already served the connection, it closes it instead, because libraries repeat no error.
      */
     boolean knowsPermissions();
 

@@ -1,15 +1,15 @@
 package io.holdfast.door;
 
-import java.util.function.Consumer;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>These rules apply only to <em>passing</em> memory: requests, answers and events, which are free again soon.
  * Waiters, watches and open streams are <em>lasting</em> memory. That has a {@link Ceiling}, so that it can neither use
- * up the passing memory nor look like load. At a ceiling, the client that holds most is refused. The others continue
- * in a reserve above it.
+ * up the passing memory nor look like load. At a ceiling, the client that holds most is refused. The others continue in
+ * a reserve above it.
  *
  * <p>An answer or event that passes from one thread to another travels as a {@link Counted}. It counts from the thread
  * that produces it. If its connection is closed, it is dropped at once, in whichever queue it waits.
@@ -375,7 +375,9 @@ public final class NodeMemory {
                 long moved = wantedLasting - lasting;
                 // A node that is nearly full would close other connections for it.
                 NodeMemory node = limits.getLast();
-                if (moved < 0 || (node.bytes() <= node.maxBytes / 12 * 11 && exceededCeiling(0).isEmpty())) {
+                if (moved < 0
+                        || (node.bytes() <= node.maxBytes / 12 * 11
+                                && exceededCeiling(0).isEmpty())) {
                     lasting += moved;
                     own -= moved;
                     change(-moved, moved);

@@ -5,7 +5,7 @@ import io.holdfast.jepsen.evidence.Served;
 import io.holdfast.jepsen.history.Operation;
 import io.holdfast.jepsen.nemesis.InjectedFault;
 import io.holdfast.jepsen.nemesis.Nemeses;
-import io.holdfast.jepsen.nemesis.NodeOutage;
+import io.holdfast.jepsen.process.NodeOutage;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,7 +13,8 @@ import java.util.stream.Stream;
 
 /**
  * Clients are served again soon after a fault has ended. If the fault leaves a majority of the nodes undisturbed, they
- * are served soon after it has started.
+ * are served soon after it has started. A transfer to a member that cannot lead stops no other node, unless another
+ * fault is present.
  */
 public final class Availability implements Checker {
     /** An election takes one or two seconds, and more on a busy machine. */
@@ -39,6 +40,9 @@ public final class Availability implements Checker {
                         + gap.untilNanos() / 1_000_000 + " ms");
             }
         }
+        evidence.faults().stream()
+                .filter(fault -> Nemeses.checksEachNode(fault.nemesis()) && ClusterRule.isAlone(fault, evidence))
+                .forEach(fault -> problems.addAll(fault.violations()));
         return new Verdict(name(), evidence.served().size(), problems);
     }
 

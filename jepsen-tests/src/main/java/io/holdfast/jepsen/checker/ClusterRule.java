@@ -195,7 +195,7 @@ record ClusterRule(String name, ToIntFunction<Evidence> count, Function<Evidence
                         fault -> fault.overlaps(diagnosis.atNanos(), diagnosis.atNanos()) && isAlone(fault, evidence));
     }
 
-    private static boolean isAlone(InjectedFault fault, Evidence evidence) {
+    static boolean isAlone(InjectedFault fault, Evidence evidence) {
         return evidence.faults().stream().noneMatch(other -> !other.equals(fault) && other.overlaps(fault));
     }
 

@@ -17,6 +17,7 @@ import org.awaitility.Awaitility;
  */
 public final class Ballast {
     private static final int VALUE_BYTES = 16 << 10;
+    private static final int SCRIPTS_AT_ONCE = 200;
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private final RealCluster cluster;
@@ -36,6 +37,29 @@ public final class Ballast {
             return List.of("SET", key(number), new String(value, StandardCharsets.ISO_8859_1));
         });
         return ballast;
+    }
+
+    /** Runs scripts at the leader for some time. They make a short log as slow to apply as a long one. */
+    public static void compute(RealCluster cluster, Duration time) {
+        long deadline = System.nanoTime() + time.toNanos();
+        List<String> script = List.of("EVAL", "local x = 0 for i = 1, 8000 do x = x + i end return x", "0");
+        Awaitility.await("the scripts")
+                .pollDelay(Duration.ZERO)
+                .atMost(time.plus(TIMEOUT))
+                .ignoreExceptionsInstanceOf(IOException.class)
+                .until(() -> {
+                    try (RespClient redis =
+                            new RespClient(cluster.leader().listens().doorAddress("redis"))) {
+                        var unused = redis.call(List.of("AUTH", HarnessToken.VALUE));
+                        while (System.nanoTime() - deadline < 0) {
+                            redis.write(RespClient.encode(script).repeat(SCRIPTS_AT_ONCE));
+                            for (int i = 0; i < SCRIPTS_AT_ONCE; i++) {
+                                var unusedReply = redis.read();
+                            }
+                        }
+                    }
+                    return true;
+                });
     }
 
     public void delete() {

@@ -1,5 +1,6 @@
 package io.holdfast.jepsen.nemesis;
 
+import io.holdfast.jepsen.process.NodeOutage;
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.NodeStarts;
 import java.util.ArrayList;

@@ -1,5 +1,6 @@
 package io.holdfast.jepsen.nemesis;
 
+import io.holdfast.jepsen.process.NodeOutage;
 import java.util.List;
 import java.util.Objects;
 

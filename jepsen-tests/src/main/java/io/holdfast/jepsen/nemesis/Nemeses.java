@@ -57,6 +57,12 @@ public final class Nemeses {
     /** Asks {@code holdfast doctor} while its fault is present. */
     public static final String EXPIRED_CERTIFICATE = "expired-certificate";
 
+    /** Needs nodes with a short {@code raft.priority-delay}. Checks that each other node continues to serve. */
+    public static final String PREFERRED_PARTITION = "preferred-partition";
+
+    /** Checks that each other node continues to serve. */
+    public static final String RESTART_TRANSFER = "restart-transfer";
+
     /**
      * How long a fault lasts, unless its nemesis needs more time.
      *
@@ -235,6 +241,18 @@ public final class Nemeses {
                 HostFaults.vanish(),
                 4,
                 12);
+        add(
+                PREFERRED_PARTITION,
+                "a follower gets the highest priority, and is cut off from the other followers",
+                SuccessorFaults.preferBehindPartition(),
+                16,
+                20);
+        add(
+                RESTART_TRANSFER,
+                "leadership is transferred to a member that has just restarted, and still applies its log",
+                SuccessorFaults.transferToRestarted(),
+                1,
+                2);
     }
 
     private Nemeses() {}
@@ -262,6 +280,11 @@ public final class Nemeses {
     /** {@return whether a nemesis needs a cluster with permissions, and checks them} */
     public static boolean checksPermissions(String name) {
         return name.equals(PERMISSIONS) || name.equals(PERMISSIONS_BEHIND);
+    }
+
+    /** {@return whether a nemesis checks that each undisturbed node continues to serve} */
+    public static boolean checksEachNode(String name) {
+        return name.equals(PREFERRED_PARTITION) || name.equals(RESTART_TRANSFER);
     }
 
     /** {@return whether clients must be served soon although the fault is still present} */

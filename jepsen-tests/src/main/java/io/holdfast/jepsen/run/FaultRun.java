@@ -225,14 +225,15 @@ public final class FaultRun {
 
     private String settings() {
         long timeout = spec.electionTimeoutMillis();
-        String elections = timeout == 0
-                ? ""
-                : "raft:\n  election-timeout-min: " + timeout + "ms\n  election-timeout-max: " + timeout * 3 / 2
-                        + "ms\n";
+        String raft = (timeout == 0
+                        ? ""
+                        : "  election-timeout-min: " + timeout + "ms\n  election-timeout-max: " + timeout * 3 / 2
+                                + "ms\n")
+                + (spec.nemeses().contains(Nemeses.PREFERRED_PARTITION) ? "  priority-delay: 1s\n" : "");
         String http = spec.nemeses().contains(Nemeses.NEIGHBOUR) ? RealCluster.WITH_HTTP_PORT : "";
         String pipe = spec.nemeses().contains(Nemeses.UNREAD_LOG) ? RealCluster.WITH_LOG_PIPE : "";
         return SETTINGS
-                + elections
+                + (raft.isEmpty() ? "" : "raft:\n" + raft)
                 + RealCluster.WITH_METRICS_PORT
                 + http
                 + pipe

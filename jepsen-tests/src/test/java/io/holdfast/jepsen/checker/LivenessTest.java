@@ -15,7 +15,7 @@ import io.holdfast.jepsen.history.RecordedMode;
 import io.holdfast.jepsen.history.RunHistory;
 import io.holdfast.jepsen.load.RenewingClient;
 import io.holdfast.jepsen.nemesis.InjectedFault;
-import io.holdfast.jepsen.nemesis.NodeOutage;
+import io.holdfast.jepsen.process.NodeOutage;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -106,6 +106,22 @@ class LivenessTest {
                 .hasSize(1);
         assertThat(new Availability()
                         .check(evidence(List.of(), List.of(fault("majority-kill", 10, 30)), gap))
+                        .problems())
+                .isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"preferred-partition", "restart-transfer"})
+    void a_node_that_stops_serving_after_a_transfer_is_reported_unless_another_fault_explains_it(String nemesis) {
+        long[] always = LongStream.rangeClosed(0, END).toArray();
+        InjectedFault seen = new InjectedFault(nemesis, "fault", 10 * S, 30 * S, "it was met", List.of("n3 is silent"));
+
+        assertThat(new Availability()
+                        .check(evidence(List.of(), List.of(seen), always))
+                        .problems())
+                .containsExactly("n3 is silent");
+        assertThat(new Availability()
+                        .check(evidence(List.of(), List.of(seen, fault("leader-kill", 12, 15)), always))
                         .problems())
                 .isEmpty();
     }

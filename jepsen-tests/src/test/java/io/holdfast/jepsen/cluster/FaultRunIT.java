@@ -87,6 +87,15 @@ class FaultRunIT {
         run(Workload.LOCK, nemesis, 30);
     }
 
+    /** A node may pause for 6 s, so a shorter run would test nothing. CI has SuccessorsTest and NarrowLinkIT. */
+    @ParameterizedTest
+    @Tag("nightly")
+    @ValueSource(strings = {"preferred-partition", "restart-transfer"})
+    void a_member_that_cannot_serve_does_not_become_the_leader(String nemesis)
+            throws IOException, InterruptedException {
+        run(Workload.LOCK, nemesis, 22);
+    }
+
     /** Traces only one workload, because the others do the same in Raft. */
     private static void run(Workload workload, String nemeses, int seconds) throws IOException, InterruptedException {
         run(List.of(workload), nemeses, seconds, workload == Workload.LOCK);

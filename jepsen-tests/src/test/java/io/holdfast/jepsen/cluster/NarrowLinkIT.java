@@ -12,6 +12,7 @@ import io.holdfast.jepsen.load.Ballast;
 import io.holdfast.jepsen.network.NetworkPath;
 import io.holdfast.jepsen.network.PathConditions;
 import io.holdfast.jepsen.network.PeerRequest;
+import io.holdfast.jepsen.network.PortFilter;
 import io.holdfast.jepsen.network.ProxyNetwork;
 import io.holdfast.jepsen.network.ReplyFault;
 import io.holdfast.jepsen.process.ClassArchive;
@@ -20,6 +21,7 @@ import io.holdfast.jepsen.process.RealCluster;
 import io.holdfast.jepsen.process.TestPrincipals;
 import io.holdfast.jepsen.wire.HarnessToken;
 import io.holdfast.jepsen.wire.WireConnection;
+import io.holdfast.support.client.RespClient;
 import io.holdfast.v1.ClusterServiceGrpc;
 import io.holdfast.v1.GetNodeStatusResponse;
 import io.holdfast.v1.ListLocksRequest;
@@ -137,8 +139,10 @@ class NarrowLinkIT {
     @Test
     @Tag("extended") // CI has KnownPermissionsTest and CatchUpTest
     void a_client_that_waits_at_a_node_that_lags_after_an_outage_is_sent_on() throws Exception {
-        try (Socket redis =
-                new Socket(far.listens().host(), far.listens().doorPorts().get("redis"))) {
+        try (Socket redis = new Socket(
+                        far.listens().host(), far.listens().doorPorts().get("redis"));
+                RespClient idle = new RespClient(far.listens().doorAddress("redis"))) {
+            assertThat(idle.call(List.of("AUTH", HarnessToken.VALUE)).line()).isEqualTo("+OK");
             redis.setSoTimeout((int) PATIENCE.toMillis());
             BufferedReader replies = new BufferedReader(new InputStreamReader(redis.getInputStream(), UTF_8));
             redis.getOutputStream().write(("AUTH " + HarnessToken.VALUE + "\r\nBLPOP jobs 0\r\n").getBytes(UTF_8));
@@ -156,6 +160,8 @@ class NarrowLinkIT {
             fromFar.forEach(path -> network.set(path, PathConditions.CLEAR));
 
             assertThat(replies.readLine()).as("the end of the connection").isNull();
+            assertThatThrownBy(() -> idle.call(List.of("PING")), "an error such as LOADING")
+                    .isInstanceOf(IOException.class);
             network.clear();
             ballast.delete();
         }
@@ -235,6 +241,52 @@ class NarrowLinkIT {
         assertThat(pieces()).isEmpty();
         assertThat(cluster.leader().logTail(500)).doesNotContain("cannot be read");
         ballast.delete();
+    }
+
+    @Test
+    @Tag("extended") // CI has KeptLogTest
+    void a_follower_that_makes_progress_needs_one_snapshot() throws Exception {
+        far.kill();
+        Ballast.write(cluster, 17 << 20).delete(); // Ratis deletes only whole files of 16 MiB
+        Ballast ballast = Ballast.write(cluster, 2 << 20);
+        takeSnapshot(leader);
+        long before = receivedSnapshots();
+        narrow(PathConditions.throttled(20_000));
+        far.start();
+        await().atMost(PATIENCE).ignoreExceptions().until(() -> !pieces().isEmpty());
+
+        for (int i = 0; i < 9; i++) {
+            var unused = Ballast.write(cluster, 2 << 20);
+            takeSnapshot(leader);
+        }
+        assertThat(pieces()).isNotEmpty();
+        network.clear();
+
+        await().atMost(PATIENCE).until(() -> status(far).getServing());
+        assertThat(receivedSnapshots()).isEqualTo(before + 1);
+        ballast.delete();
+    }
+
+    private long receivedSnapshots() {
+        return far.logTail(Integer.MAX_VALUE)
+                .lines()
+                .filter(line -> line.contains("Continuing from the leader's snapshot"))
+                .count();
+    }
+
+    @Test
+    void a_follower_that_does_not_reach_another_one_does_not_become_the_leader() throws Exception {
+        NetworkPath toOther = new NetworkPath(far.id(), near.id());
+        network.set(toOther, PathConditions.CUT);
+        assertThatThrownBy(() -> operator.admin().transferLeadership(Optional.of(far.id())))
+                .hasMessageContaining(far.id() + " cannot reach the Raft port of " + near.id());
+        network.clear();
+
+        network.filterClientPort(toOther.back(), PortFilter.REJECT);
+        assertThatThrownBy(() -> operator.admin().transferLeadership(Optional.of(far.id())))
+                .hasMessageContaining(near.id() + " cannot reach the client port of " + far.id());
+
+        assertThat(cluster.leader()).isEqualTo(leader);
     }
 
     private List<Path> pieces() throws IOException {

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.jepsen.network.NetworkPath;
 import io.holdfast.jepsen.network.PathConditions;
+import io.holdfast.jepsen.network.PortFilter;
 import io.holdfast.jepsen.network.ProxyNetwork;
 import io.holdfast.jepsen.process.ClassArchive;
 import io.holdfast.jepsen.process.NodeProcess;
@@ -60,6 +61,16 @@ class PriorityIT {
             NodeProcess preferred = cluster.nodes().getFirst();
             awaitLeadership(cluster, preferred);
 
+            var unusedLeader = operator.admin().transferLeadership(Optional.of("n2"));
+            await().atMost(PATIENCE)
+                    .untilAsserted(() -> assertThat(
+                                    operator.admin().nodes().nodes().getFirst().priority())
+                            .hasValueSatisfying(it -> {
+                                assertThat(it.value()).isOne();
+                                assertThat(it.nextAttempt()).isPresent();
+                            }));
+            awaitLeadership(cluster, preferred);
+
             preferred.kill();
             assertThat(cluster.leader()).isNotEqualTo(preferred);
             preferred.start();
@@ -72,7 +83,13 @@ class PriorityIT {
             assertThat(delays).hasSizeGreaterThan(1);
             assertThat(delays.getLast()).as("the delay after a crash").isGreaterThanOrEqualTo(4);
 
+            NetworkPath fromPreferred = new NetworkPath("n1", "n2");
+            network.filterClientPort(fromPreferred, PortFilter.REJECT);
             preferred.terminate(PATIENCE);
+            assertThat(preferred.logTail(50)).contains("Leadership transferred");
+            assertThat(cluster.leader().id())
+                    .as("the only member that it reaches")
+                    .isEqualTo("n3");
             assertThat(preferred.data().resolve("leader-returns")).doesNotExist();
         }
     }

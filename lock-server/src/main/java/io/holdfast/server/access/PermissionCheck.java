@@ -1,6 +1,5 @@
 package io.holdfast.server.access;
 
-import io.holdfast.server.net.ClientLimits;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Deadline;
@@ -14,6 +13,7 @@ import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.server.error.StatusMapper;
+import io.holdfast.server.net.ClientLimits;
 import io.holdfast.v1.CallServiceGrpc;
 import io.holdfast.v1.ErrorReason;
 import java.net.InetSocketAddress;

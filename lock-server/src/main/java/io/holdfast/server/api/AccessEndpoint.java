@@ -1,7 +1,5 @@
 package io.holdfast.server.api;
 
-import io.holdfast.server.routing.CallAnswers;
-import io.holdfast.server.routing.LocalReads;
 import com.google.protobuf.ByteString;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.core.command.Command;
@@ -18,6 +16,7 @@ import io.holdfast.server.error.ApiException;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import io.holdfast.server.routing.LeaderRouter;
+import io.holdfast.server.routing.LocalReads;
 import io.holdfast.v1.AccessRule;
 import io.holdfast.v1.AccessServiceGrpc;
 import io.holdfast.v1.ChangeAccessRequest;

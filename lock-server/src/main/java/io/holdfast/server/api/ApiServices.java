@@ -1,6 +1,5 @@
 package io.holdfast.server.api;
 
-import io.holdfast.server.routing.LocalReads;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.holdfast.server.api.convert.CommandMapper;
@@ -9,6 +8,7 @@ import io.holdfast.server.net.ClientLimits;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.routing.Cluster;
 import io.holdfast.server.routing.LeaderRouter;
+import io.holdfast.server.routing.LocalReads;
 import io.holdfast.server.routing.PeerForwarder;
 import io.holdfast.server.watch.WatchHub;
 import java.time.Duration;
@@ -31,7 +31,8 @@ public final class ApiServices {
             Identity identity,
             ReplicatedStore store,
             Cluster cluster,
-            LeaderRouter router, LocalReads reads,
+            LeaderRouter router,
+            LocalReads reads,
             PeerForwarder peers,
             Operations operations,
             WatchHub watchers,
@@ -48,12 +49,22 @@ public final class ApiServices {
                         sessions,
                         new InspectEndpoint(
                                 store,
-                                router, reads,
+                                router,
+                                reads,
                                 responses,
                                 config,
                                 new ClientList(identity.nodeId(), cluster, store, router, reads, limits.registry())),
                         new ClusterEndpoint(
-                                identity, cluster, store, router, reads, peers, operations, backups, commands, responses),
+                                identity,
+                                cluster,
+                                store,
+                                router,
+                                reads,
+                                peers,
+                                operations,
+                                backups,
+                                commands,
+                                responses),
                         new WatchEndpoint(watchers, cluster::restoredIndex),
                         new AccessEndpoint(store, router, reads, responses))
                 .map(service -> StrictRequests.parse(service.bindService(), config.maxRequestBytes(), onTooLarge))

@@ -1,7 +1,5 @@
 package io.holdfast.server.api;
 
-import io.holdfast.server.routing.CallAnswers;
-import io.holdfast.server.routing.LocalReads;
 import io.holdfast.core.model.ClientOrigin;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
@@ -16,6 +14,7 @@ import io.holdfast.server.net.UnsupportedRequests;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.routing.Cluster;
 import io.holdfast.server.routing.LeaderRouter;
+import io.holdfast.server.routing.LocalReads;
 import io.holdfast.v1.ErrorReason;
 import io.holdfast.v1.InspectServiceGrpc;
 import io.holdfast.v1.ListClientsRequest;
@@ -70,7 +69,13 @@ final class ClientList {
     /** The latest count of all locks. This object guards it. */
     private @Nullable CompletableFuture<Counts> latest;
 
-    ClientList(String nodeId, Cluster cluster, ReplicatedStore store, LeaderRouter router, LocalReads reads, ClientRegistry registry) {
+    ClientList(
+            String nodeId,
+            Cluster cluster,
+            ReplicatedStore store,
+            LeaderRouter router,
+            LocalReads reads,
+            ClientRegistry registry) {
         this.nodeId = nodeId;
         this.cluster = cluster;
         this.store = store;

@@ -1,7 +1,5 @@
 package io.holdfast.server.api;
 
-import io.holdfast.server.routing.CallAnswers;
-import io.holdfast.server.routing.LocalReads;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.core.LockTable;
@@ -15,9 +13,11 @@ import io.holdfast.server.error.StatusMapper;
 import io.holdfast.server.health.Health;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
+import io.holdfast.server.routing.CallAnswers;
 import io.holdfast.server.routing.Cluster;
 import io.holdfast.server.routing.LeaderRouter;
 import io.holdfast.server.routing.LeaderRouter.Operation;
+import io.holdfast.server.routing.LocalReads;
 import io.holdfast.server.routing.PeerForwarder;
 import io.holdfast.server.routing.Retries.Repetition;
 import io.holdfast.v1.AddMemberRequest;
@@ -77,7 +77,8 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
             Identity identity,
             Cluster cluster,
             ReplicatedStore store,
-            LeaderRouter router, LocalReads reads,
+            LeaderRouter router,
+            LocalReads reads,
             PeerForwarder peers,
             Operations operations,
             BackupSender backups,
@@ -157,6 +158,11 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
         Operations.Commits commits = operations.commits();
         status.setCommits(commits.count()).setCommitNs(commits.nanos());
         health.diskFreeBytes().ifPresent(status::setDiskFreeBytes);
+        operations.priority(health).ifPresent(it -> {
+            status.setPriority(it.priority())
+                    .setLeadershipObstacle(it.obstacle().orElse(""));
+            it.nextAttempt().ifPresent(time -> status.setLeadershipAttemptMs(time.toMillis()));
+        });
         health.troubles()
                 .forEach(trouble -> status.addTroubles(Trouble.newBuilder()
                         .setKind(Trouble.Kind.valueOf(trouble.kind().name()))

@@ -1,7 +1,5 @@
 package io.holdfast.server.api;
 
-import io.holdfast.server.routing.CallAnswers;
-import io.holdfast.server.routing.LocalReads;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.core.LockTable;
 import io.holdfast.core.history.HeldAt;
@@ -22,7 +20,9 @@ import io.holdfast.server.api.convert.ViewMapper;
 import io.holdfast.server.api.convert.WatchEncoder;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
+import io.holdfast.server.routing.CallAnswers;
 import io.holdfast.server.routing.LeaderRouter;
+import io.holdfast.server.routing.LocalReads;
 import io.holdfast.v1.GetHistoryRequest;
 import io.holdfast.v1.GetHistoryResponse;
 import io.holdfast.v1.GetPastHoldersRequest;
@@ -75,7 +75,8 @@ final class InspectEndpoint extends InspectServiceGrpc.InspectServiceImplBase {
 
     InspectEndpoint(
             ReplicatedStore store,
-            LeaderRouter router, LocalReads reads,
+            LeaderRouter router,
+            LocalReads reads,
             ResponseMapper responses,
             GrpcConfig limits,
             ClientList clients) {

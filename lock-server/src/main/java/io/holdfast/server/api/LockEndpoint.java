@@ -1,7 +1,5 @@
 package io.holdfast.server.api;
 
-import io.holdfast.server.routing.CallAnswers;
-import io.holdfast.server.routing.LocalReads;
 import io.grpc.MethodDescriptor;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.core.LockTable;
@@ -26,6 +24,7 @@ import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import io.holdfast.server.routing.LeaderRouter;
 import io.holdfast.server.routing.LeaderRouter.Operation;
+import io.holdfast.server.routing.LocalReads;
 import io.holdfast.server.routing.Retries.Repetition;
 import io.holdfast.v1.AcquireAllRequest;
 import io.holdfast.v1.AcquireAllResponse;
@@ -91,7 +90,8 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
 
     LockEndpoint(
             ReplicatedStore store,
-            LeaderRouter router, LocalReads reads,
+            LeaderRouter router,
+            LocalReads reads,
             CommandMapper commands,
             ResponseMapper responses,
             GrpcConfig limits) {

@@ -3,6 +3,7 @@ package io.holdfast.server.api;
 import io.holdfast.server.backup.BackupManifest;
 import io.holdfast.server.error.OperationRefusedException;
 import io.holdfast.server.health.Health;
+import io.holdfast.server.leadership.PriorityStatus;
 import io.holdfast.server.proposer.NoAnswerException;
 import io.holdfast.server.routing.Cluster;
 import java.io.IOException;
@@ -21,6 +22,11 @@ import java.util.concurrent.CompletionStage;
 public interface Operations {
     /** {@return the health of this node} */
     Health health();
+
+    /** {@return the priority of this node as the leader, at its present health; empty if it has no Raft} */
+    default Optional<PriorityStatus> priority(Health present) {
+        return Optional.empty();
+    }
 
     /** {@return the log entries that this node has committed as the leader; none if it has no log} */
     default Commits commits() {

@@ -1,6 +1,5 @@
 package io.holdfast.server.api;
 
-import io.holdfast.server.routing.CallAnswers;
 import io.holdfast.core.LockTable;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.LockName;

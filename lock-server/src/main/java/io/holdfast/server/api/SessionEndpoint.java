@@ -1,7 +1,5 @@
 package io.holdfast.server.api;
 
-import io.holdfast.server.routing.CallAnswers;
-import io.holdfast.server.routing.LocalReads;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.core.LockTable;
@@ -25,6 +23,7 @@ import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import io.holdfast.server.routing.LeaderRouter;
 import io.holdfast.server.routing.LeaderRouter.Operation;
+import io.holdfast.server.routing.LocalReads;
 import io.holdfast.v1.CloseSessionRequest;
 import io.holdfast.v1.CloseSessionResponse;
 import io.holdfast.v1.ErrorReason;
@@ -67,7 +66,8 @@ final class SessionEndpoint extends SessionServiceGrpc.SessionServiceImplBase {
 
     SessionEndpoint(
             ReplicatedStore store,
-            LeaderRouter router, LocalReads reads,
+            LeaderRouter router,
+            LocalReads reads,
             CommandMapper commands,
             ResponseMapper responses,
             GrpcConfig limits) {

@@ -1,7 +1,5 @@
 package io.holdfast.server.doors;
 
-import io.holdfast.server.routing.CallAnswers;
-import io.holdfast.server.routing.LocalReads;
 import com.google.protobuf.Struct;
 import com.google.protobuf.Value;
 import io.grpc.BindableService;
@@ -17,6 +15,7 @@ import io.holdfast.server.config.HostPort;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.error.StatusMapper;
 import io.holdfast.server.proposer.ReplicatedStore;
+import io.holdfast.server.routing.CallAnswers;
 import io.holdfast.server.routing.Cluster;
 import io.holdfast.server.routing.LeaderRouter;
 import io.holdfast.v1.ErrorReason;

@@ -14,6 +14,8 @@ public final class OperationRefusedException extends RuntimeException {
         CHANGE_UNDER_WAY,
         /** The member does not answer, has not caught up, or did not become leader. */
         NOT_READY,
+        /** The member could not serve as the leader, so no transfer was started. */
+        CANNOT_LEAD,
         /** It is the only member. */
         LAST_MEMBER,
         /** The disk is full, read-only, or fails. */

@@ -24,6 +24,10 @@ public final class StatusMapper {
 
     private static final Logger LOG = LoggerFactory.getLogger(StatusMapper.class);
 
+    // An entry of the metadata of an error.
+    private static final String TRANSFER = "transfer";
+    private static final String NOT_STARTED = "not-started";
+
     private StatusMapper() {}
 
     /**
@@ -38,7 +42,12 @@ public final class StatusMapper {
             case NoAnswerException unanswered ->
                 of(ApiException.because(reason(unanswered), String.valueOf(unanswered.getMessage())));
             case OperationRefusedException refused ->
-                of(ApiException.because(reason(refused), String.valueOf(refused.getMessage())));
+                of(ApiException.because(
+                        reason(refused),
+                        String.valueOf(refused.getMessage()),
+                        refused.why() == OperationRefusedException.Why.CANNOT_LEAD
+                                ? Map.of(TRANSFER, NOT_STARTED)
+                                : Map.of()));
             case StatusRuntimeException relayed -> fitting(relayed);
             case Throwable bug -> {
                 String id =
@@ -81,13 +90,25 @@ public final class StatusMapper {
             case NO_SUCH_MEMBER -> ErrorReason.NO_SUCH_MEMBER;
             case ALREADY_MEMBER -> ErrorReason.ALREADY_MEMBER;
             case CHANGE_UNDER_WAY -> ErrorReason.CHANGE_UNDER_WAY;
-            case NOT_READY -> ErrorReason.MEMBER_NOT_READY;
+            case NOT_READY, CANNOT_LEAD -> ErrorReason.MEMBER_NOT_READY;
             case LAST_MEMBER -> ErrorReason.LAST_MEMBER;
             case DISK_UNUSABLE -> ErrorReason.DISK_UNUSABLE;
         };
     }
 
+    /** {@return whether another node has refused a transfer of its leadership before it could disturb any client} */
+    public static boolean isTransferNotStarted(Throwable failure) {
+        return cause(failure) instanceof StatusRuntimeException relayed
+                && details(relayed)
+                        .filter(it -> NOT_STARTED.equals(it.getMetadataMap().get(TRANSFER)))
+                        .isPresent();
+    }
+
     private static Optional<ErrorReason> reasonInDetails(StatusRuntimeException relayed) {
+        return details(relayed).flatMap(it -> reasonNamed(it.getReason()));
+    }
+
+    private static Optional<ErrorInfo> details(StatusRuntimeException relayed) {
         com.google.rpc.Status status = StatusProto.fromThrowable(relayed);
         if (status == null) {
             return Optional.empty();
@@ -96,7 +117,7 @@ public final class StatusMapper {
             if (detail.is(ErrorInfo.class)) {
                 try {
                     ErrorInfo info = detail.unpack(ErrorInfo.class);
-                    return info.getDomain().equals(DOMAIN) ? reasonNamed(info.getReason()) : Optional.empty();
+                    return info.getDomain().equals(DOMAIN) ? Optional.of(info) : Optional.empty();
                 } catch (InvalidProtocolBufferException e) {
                     return Optional.empty(); // an error of another service
                 }

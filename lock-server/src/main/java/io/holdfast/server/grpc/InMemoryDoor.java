@@ -1,6 +1,5 @@
 package io.holdfast.server.grpc;
 
-import io.holdfast.server.routing.LocalReads;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.holdfast.core.model.FeatureLevel;
@@ -17,6 +16,7 @@ import io.holdfast.server.net.ClientLimits;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.routing.Cluster;
 import io.holdfast.server.routing.LeaderRouter;
+import io.holdfast.server.routing.LocalReads;
 import io.holdfast.server.routing.PeerForwarder;
 import io.holdfast.server.watch.WatchHub;
 import io.holdfast.statemachine.ratis.snapshot.SnapshotTaken;
@@ -72,7 +72,16 @@ public final class InMemoryDoor {
         LocalReads reads = new LocalReads(DoorSecurity.NONE.access(), Runnable::run, Runnable::run);
         Identity identity = new Identity("memory", NODE, "in memory", FeatureLevel.NEWEST);
         return new ApiServices(
-                        GRPC, identity, store, cluster, router, reads, peers, new NoOperations(), watchers, ClientLimits.NONE)
+                        GRPC,
+                        identity,
+                        store,
+                        cluster,
+                        router,
+                        reads,
+                        peers,
+                        new NoOperations(),
+                        watchers,
+                        ClientLimits.NONE)
                 .definitions().stream()
                         .map(service ->
                                 ServerInterceptors.intercept(StrictRequests.forServer(service), new StrictRequests()))

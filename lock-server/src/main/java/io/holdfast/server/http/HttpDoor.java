@@ -137,9 +137,8 @@ public final class HttpDoor implements AutoCloseable {
 
     private static void addHandlers(Channel client, HttpSite site, Options options) {
         HttpConnection connection = new HttpConnection(site, options.requestTimeout());
-        NodeMemory.Account answers = connection
-                .counts()
-                .account(client, site.security().limits().memory());
+        NodeMemory.Account answers =
+                connection.counts().account(client, site.security().limits().memory());
         client.attr(HttpConnection.MEMORY).set(new ConnectionMemory(answers, ClientChannel.outputSlices(client)));
         ChannelPipeline handlers = client.pipeline();
         handlers.addLast(new IdleStateHandler(/* observeOutput= */ true, 0, 0, IDLE_SECONDS, TimeUnit.SECONDS))

@@ -1,13 +1,13 @@
 package io.holdfast.server.net;
 
-import org.slf4j.LoggerFactory;
-import org.slf4j.Logger;
 import io.netty.channel.nio.AbstractNioChannel;
 import java.time.Duration;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Closes a connection whose client reads none of its output for a long time. Used only by the thread of the connection.

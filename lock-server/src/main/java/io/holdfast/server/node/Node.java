@@ -1,13 +1,7 @@
 package io.holdfast.server.node;
 
-import io.holdfast.server.leadership.LeaderReturn;
 import io.grpc.BindableService;
-import io.holdfast.core.LockTable;
-import io.holdfast.core.model.Limit;
-import io.holdfast.door.FrontDoor;
-import io.holdfast.door.NodeMemory;
 import io.holdfast.door.UnlessStopped;
-import io.holdfast.server.access.AuditLog;
 import io.holdfast.server.access.DoorSecurity;
 import io.holdfast.server.api.ApiServices;
 import io.holdfast.server.api.GrpcConfig;
@@ -23,26 +17,27 @@ import io.holdfast.server.grpc.GrpcDoor;
 import io.holdfast.server.grpc.GuardedServices;
 import io.holdfast.server.health.Health;
 import io.holdfast.server.http.HttpDoor;
+import io.holdfast.server.leadership.LeaderReturn;
+import io.holdfast.server.leadership.Successors;
 import io.holdfast.server.metrics.MetricsPort;
 import io.holdfast.server.metrics.NodeMetrics;
-import io.holdfast.server.metrics.OldestHolds;
 import io.holdfast.server.metrics.StatusPages;
 import io.holdfast.server.net.ClientLimits;
-import io.holdfast.server.overload.RequestMemory;
 import io.holdfast.server.proposer.Proposer;
 import io.holdfast.server.proposer.ProposerConfig;
 import io.holdfast.server.routing.Cluster;
 import io.holdfast.server.routing.LeaderPath;
 import io.holdfast.server.routing.NodeRequests;
 import io.holdfast.server.routing.NodeSupport;
+import io.holdfast.server.routing.SuccessorQuestions;
 import io.holdfast.server.tls.NodeCertificates;
 import io.holdfast.server.watch.WatchConfig;
 import io.holdfast.server.watch.WatchHub;
 import io.holdfast.statemachine.ratis.FatalListener;
 import io.holdfast.statemachine.ratis.RaftNode;
 import io.holdfast.statemachine.ratis.members.RemovedException;
+import io.holdfast.statemachine.ratis.members.TransferResult;
 import io.holdfast.statemachine.ratis.wire.PeerTls;
-import io.holdfast.statemachine.ratis.wire.RaftPortCounts;
 import io.micrometer.core.instrument.binder.grpc.MetricCollectingServerInterceptor;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
@@ -74,8 +69,9 @@ public final class Node implements AutoCloseable {
 
     // These leave some time for Raft within the five seconds of a stop.
     private static final Duration DRAIN_TIMEOUT = Duration.ofMillis(600);
+    private static final Duration MAX_CHOICE = Duration.ofMillis(1_500);
     private static final long MIN_TRANSFER_MILLIS = 1_200;
-    private static final long MAX_TRANSFER_MILLIS = 2_500;
+    private static final long MAX_TRANSFER_MILLIS = 2_000;
     private static final Duration DOOR_TIMEOUT = Duration.ofMillis(400);
 
     private static final Duration HTTP_REQUEST_TIMEOUT = Duration.ofSeconds(10);
@@ -108,6 +104,7 @@ public final class Node implements AutoCloseable {
     private final ApiServices api;
     private final List<DoorEndpoint> doorEndpoints;
     private final DoorMembers doorMembers;
+    private final SuccessorQuestions questions;
     private final GuardedServices services;
     private final GrpcDoor grpc;
     private final FeatureLevelRaiser levels;
@@ -178,9 +175,11 @@ public final class Node implements AutoCloseable {
                 .map(door -> new DoorEndpoint(door, proposer, path.router(), timer, limits.memory()))
                 .toList();
         doorMembers = new DoorMembers(config.node(), cluster, proposer, path.router());
+        questions = new SuccessorQuestions(
+                config.node(), cluster, path, () -> operations.health().isServing(), operations::tryRaftPorts);
         services = new GuardedServices(
                 api.definitions(),
-                Stream.<BindableService>concat(doorEndpoints.stream(), Stream.of(doorMembers))
+                Stream.<BindableService>concat(doorEndpoints.stream(), Stream.of(doorMembers, questions))
                         .toList(),
                 security.access(),
                 limits,
@@ -244,7 +243,6 @@ public final class Node implements AutoCloseable {
         HealthMonitor health =
                 new HealthMonitor(config, started, cluster, security, doorPorts, requests, isStopping::get);
         security.certificates().ifPresent(it -> it.acceptMembers(this::memberAddresses));
-        operations.start(started, health::health);
         started.usePriorities(health::priorityOf);
         leaderReturn = new LeaderReturn(
                 config.data(),
@@ -253,6 +251,9 @@ public final class Node implements AutoCloseable {
                 () -> requests.askForLeadership(config.node()),
                 task -> Thread.ofVirtual().name("holdfast-leader-return").start(task),
                 System::nanoTime);
+        operations.start(started, health::health, leaderReturn);
+        started.useSuccessorCheck(new Successors(
+                config.node(), () -> proposer.featureLevel().appliedIndex(), questions, System::nanoTime)::objection);
         proposer.start();
         watchers.start();
         try {
@@ -476,19 +477,32 @@ public final class Node implements AutoCloseable {
         LOG.info("Node {} has stopped", config.node());
     }
 
+    /** Chooses the next leader while this node still serves, and then answers the commands that are under way. */
     private void transferLeadership() throws InterruptedException {
-        boolean isLeader = cluster.isLeading();
-        boolean isDrained = proposer.drain(DRAIN_TIMEOUT);
-        if (isLeader && raft != null && cluster.view().members().size() > 1) {
+        if (cluster.isLeading() && raft != null && cluster.view().members().size() > 1) {
             // Distant nodes have longer election timeouts, and need longer for a transfer.
-            long millis = Math.clamp(
-                    config.get(ConfigKeys.ELECTION_TIMEOUT_MAX).toMillis(), MIN_TRANSFER_MILLIS, MAX_TRANSFER_MILLIS);
-            boolean isTransferred =
-                    raft.transferLeadership(Duration.ofMillis(millis)).isDone();
-            LOG.info(
-                    "Leadership {}{}",
-                    isTransferred ? "transferred" : "not transferred; the other members will elect a leader",
-                    isDrained ? "" : "; some commands were not answered in time");
+            Duration timeout = Duration.ofMillis(Math.clamp(
+                    config.get(ConfigKeys.ELECTION_TIMEOUT_MAX).toMillis(), MIN_TRANSFER_MILLIS, MAX_TRANSFER_MILLIS));
+            TransferResult result = raft.transferLeadership(MAX_CHOICE, this::drainBeforeTransfer, timeout);
+            result.failure()
+                    .ifPresentOrElse(
+                            why -> LOG.info(
+                                    "Leadership not transferred; the other members will elect a leader: {}", why),
+                            () -> LOG.info("Leadership transferred"));
+            if (result.wasStarted()) {
+                return;
+            }
+        }
+        boolean unused = proposer.drain(DRAIN_TIMEOUT);
+    }
+
+    private void drainBeforeTransfer() {
+        try {
+            if (!proposer.drain(DRAIN_TIMEOUT)) {
+                LOG.info("Some commands were not answered before the transfer of the leadership");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
         }
     }
 

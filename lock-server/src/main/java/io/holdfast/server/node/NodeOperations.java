@@ -8,6 +8,8 @@ import io.holdfast.server.error.OperationRefusedException;
 import io.holdfast.server.error.OperationRefusedException.Why;
 import io.holdfast.server.health.Health;
 import io.holdfast.server.health.Trouble;
+import io.holdfast.server.leadership.LeaderReturn;
+import io.holdfast.server.leadership.PriorityStatus;
 import io.holdfast.server.proposer.NoAnswerException;
 import io.holdfast.server.routing.Cluster;
 import io.holdfast.statemachine.ratis.RaftNode;
@@ -23,7 +25,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -53,6 +57,7 @@ final class NodeOperations implements Operations, AutoCloseable {
             0, 1, 1, TimeUnit.SECONDS, new SynchronousQueue<>(), new DefaultThreadFactory("holdfast-change", true));
     private volatile @Nullable RaftNode raft;
     private volatile @Nullable Supplier<Health> health;
+    private volatile @Nullable LeaderReturn leaderReturn;
     private volatile Instant lastBackup = Instant.EPOCH;
 
     /**
@@ -68,8 +73,9 @@ final class NodeOperations implements Operations, AutoCloseable {
     }
 
     /** Completes the start. */
-    void start(RaftNode started, Supplier<Health> source) {
+    void start(RaftNode started, Supplier<Health> source, LeaderReturn ofPriority) {
         raft = started;
+        leaderReturn = ofPriority;
         health = source;
     }
 
@@ -88,6 +94,26 @@ final class NodeOperations implements Operations, AutoCloseable {
                         Optional.empty(),
                         List.of(new Trouble(Trouble.Kind.WAITING, "the node is still starting")))
                 : source.get();
+    }
+
+    @Override
+    public Optional<PriorityStatus> priority(Health present) {
+        return Optional.ofNullable(leaderReturn).map(it -> it.status(present));
+    }
+
+    /** {@return why this node cannot reach the Raft ports of members, by their id} */
+    CompletionStage<Map<String, String>> tryRaftPorts(Collection<String> nodeIds) {
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    try {
+                        return Optional.ofNullable(raft)
+                                .orElseThrow(this::notStarted)
+                                .unreachable(nodeIds);
+                    } catch (IOException e) {
+                        throw new OperationRefusedException(Why.NOT_READY, String.valueOf(e.getMessage()));
+                    }
+                },
+                task -> Thread.ofVirtual().name("holdfast-probe").start(task));
     }
 
     @Override
@@ -134,7 +160,9 @@ final class NodeOperations implements Operations, AutoCloseable {
                 .orElseGet(() -> leading.transferLeadership(TRANSFER_TIMEOUT));
         Optional<String> leader = cluster.view().leaderId();
         if (!result.isDone() && leader.filter(nodeId::equals).isPresent()) {
-            throw new OperationRefusedException(Why.NOT_READY, result.failure().orElseThrow());
+            throw new OperationRefusedException(
+                    result.wasStarted() ? Why.NOT_READY : Why.CANNOT_LEAD,
+                    result.failure().orElseThrow());
         }
         return leader.or(() -> to)
                 .orElseThrow(() -> new NoAnswerException(

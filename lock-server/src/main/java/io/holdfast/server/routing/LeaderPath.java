@@ -67,8 +67,7 @@ public final class LeaderPath implements AutoCloseable {
         CHANNEL_LOG.setLevel(Level.SEVERE);
         peers = new PeerForwarder(
                 nodeId, cluster, settings.forwardTimeout, settings.maxCallsPerConnection, forwardThreads, security);
-        router = new LeaderRouter(
-                nodeId, cluster, store, peers, security.access(), settings.leaderWait, timer);
+        router = new LeaderRouter(nodeId, cluster, store, peers, security.access(), settings.leaderWait, timer);
         reads = new LocalReads(security.access(), readThreads, afterWriteThread);
     }
 

@@ -1,6 +1,5 @@
 package io.holdfast.server.routing;
 
-import io.holdfast.server.access.AccessControl;
 import static io.holdfast.server.routing.PeerForwarder.NO_DEADLINE;
 
 import io.grpc.CallOptions;
@@ -13,6 +12,7 @@ import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.door.UnlessStopped;
+import io.holdfast.server.access.AccessControl;
 import io.holdfast.server.access.CallProperties;
 import io.holdfast.server.access.RequestProperties;
 import io.holdfast.server.error.ApiException;
@@ -28,8 +28,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;

@@ -95,20 +95,43 @@ public final class NodeRequests implements RequestProbe.Path {
                         .handle((answer, failure) -> failure == null && answer.getStatus() == ServingStatus.SERVING);
     }
 
-    /** Asks the leader to transfer its leadership to this node. The result fails if it does not. */
-    public CompletionStage<?> askForLeadership(String ownId) {
+    /**
+     * Asks the leader to transfer its leadership to this node.
+     *
+     * @return why the leader has started no transfer; empty if this node leads now. Fails if one may have been started
+     */
+    public CompletionStage<Optional<String>> askForLeadership(String ownId) {
         Optional<Cluster.Member> leader = cluster.view().leader();
         if (leader.isEmpty()) {
-            return CompletableFuture.failedFuture(ApiException.because(ErrorReason.NO_LEADER, "no leader is known"));
+            return CompletableFuture.completedFuture(Optional.of("no leader is known"));
         }
         return router.ask(
-                leader.get(),
-                ClusterServiceGrpc.getTransferLeadershipMethod(),
-                TransferLeadershipRequest.newBuilder()
-                        .setNodeId(ownId)
-                        .setIfLeaderId(leader.get().id())
-                        .build(),
-                TRANSFER_TIMEOUT);
+                        leader.get(),
+                        ClusterServiceGrpc.getTransferLeadershipMethod(),
+                        TransferLeadershipRequest.newBuilder()
+                                .setNodeId(ownId)
+                                .setIfLeaderId(leader.get().id())
+                                .build(),
+                        TRANSFER_TIMEOUT)
+                .thenApply(response -> Optional.<String>empty())
+                .exceptionallyCompose(failure -> isHarmless(failure)
+                        ? CompletableFuture.completedFuture(Optional.of(message(failure)))
+                        : CompletableFuture.failedFuture(failure));
+    }
+
+    private static boolean isHarmless(Throwable failure) {
+        return StatusMapper.isTransferNotStarted(failure)
+                || StatusMapper.reason(failure)
+                        .filter(it -> it == ErrorReason.CHANGE_UNDER_WAY || it == ErrorReason.NO_LEADER)
+                        .isPresent();
+    }
+
+    private static String message(Throwable failure) {
+        return String.valueOf(StatusMapper.of(
+                        failure,
+                        ClusterServiceGrpc.getTransferLeadershipMethod().getFullMethodName())
+                .getStatus()
+                .getDescription());
     }
 
     /**

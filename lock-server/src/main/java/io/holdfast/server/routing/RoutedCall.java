@@ -21,8 +21,8 @@ final class RoutedCall<Q, A> {
     final Context context;
 
     /**
-     * Refers to this call, and is cleared when the client cancels it. An operation that continues must not keep the call, because its request and
-     * headers count in no account from then on (invariant I8).
+     * Refers to this call, and is cleared when the client cancels it. An operation that continues must not keep the
+     * call, because its request and headers count in no account from then on (invariant I8).
      */
     final AtomicReference<@Nullable RoutedCall<Q, A>> awaited = new AtomicReference<>(this);
 

@@ -1,6 +1,5 @@
 package io.holdfast.server.access;
 
-import io.holdfast.server.net.ClientLimits;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Context;
@@ -9,6 +8,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.holdfast.server.config.ConfigFile;
+import io.holdfast.server.net.ClientLimits;
 import io.holdfast.v1.LockServiceGrpc;
 import io.holdfast.v1.RevokeRequest;
 import io.holdfast.v1.RevokeResponse;

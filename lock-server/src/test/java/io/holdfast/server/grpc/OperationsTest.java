@@ -9,6 +9,7 @@ import io.holdfast.server.api.GrpcConfig;
 import io.holdfast.server.api.Operations.SnapshotTaken;
 import io.holdfast.server.error.OperationRefusedException;
 import io.holdfast.server.error.OperationRefusedException.Why;
+import io.holdfast.server.error.StatusMapper;
 import io.holdfast.server.proposer.NoAnswerException;
 import io.holdfast.server.routing.Cluster;
 import io.holdfast.v1.AddMemberRequest;
@@ -128,12 +129,12 @@ class OperationsTest {
     void a_refusal_says_why_through_any_node(Why why) {
         leader.operations.members =
                 CompletableFuture.failedFuture(new OperationRefusedException(why, "n4 is not to your liking"));
-        String reason = why == Why.NOT_READY ? "MEMBER_NOT_READY" : why.name();
+        String reason = why == Why.NOT_READY || why == Why.CANNOT_LEAD ? "MEMBER_NOT_READY" : why.name();
         Status.Code code = switch (why) {
             case NO_SUCH_MEMBER -> Status.Code.NOT_FOUND;
             case ALREADY_MEMBER -> Status.Code.ALREADY_EXISTS;
             case CHANGE_UNDER_WAY -> Status.Code.ABORTED;
-            case NOT_READY, LAST_MEMBER -> Status.Code.FAILED_PRECONDITION;
+            case NOT_READY, CANNOT_LEAD, LAST_MEMBER -> Status.Code.FAILED_PRECONDITION;
             case DISK_UNUSABLE -> Status.Code.UNAVAILABLE;
         };
 
@@ -143,6 +144,7 @@ class OperationsTest {
             assertThat(failure.getStatus().getDescription()).isEqualTo("n4 is not to your liking");
             assertThat(failure.getStatus().getCode()).isEqualTo(code);
             assertThat(TestDoor.infoOf(failure).getReason()).isEqualTo(reason);
+            assertThat(StatusMapper.isTransferNotStarted(failure)).isEqualTo(why == Why.CANNOT_LEAD);
         }
         assertThat(leader.operations.asked).as("not repeated by doors").hasSize(2);
     }

@@ -72,9 +72,8 @@ public final class TestDoor implements AutoCloseable {
 
     /** {@return no TLS and no permissions, with an account for memory of its own} */
     public static DoorSecurity withMemory(long bytes) {
-        return DoorSecurity.plain(new AccessControl(
-                Optional.empty(),
-                AuditLog.NONE),
+        return DoorSecurity.plain(
+                new AccessControl(Optional.empty(), AuditLog.NONE),
                 new ClientLimits(Optional.empty(), Optional.empty(), bytes, System::nanoTime));
     }
 
@@ -84,8 +83,8 @@ public final class TestDoor implements AutoCloseable {
         this.limits = security.limits();
         this.path = new LeaderPath(nodeId, config.toLeader(), cluster, store, timer, security);
         Identity identity = new Identity("test", nodeId, "1.2.3", FeatureLevel.NEWEST);
-        this.api =
-                new ApiServices(config, identity, store, cluster, path.router(), path.reads(), path.peers(), operations, hub, limits);
+        this.api = new ApiServices(
+                config, identity, store, cluster, path.router(), path.reads(), path.peers(), operations, hub, limits);
         this.doorEndpoints = Doors.ALL.stream()
                 .map(it -> new DoorEndpoint(it, store, path.router(), timer, limits.memory()))
                 .toList();

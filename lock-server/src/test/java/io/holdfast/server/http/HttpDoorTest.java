@@ -529,8 +529,7 @@ class HttpDoorTest {
     @Tag("slow")
     void unread_answers_count_until_the_limit_closes_their_connection() throws IOException {
         holdLargeValues(8);
-        LongAdder closed =
-                plain.limits().counts(ClientLimits.Port.HTTP).tooSlow();
+        LongAdder closed = plain.limits().counts(ClientLimits.Port.HTTP).tooSlow();
         long closedBefore = closed.sum();
         try (Socket slow = connect()) {
             write(slow, "GET /v1/locks HTTP/1.1\r\nHost: localhost\r\n\r\n".repeat(500));

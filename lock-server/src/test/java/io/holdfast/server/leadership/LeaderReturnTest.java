@@ -25,6 +25,7 @@ class LeaderReturnTest {
     private String leader = "far";
     private boolean isServing = true;
     private List<Trouble> troubles = List.of();
+    private Optional<String> refusal = Optional.empty();
     private LeaderReturn node;
 
     @BeforeEach
@@ -35,8 +36,8 @@ class LeaderReturnTest {
                 id -> PRIORITIES.getOrDefault(id, 0),
                 () -> {
                     requests++;
-                    leader = "near";
-                    return CompletableFuture.completedFuture("near");
+                    leader = refusal.isEmpty() ? "near" : leader;
+                    return CompletableFuture.completedFuture(refusal);
                 },
                 Runnable::run,
                 () -> now);
@@ -98,6 +99,46 @@ class LeaderReturnTest {
         assertThat(requests).isEqualTo(3);
     }
 
+    @Test
+    void a_refused_request_does_not_lengthen_the_delay_also_after_a_crash() {
+        refusal = Optional.of("near cannot reach the Raft port of other");
+        pass(180);
+        assertThat(requests).isEqualTo(3);
+
+        crash();
+        pass(60);
+
+        assertThat(requests).isEqualTo(4);
+    }
+
+    @Test
+    void the_status_has_the_next_attempt_and_what_stands_in_its_way() {
+        refusal = Optional.of("a cause");
+        pass(15);
+        assertThat(node.status(health()))
+                .isEqualTo(new PriorityStatus(2, Optional.of(Duration.ofSeconds(45)), Optional.empty()));
+
+        pass(55);
+        assertThat(node.status(health()).nextAttempt()).contains(Duration.ofSeconds(50));
+        assertThat(node.status(health()).obstacle()).contains("its last attempt has failed: a cause");
+
+        troubles = List.of(new Trouble(Trouble.Kind.DISK_SLOW, "the disk is slow"));
+        pass(1);
+        assertThat(node.status(health()).obstacle()).contains("it is not healthy: the disk is slow");
+
+        troubles = List.of();
+        refusal = Optional.empty();
+        pass(61);
+        assertThat(node.status(health())).isEqualTo(new PriorityStatus(2, Optional.empty(), Optional.empty()));
+
+        leader = "far";
+        assertThat(node.status(health()).nextAttempt()).contains(Duration.ofMinutes(4));
+    }
+
+    private Health health() {
+        return new Health("near", isServing, Optional.of(leader), troubles);
+    }
+
     private void crash() {
         leader = "far";
         startProcess();
@@ -106,7 +147,7 @@ class LeaderReturnTest {
     private void pass(long seconds) {
         for (long i = 0; i < seconds; i++) {
             now += 1_000_000_000L;
-            node.poll(new Health("near", isServing, Optional.of(leader), troubles));
+            node.poll(health());
         }
     }
 }

@@ -66,16 +66,53 @@ class NodeMemoryTest {
     }
 
     @Test
-    void further_clients_get_a_few_watches_until_the_reserve_is_used_up() {
+    void at_the_ceiling_only_the_client_that_holds_most_is_refused() {
         NodeMemory node = new NodeMemory(96 * MIB);
-        fill(node.open(() -> {}));
+        NodeMemory.Account modest = node.open(() -> closed.add("modest"));
+        NodeMemory.Account greedy = node.open(() -> closed.add("greedy"));
+        modest.addLasting(MIB);
+        fill(greedy);
 
-        for (int i = 0; i < 2_000; i++) {
-            fill(node.open(() -> {}));
-        }
+        assertThat(greedy.makeRoom(512)).isPresent();
+        assertThat(modest.makeRoom(8 * MIB)).isEmpty();
+        modest.addLasting(8 * MIB);
 
+        assertThat(closed).isEmpty();
         assertThat(node.bytes()).isEqualTo(72 * MIB);
         assertThat(node.passingBytes()).isZero();
+    }
+
+    @Test
+    void when_the_reserve_is_used_up_the_connection_that_holds_most_makes_room() {
+        NodeMemory node = new NodeMemory(96 * MIB);
+        NodeMemory.Account greedy = node.open(() -> {}, ceiling -> closed.add("greedy at " + ceiling.name()));
+        fill(greedy);
+        fill(node.open(() -> closed.add("second")));
+        NodeMemory.Account modest = node.open(() -> closed.add("modest"));
+        assertThat(modest.exceededCeiling(MIB)).isPresent();
+
+        assertThat(modest.makeRoom(MIB)).isEmpty();
+
+        assertThat(closed).containsExactly("greedy at waiting-memory");
+        assertThat(node.bytes()).isEqualTo(8 * MIB);
+    }
+
+    @Test
+    void waiters_and_watches_compare_with_each_other_and_waiters_leave_half_of_the_reserve() {
+        NodeMemory node = new NodeMemory(96 * MIB);
+        node.add(70 * MIB);
+        assertThat(node.makeLasting("greedy", 64 * MIB)).isEmpty();
+
+        assertThat(node.makeLasting("greedy", 512)).isPresent();
+        assertThat(node.makeLasting("modest", 4 * MIB)).isEmpty();
+        assertThat(node.makeLasting("modest", 512)).isPresent();
+        assertThat(node.makeLasting("new", 512)).isEmpty();
+        NodeMemory.Account watcher = node.open(() -> closed.add("watcher"));
+        assertThat(watcher.makeRoom(3 * MIB)).isEmpty();
+
+        node.freeLasting("greedy", 64 * MIB);
+        assertThat(node.makeLasting("modest", MIB)).isEmpty();
+        assertThat(closed).isEmpty();
     }
 
     @Test

@@ -40,7 +40,8 @@ class ReleasedDataIT {
                 arguments("569ade5", 4),
                 arguments("a6bbe697", 8),
                 arguments("dac917ba", 9),
-                arguments("3b8c5cdb", 10));
+                arguments("3b8c5cdb", 10),
+                arguments("da7de071", 11));
     }
 
     @ParameterizedTest

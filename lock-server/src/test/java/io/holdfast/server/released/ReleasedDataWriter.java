@@ -178,6 +178,9 @@ public final class ReleasedDataWriter {
             String script = "redis.call('set', KEYS[2], redis.call('pttl', KEYS[1]))"
                     + " redis.call('append', KEYS[2], ' ' .. redis.pcall('delex', KEYS[2]).err)"
                     + " return redis.call('append', KEYS[2], ' ' .. redis.pcall('set', KEYS[2], 1, 'ifne', 1).err)";
+            if (level >= 11) {
+                script = "return redis.call('append', KEYS[2], redis.call('pttl', KEYS[1]))";
+            }
             String keys = " 2 shop/" + part + "/awaited shop/" + part + "/seen";
             assertThat(node.redis(SHOP_TOKEN, "EVAL \"" + script + "\"" + keys)).startsWith(":");
         }

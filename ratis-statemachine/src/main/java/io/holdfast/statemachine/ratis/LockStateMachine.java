@@ -16,6 +16,7 @@ import io.holdfast.statemachine.ratis.folder.StartChecks;
 import io.holdfast.statemachine.ratis.folder.Truncation;
 import io.holdfast.statemachine.ratis.identity.ClusterId;
 import io.holdfast.statemachine.ratis.identity.NodeIdentity;
+import io.holdfast.statemachine.ratis.snapshot.KeptLog;
 import io.holdfast.statemachine.ratis.snapshot.RatisSnapshots;
 import io.holdfast.statemachine.ratis.snapshot.SnapshotTaken;
 import io.holdfast.statemachine.ratis.snapshot.Snapshotter;
@@ -29,6 +30,7 @@ import io.holdfast.statemachine.snapshot.SnapshotChanges;
 import io.holdfast.statemachine.snapshot.StateStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
@@ -50,6 +52,7 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.StateMachineStorage;
 import org.apache.ratis.statemachine.TransactionContext;
@@ -103,6 +106,11 @@ public final class LockStateMachine extends BaseStateMachine {
     private boolean hasFailedEntry;
 
     private volatile boolean hasLogFailed;
+
+    private volatile Supplier<List<Long>> neededByFollowers = List::of;
+
+    // The index that Ratis has from the last snapshot that was loaded or taken.
+    private volatile long deletedIndex = RaftLog.INVALID_LOG_INDEX;
 
     // True after a missing leader was logged, until there is a leader again.
     private final AtomicBoolean isMissingLeaderLogged = new AtomicBoolean();
@@ -176,6 +184,7 @@ public final class LockStateMachine extends BaseStateMachine {
         // Ratis continues with the log entry after this checkpoint, so it must be the one that was loaded and not a
         // newer one.
         loaded.checkpoint().ifPresent(snapshots::set);
+        deletedIndex = snapshots.index();
         listener.onReplaced(loaded.table());
         setLastAppliedTermIndex(
                 loaded.index() == 0 ? TermIndex.INITIAL_VALUE : TermIndex.valueOf(loaded.term(), loaded.index()));
@@ -225,16 +234,39 @@ public final class LockStateMachine extends BaseStateMachine {
     }
 
     /**
-     * Returns the log index of the newest checkpoint, so that Ratis can delete older log entries.
-     * {@link RatisSnapshots#announce} causes this call.
+     * Tells Ratis about the newest checkpoint. {@link RatisSnapshots#announce} causes this call.
+     *
+     * @return the log index up to which Ratis deletes the log; −1 if it must delete nothing
      */
     @Override
     public long takeSnapshot() throws IOException {
         StateStore opened = store;
-        if (opened != null) {
-            opened.newest().ifPresent(snapshots::set);
+        Optional<Checkpoint> newest = opened == null ? Optional.empty() : opened.newest();
+        if (newest.isEmpty()) {
+            return snapshots.index();
         }
-        return snapshots.index();
+        snapshots.set(newest.get());
+        long index = deletableIndex(newest.get());
+        if (index < deletedIndex) {
+            return RaftLog.INVALID_LOG_INDEX; // Ratis stops if the index falls
+        }
+        deletedIndex = index;
+        return index;
+    }
+
+    private long deletableIndex(Checkpoint newest) {
+        try {
+            Path log = GroupFolder.of(Objects.requireNonNull(config)).current();
+            return KeptLog.deletableIndex(log, newest.index(), newest.bytes(), neededByFollowers.get());
+        } catch (IOException e) {
+            LOG.debug("Ratis has just renamed or deleted a file of the log; the next snapshot deletes more", e);
+            return RaftLog.INVALID_LOG_INDEX;
+        }
+    }
+
+    /** Sets what returns the log entries that followers still need, see {@link KeptLog}. */
+    void keepLogFor(Supplier<List<Long>> followers) {
+        neededByFollowers = followers;
     }
 
     /**

@@ -27,6 +27,7 @@ import io.holdfast.statemachine.ratis.members.MembershipResult;
 import io.holdfast.statemachine.ratis.members.PeerProbe;
 import io.holdfast.statemachine.ratis.members.RemovalCheck;
 import io.holdfast.statemachine.ratis.members.RemovedException;
+import io.holdfast.statemachine.ratis.members.SuccessorCheck;
 import io.holdfast.statemachine.ratis.members.TransferResult;
 import io.holdfast.statemachine.ratis.snapshot.SnapshotTaken;
 import io.holdfast.statemachine.ratis.wire.PeerCheck;
@@ -38,6 +39,7 @@ import java.io.IOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -115,6 +117,7 @@ public final class RaftNode implements AutoCloseable {
                         : toLeader.readIndex(leader),
                 toLeader::close,
                 catchUp);
+        stateMachine.keepLogFor(this::neededByFollowers);
         stateMachine.explainClose(() -> waiting().isPresent()
                 ? "Ratis has closed the log of this node while it was joining, probably because it was removed. "
                         + RemovedException.NEXT_STEP
@@ -167,6 +170,16 @@ public final class RaftNode implements AutoCloseable {
         node.bootstrap = started;
         started.start();
         return node;
+    }
+
+    /** A leader whose disk is nearly full keeps no log for others. */
+    private List<Long> neededByFollowers() {
+        return disk().isBad()
+                ? List.of()
+                : port.followers().all().stream()
+                        .flatMapToLong(it -> it.neededIndex().stream())
+                        .boxed()
+                        .toList();
     }
 
     /** {@return how many connections the Raft port has closed because of its limits} */
@@ -436,9 +449,33 @@ public final class RaftNode implements AutoCloseable {
         transfers.usePriorities(ofMember);
     }
 
-    /** See {@link LeaderTransfers#toBest}. It fails if this node is not the leader. */
+    /** Sets what the target of each transfer must pass, in addition to having stored the log. */
+    public void useSuccessorCheck(SuccessorCheck successors) {
+        transfers.useCheck(successors);
+    }
+
+    /**
+     * Opens new connections to the Raft ports of members, as this node would as their leader. Can take seconds.
+     *
+     * @return why that has failed, by node id
+     * @throws IOException if the node is closed or not a member
+     */
+    public Map<String, String> unreachable(Collection<String> nodeIds) throws IOException {
+        try (PeerProbe probe = newProbe()) {
+            return probe.failures(members().stream()
+                    .filter(it -> nodeIds.contains(it.nodeId()))
+                    .toList());
+        }
+    }
+
+    /** Transfers to the best member, which is chosen within three fifths of the timeout. */
     public TransferResult transferLeadership(Duration timeout) {
-        return transfers.toBest(timeout);
+        return transferLeadership(timeout.multipliedBy(3).dividedBy(5), () -> {}, timeout);
+    }
+
+    /** See {@link LeaderTransfers#toBest}. It fails if this node is not the leader. */
+    public TransferResult transferLeadership(Duration maxChoice, Runnable afterChoice, Duration timeout) {
+        return transfers.toBest(maxChoice, afterChoice, timeout);
     }
 
     /** See {@link LeaderTransfers#to}. It fails if this node is not the leader. */
@@ -447,10 +484,11 @@ public final class RaftNode implements AutoCloseable {
     }
 
     private void transferBecauseOfDisk() {
-        LOG.warn(
-                transferLeadership(TRANSFER_TIMEOUT).isDone()
-                        ? "Transferred leadership to another node, because of this node's disk"
-                        : "This node's disk is bad, but no other node can become the leader");
+        transferLeadership(TRANSFER_TIMEOUT)
+                .failure()
+                .ifPresentOrElse(
+                        why -> LOG.warn("This node's disk is bad, but no other node can become the leader: {}", why),
+                        () -> LOG.warn("Transferred leadership to another node, because of this node's disk"));
     }
 
     /**

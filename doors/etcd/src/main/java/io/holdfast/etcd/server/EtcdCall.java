@@ -1,6 +1,5 @@
 package io.holdfast.etcd.server;
 
-import io.holdfast.door.NodeMemory.Ceiling;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
@@ -10,6 +9,7 @@ import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.door.DoorCaller;
 import io.holdfast.door.DoorClient;
 import io.holdfast.door.DoorCluster;
+import io.holdfast.door.NodeMemory.Ceiling;
 import io.holdfast.door.NodeMemory.Counted;
 import io.holdfast.door.RequestClass;
 import io.holdfast.etcd.keyspace.EtcdCode;
@@ -281,7 +281,8 @@ final class EtcdCall {
     void makeRoomToWait(long bytes) {
         Optional<Ceiling> exceeded = connection.limits().buffers().makeRoom(ownPassingBytes() + bytes);
         if (exceeded.isPresent()) {
-            connection.recordUnsupported("a watch or waiter above " + exceeded.get().name());
+            connection.recordUnsupported(
+                    "a watch or waiter above " + exceeded.get().name());
             throw EtcdError.own(EtcdCode.UNAVAILABLE, exceeded.get().refusal()).exception();
         }
     }

@@ -21,7 +21,6 @@ import io.holdfast.etcd.v1.Turn;
 import io.holdfast.etcd.v1.UnlockRequest;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;

@@ -7,7 +7,6 @@ import io.holdfast.etcd.v1.KeyEvent;
 import io.holdfast.etcd.v1.KeyValue;
 import io.holdfast.etcd.v1.LeaderRequest;
 import java.util.List;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Serves {@code Observe}: sends the oldest key of an election, each new value of it, and then the next oldest key. */

@@ -273,7 +273,7 @@ class EtcdPortTest {
     }
 
     @Test
-    void at_the_ceiling_the_next_watch_or_waiter_is_refused_and_other_requests_are_served() {
+    void at_the_ceiling_the_next_watch_or_waiter_ends_as_unavailable_and_other_requests_are_served() {
         node.buffers = new NodeMemory(Long.MAX_VALUE).part("etcd.max-buffer-bytes", 1 << 20);
         grant(10);
         node.apply(node.store.acquireCommand("job", "java"));
@@ -283,19 +283,19 @@ class EtcdPortTest {
         Responses watches = client.open("watch", watch("k".repeat(1_000), 0));
         int accepted = 0;
         JsonObject created = watches.next();
-        while (!created.has("canceled") && ++accepted < 1_000) {
+        while (created.has("created") && ++accepted < 1_000) {
             created = client.open("watch", watch("k".repeat(1_000), 0)).next();
         }
 
         assertThat(accepted)
                 .as("streams with a watch, and both ends of its range")
                 .isEqualTo((1 << 20) / 4_561);
-        assertThat(created.get("cancel_reason").getAsString()).contains(limit);
-        assertThat(client.call("lock/lock", lock(10)).toString()).contains(limit);
+        assertThat(created.toString()).contains(limit, "14");
+        assertThat(client.call("lock/lock", lock(10)).toString()).contains(limit, "14");
         until(() -> node.waiters() == 0);
         LeaderRequest election =
                 LeaderRequest.newBuilder().setName(bytes("job")).build();
-        assertThat(client.call("election/observe", election).toString()).contains(limit);
+        assertThat(client.call("election/observe", election).toString()).contains(limit, "14");
 
         RangeRequest read = RangeRequest.newBuilder().setKey(bytes("large")).build();
         assertThat(client.call("kv/range", read).keySet()).contains("kvs");

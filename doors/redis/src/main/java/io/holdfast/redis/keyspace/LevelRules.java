@@ -1,7 +1,7 @@
 package io.holdfast.redis.keyspace;
 
-import io.holdfast.redis.keyspace.library.LibrarySleeps;
 import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.redis.keyspace.library.LibrarySleeps;
 import io.holdfast.redis.script.LuaDialect;
 
 /**

@@ -1,10 +1,10 @@
 package io.holdfast.redis.keyspace;
 
-import io.holdfast.redis.keyspace.library.LibrarySleeps;
 import io.holdfast.core.history.Digest;
 import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.keyspace.OverBudgetException;
 import io.holdfast.core.keyspace.StoreShare;
+import io.holdfast.redis.keyspace.library.LibrarySleeps;
 import io.holdfast.redis.keyspace.library.SpringChannels;
 import io.holdfast.redis.keyspace.store.Databases;
 import io.holdfast.redis.keyspace.store.KeyStore;
@@ -555,7 +555,8 @@ final class RedisRequest {
             return OptionalLong.of(stored.deadlineMillis);
         }
         Optional<KeyHolds.OtherHold> other = findOtherHold(name);
-        long longest = inScript ? rules.longestTtlInScript(scriptSource, expectedHashes.contains(name)) : Long.MAX_VALUE;
+        long longest =
+                inScript ? rules.longestTtlInScript(scriptSource, expectedHashes.contains(name)) : Long.MAX_VALUE;
         return other.isPresent()
                 ? OptionalLong.of(nowMillis + Math.min(longest, other.get().remainingMillis()))
                 : OptionalLong.empty();

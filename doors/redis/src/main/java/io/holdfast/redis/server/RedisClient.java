@@ -1,6 +1,5 @@
 package io.holdfast.redis.server;
 
-import io.holdfast.redis.keyspace.library.LibraryPermissions;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -15,6 +14,7 @@ import io.holdfast.redis.keyspace.BlockingCommands;
 import io.holdfast.redis.keyspace.HolderCommands;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
 import io.holdfast.redis.keyspace.RequestOptions;
+import io.holdfast.redis.keyspace.library.LibraryPermissions;
 import io.holdfast.redis.value.RedisReply;
 import java.security.MessageDigest;
 import java.util.List;
@@ -149,7 +149,8 @@ final class RedisClient implements CommandSubmitter {
 
     /** Some libraries ignore a refusal, so the log and {@code doctor} name the permission. Any thread can call it. */
     private void explainRefusal(List<String> words, DoorCaller caller) {
-        List<String> writable = caller.writable().stream().map(Bytes::encodeUtf8).toList();
+        List<String> writable =
+                caller.writable().stream().map(Bytes::encodeUtf8).toList();
         LibraryPermissions.missing(
                         words, writable, channel -> ReplicatedKeyspace.canSubscribe(channel, caller.writable()))
                 .ifPresent(missing ->

@@ -235,18 +235,25 @@ class WaitingClientsTest {
     }
 
     @Test
-    void at_the_ceiling_the_next_subscription_is_refused_and_earlier_ones_continue() {
+    void at_the_ceiling_the_subscriber_that_holds_most_loses_its_connection_and_gets_no_error() {
         Client client = new Client(keys);
         client.call("SUBSCRIBE news");
         client.account.addLasting((32 << 20) - client.buffers.bytes());
-
-        assertThat(client.call("SUBSCRIBE more")).contains("at most 32 MiB at this node (redis.max-buffer-bytes)");
         assertThat(client.call("SUBSCRIBE news")).isEqualTo("*3 subscribe news :1");
-        writer.call("PUBLISH news hello");
-        assertThat(client.call()).isEqualTo("*3 message news hello");
 
-        client.call("RESET");
-        assertThat(client.call("SUBSCRIBE more")).isEqualTo("*3 subscribe more :1");
+        assertThat(client.call("SUBSCRIBE more")).isEmpty();
+
+        assertThat(client.channel.isOpen()).isFalse();
+        assertThat(client.buffers.bytes()).isZero();
+    }
+
+    @Test
+    void at_the_ceiling_another_subscriber_continues() {
+        Client client = new Client(keys);
+        client.account.addLasting(1 << 20);
+        client.buffers.open(() -> {}).addLasting(31 << 20);
+
+        assertThat(client.call("SUBSCRIBE news")).isEqualTo("*3 subscribe news :1");
     }
 
     @Test

@@ -9,6 +9,7 @@ public final class KeeperError {
      * clients, such as kazoo 2.8, stop at a number that they do not know.
      */
     public static final int SYSTEM_ERROR = -1;
+
     public static final int CONNECTION_LOSS = -4;
 
     /** A part of a multi that follows the one that has failed. */

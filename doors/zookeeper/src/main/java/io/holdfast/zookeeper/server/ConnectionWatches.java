@@ -71,8 +71,9 @@ final class ConnectionWatches {
      * again after a lost connection, but Curator ignores an error in a background call.
      */
     private boolean admits(String path) {
-        Optional<Ceiling> exceeded =
-                kindsByPath.containsKey(path) ? Optional.empty() : limits.buffers().makeRoom(bytes(path));
+        Optional<Ceiling> exceeded = kindsByPath.containsKey(path)
+                ? Optional.empty()
+                : limits.buffers().makeRoom(bytes(path));
         exceeded.ifPresent(limits.buffers()::closeAt);
         return exceeded.isEmpty();
     }

@@ -15,7 +15,6 @@ import io.holdfast.core.command.Command;
 import io.holdfast.core.model.Limit;
 import io.holdfast.door.DoorCaller;
 import io.holdfast.door.NodeMemory;
-import io.holdfast.zookeeper.protocol.KeeperError;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -24,7 +23,6 @@ import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.Op;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooDefs.OpCode;
-import org.apache.zookeeper.proto.AddWatchRequest;
 import org.apache.zookeeper.proto.CreateRequest;
 import org.apache.zookeeper.proto.ExistsRequest;
 import org.apache.zookeeper.proto.SetACLRequest;
@@ -117,30 +115,20 @@ class KeeperLimitsTest {
     }
 
     @Test
-    void at_the_ceiling_the_next_watch_is_refused_and_the_connection_continues() {
-        node.buffers = new NodeMemory(Long.MAX_VALUE).part("zookeeper.max-buffer-bytes", 100_000);
-        WireClient watcher = WireClient.of(node);
-        client.create("/present", PERSISTENT);
+    void at_the_ceiling_the_client_with_most_watches_loses_its_connection_and_others_continue() {
+        node.buffers = new NodeMemory(Long.MAX_VALUE).part("zookeeper.max-buffer-bytes", 305_000);
+        WireClient modest = WireClient.of(node);
+        WireClient greedy = WireClient.of(node);
+        IntStream.range(1_000, 1_040).forEach(i -> modest.watch("/" + i));
+        IntStream.range(2_000, 2_960).forEach(i -> greedy.watch("/" + i));
 
-        List<Integer> errors = IntStream.range(1_000, 1_400)
-                .mapToObj(i -> watcher.call(OpCode.exists, new ExistsRequest("/" + i, true))
-                        .error())
-                .toList();
+        assertThat(modest.watch("/1040")).isFalse();
+        assertThat(greedy.isOpen()).isTrue();
+        greedy.send(OpCode.exists, new ExistsRequest("/2960", true));
 
-        assertThat(errors.indexOf(KeeperError.SYSTEM_ERROR)).isEqualTo(100_000 / 305);
-        WireClient.Reply refused = watcher.call(OpCode.exists, new ExistsRequest("/present", true));
-        assertThat(refused.error()).isEqualTo(KeeperError.SYSTEM_ERROR);
-        assertThat(refused.body().remaining()).isZero();
-        assertThat(watcher.call(OpCode.addWatch, new AddWatchRequest("/present", 0))
-                        .error())
-                .isEqualTo(KeeperError.SYSTEM_ERROR);
-        assertThat(watcher.exists("/present")).isTrue();
-        assertThat(WireClient.of(node).watch("/present")).as("another client").isTrue();
-
-        client.create("/1000", PERSISTENT);
-        client.create("/1001", PERSISTENT);
-        assertThat(watcher.takeEvents()).hasSize(2);
-        assertThat(watcher.watch("/present")).isTrue();
+        assertThat(greedy.isOpen()).isFalse();
+        client.create("/1040", PERSISTENT);
+        assertThat(modest.takeEvents()).hasSize(1);
     }
 
     @Test

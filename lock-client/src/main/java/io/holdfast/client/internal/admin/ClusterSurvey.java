@@ -5,6 +5,7 @@ import io.holdfast.client.ClusterStatus;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.client.NodeClock;
 import io.holdfast.client.NodeHealth;
+import io.holdfast.client.NodePriority;
 import io.holdfast.client.NodeTrouble;
 import io.holdfast.client.internal.connect.Router;
 import io.holdfast.client.internal.protocol.CallFailure;
@@ -389,7 +390,17 @@ public final class ClusterSurvey {
                 Math.max(1, status.getFeatureLevel()),
                 Math.max(1, status.getFeatureLevelKnown()),
                 status.getWaiting(),
-                health(status, answer));
+                health(status, answer),
+                status.hasPriority() ? Optional.of(priority(status)) : Optional.empty());
+    }
+
+    private static NodePriority priority(GetNodeStatusResponse status) {
+        return new NodePriority(
+                status.getPriority(),
+                status.hasLeadershipAttemptMs()
+                        ? Optional.of(Duration.ofMillis(status.getLeadershipAttemptMs()))
+                        : Optional.empty(),
+                status.getLeadershipObstacle());
     }
 
     private static NodeHealth health(GetNodeStatusResponse status, Answer answer) {

@@ -96,6 +96,7 @@ public final class RaftSettings {
         RaftServerConfigKeys.Snapshot.setTriggerWhenStopEnabled(properties, false);
         RaftServerConfigKeys.Snapshot.setCreationGap(properties, 1);
         // By default a stopped follower prevents the deletion of old log entries. It can receive a snapshot instead.
+        // KeptLog keeps the entries that a running follower needs.
         RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(properties, true);
         RaftServerConfigKeys.Log.setPurgeGap(properties, 1);
         // SnapshotPieces joins as many of these as the link to a follower allows.

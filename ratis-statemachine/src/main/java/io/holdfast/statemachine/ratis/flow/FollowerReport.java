@@ -1,6 +1,7 @@
 package io.holdfast.statemachine.ratis.flow;
 
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * What the leader knows about the progress of one follower.
@@ -11,6 +12,8 @@ import java.util.Optional;
  * @param roundTripNanos 0 if it is not known
  * @param hasBadDisk whether its disk is nearly full or stalled, as it has last said
  * @param linkProblem see {@link LinkMeter#problem}
+ * @param neededIndex the last entry that it has, or will have with the snapshot that it receives; empty unless it has
+ *     lately answered. The leader needs that entry to send the next one
  */
 public record FollowerReport(
         String nodeId,
@@ -18,7 +21,8 @@ public record FollowerReport(
         long acceptedNanos,
         long roundTripNanos,
         boolean hasBadDisk,
-        Optional<String> linkProblem) {
+        Optional<String> linkProblem,
+        OptionalLong neededIndex) {
     /** {@return how far the follower is behind this commit index, as a clause} */
     public String describeLag(long commitIndex) {
         long entries = Math.max(0, commitIndex - storedIndex);

@@ -24,6 +24,9 @@ public final class CurrentFollowers {
     /** How long a change waits for a follower that is about to catch up. Clients allow 7 s for the whole change. */
     static final Duration MAX_WAIT = Duration.ofSeconds(2);
 
+    /** A follower that runs answers within this time and two round trips. */
+    private static final long ANSWER_NANOS = Duration.ofMillis(300).toNanos();
+
     private static final long POLL_NANOS = Duration.ofMillis(2).toNanos();
 
     private final FollowerReports reports;
@@ -56,6 +59,29 @@ public final class CurrentFollowers {
                 }
                 LockSupport.parkNanos(POLL_NANOS);
             } while (System.nanoTime() - beganNanos < electionTimeoutNanos);
+        }
+    }
+
+    /** {@return the ids of the followers that accept a new request soon, however far behind they are} */
+    Set<String> answering(RaftServer.Division leader) {
+        List<FollowerReport> expected = accepting();
+        long longestTrip = expected.stream()
+                .mapToLong(FollowerReport::roundTripNanos)
+                .max()
+                .orElse(0);
+        long beganNanos = System.nanoTime();
+        var unused = rounds.start(leader);
+        while (true) {
+            Set<String> answering = reports.all().stream()
+                    .filter(it -> it.acceptedNanos() - beganNanos >= 0)
+                    .map(FollowerReport::nodeId)
+                    .collect(Collectors.toSet());
+            if (answering.size() >= expected.size()
+                    || System.nanoTime() - beganNanos > ANSWER_NANOS + 2 * longestTrip
+                    || Thread.currentThread().isInterrupted()) {
+                return answering;
+            }
+            LockSupport.parkNanos(POLL_NANOS);
         }
     }
 

@@ -6,10 +6,12 @@ import io.holdfast.statemachine.ratis.flow.FollowerReport;
 import io.holdfast.statemachine.ratis.folder.StartChecks;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Set;
+import java.util.Optional;
 import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -21,11 +23,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes another member the leader. Ratis accepts no log entry during a transfer, so one begins only if its target is
- * {@linkplain CurrentFollowers current}. Thread safe.
+ * Makes another member the leader. Ratis accepts no log entry during a transfer, so one begins only if its target has
+ * passed an {@link Examination}. Thread safe.
  */
 public final class LeaderTransfers {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderTransfers.class);
+
+    /** How long an attempt that has begun within {@link CurrentFollowers#MAX_WAIT} can continue after it. */
+    private static final Duration LAST_ATTEMPT = Duration.ofSeconds(2);
+
+    private static final Duration POLL = Duration.ofMillis(2);
 
     private final RaftServer server;
     private final RaftGroupId groupId;
@@ -33,6 +40,7 @@ public final class LeaderTransfers {
     private final ClientId clientId = ClientId.randomId();
 
     private volatile ToIntFunction<String> priorities = nodeId -> 0;
+    private volatile SuccessorCheck check = (nodeId, otherFollowers) -> Optional.empty();
 
     public LeaderTransfers(RaftNodeConfig config, RaftServer server, CurrentFollowers followers) {
         this.server = server;
@@ -45,52 +53,91 @@ public final class LeaderTransfers {
         priorities = ofMember;
     }
 
-    /** Waits until a member is current, and then for at most the timeout until it is the leader. */
+    /** Sets what a current follower must pass too. */
+    public void useCheck(SuccessorCheck ofSuccessors) {
+        check = ofSuccessors;
+    }
+
+    /** Waits until a member can lead, and then for at most the timeout until it is the leader. */
     public TransferResult to(String nodeId, Duration timeout) {
         try {
             RaftServer.Division self = server.getDivision(groupId);
-            if (self.getInfo().isLeader()
-                    && !nodeId.equals(server.getId().toString())
-                    && !followers
-                            .await(self, it -> it.contains(nodeId), CurrentFollowers.MAX_WAIT)
-                            .contains(nodeId)) {
-                return TransferResult.failed(
-                        nodeId + " cannot become the leader now: " + whyNot(self, List.of(nodeId)));
+            if (self.getInfo().isLeader() && !nodeId.equals(server.getId().toString())) {
+                try (Examination target =
+                        Examination.start(nodeId, self, followers, check, CurrentFollowers.MAX_WAIT)) {
+                    target.await(CurrentFollowers.MAX_WAIT.plus(LAST_ATTEMPT));
+                    if (!target.hasPassed()) {
+                        return TransferResult.refused(nodeId + " cannot become the leader now: " + target.whyNot());
+                    }
+                }
             }
             return transfer(nodeId, timeout);
         } catch (IOException e) {
             return failed(nodeId, e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return stopping();
         }
     }
 
     /**
-     * Chooses among the current members. It prefers a good disk, then a high priority, then a short round trip.
+     * Chooses among the members that can lead. It prefers a good disk, then a high priority, then a short round trip.
      *
-     * @param timeout the longest time to wait, for all members together
+     * @param maxChoice the longest time to wait for such a member
+     * @param afterChoice runs before the transfer begins, if there is one
+     * @param timeout the longest time for the transfer, to all members together
      */
-    public TransferResult toBest(Duration timeout) {
-        long endNanos = System.nanoTime() + timeout.toNanos();
+    public TransferResult toBest(Duration maxChoice, Runnable afterChoice, Duration timeout) {
+        List<Examination> ranked = new ArrayList<>();
         try {
             RaftServer.Division self = server.getDivision(groupId);
-            List<String> ranked = ranked(self);
-            Set<String> current = followers.await(
-                    self, it -> ranked.isEmpty() || it.contains(ranked.getFirst()), timeout.dividedBy(4));
-            if (ranked.stream().noneMatch(current::contains)) {
-                current = followers.await(self, it -> ranked.stream().anyMatch(it::contains), timeout.dividedBy(2));
+            ranked(self).forEach(id -> ranked.add(Examination.start(id, self, followers, check, maxChoice)));
+            if (!awaitChoice(ranked, maxChoice)) {
+                String why = ranked.stream().map(Examination::whyNot).collect(Collectors.joining(", and "));
+                return TransferResult.refused("no other member can become the leader now: "
+                        + (why.isEmpty() ? "node " + server.getId() + " has no follower" : why));
             }
-            TransferResult result =
-                    TransferResult.failed("no other member can become the leader now: " + whyNot(self, ranked));
-            for (String nodeId : ranked) {
-                Duration left = Duration.ofNanos(endNanos - System.nanoTime());
-                if (!result.isDone() && current.contains(nodeId) && left.toMillis() > 0) {
-                    result = transfer(nodeId, left);
-                }
-            }
-            return result;
+            afterChoice.run();
+            return transferToFirst(ranked, timeout);
         } catch (IOException e) {
             LOG.debug("Raft is closed", e);
-            return TransferResult.failed("node " + server.getId() + " is stopping");
+            return stopping();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return stopping();
+        } finally {
+            ranked.forEach(Examination::close);
         }
+    }
+
+    /** {@return whether a member has passed} The best one has a third of the time before another is accepted. */
+    private static boolean awaitChoice(List<Examination> ranked, Duration timeout) throws InterruptedException {
+        long endNanos = System.nanoTime() + timeout.toNanos();
+        if (!ranked.isEmpty()) {
+            ranked.getFirst().await(timeout.dividedBy(3));
+        }
+        while (ranked.stream().noneMatch(Examination::hasPassed)
+                && !ranked.stream().allMatch(Examination::hasEnded)
+                && System.nanoTime() - endNanos < 0) {
+            Thread.sleep(POLL);
+        }
+        return ranked.stream().anyMatch(Examination::hasPassed);
+    }
+
+    private TransferResult transferToFirst(List<Examination> ranked, Duration timeout) throws IOException {
+        long endNanos = System.nanoTime() + timeout.toNanos();
+        TransferResult result = TransferResult.refused("no time is left for the transfer");
+        for (Examination member : ranked) {
+            Duration left = Duration.ofNanos(endNanos - System.nanoTime());
+            if (!result.isDone() && member.hasPassed() && left.toMillis() > 0) {
+                result = transfer(member.nodeId, left);
+            }
+        }
+        return result;
+    }
+
+    private TransferResult stopping() {
+        return TransferResult.refused("node " + server.getId() + " is stopping");
     }
 
     /** {@return the ids of the other members, the best first} Those that seem to be down come last. */
@@ -107,11 +154,6 @@ public final class LeaderTransfers {
                 .sorted(Comparator.comparingInt(
                         id -> accepting.contains(id) ? accepting.indexOf(id) : accepting.size()))
                 .toList();
-    }
-
-    private String whyNot(RaftServer.Division self, List<String> nodeIds) {
-        String why = followers.describe(self, nodeIds);
-        return why.isEmpty() ? "node " + server.getId() + " has no such follower" : why;
     }
 
     private TransferResult transfer(String nodeId, Duration timeout) throws IOException {

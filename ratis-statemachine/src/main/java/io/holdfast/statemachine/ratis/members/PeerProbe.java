@@ -72,6 +72,17 @@ public final class PeerProbe implements AutoCloseable {
         this.tls = config.tls();
     }
 
+    /** {@return why nodes do not answer, by node id} */
+    public Map<String, String> failures(Collection<RaftNodeConfig.Member> nodes) {
+        Map<String, String> failures = new TreeMap<>();
+        ask(nodes).forEach((nodeId, result) -> {
+            if (result instanceof ProbeResult.NoAnswer(String reason)) {
+                failures.put(nodeId, reason);
+            }
+        });
+        return failures;
+    }
+
     /** {@return the answers of the nodes, by node id} */
     Map<String, ProbeResult> ask(Collection<RaftNodeConfig.Member> nodes) {
         Map<String, CompletableFuture<ProbeResult>> answers = new TreeMap<>();

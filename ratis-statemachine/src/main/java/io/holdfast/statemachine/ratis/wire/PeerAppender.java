@@ -16,6 +16,7 @@ import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -68,6 +69,7 @@ final class PeerAppender extends LogAppenderBase {
     private static final Duration LONG_PAUSE = Duration.ofMillis(100);
 
     private static final int MAX_SHORT_PAUSES = 5;
+    private static final long NO_SNAPSHOT = -1;
 
     // Numbers the requests, so that Ratis can tell which replies confirm its leadership after a certain time.
     private final AtomicLong nextCall = new AtomicLong();
@@ -80,8 +82,15 @@ final class PeerAppender extends LogAppenderBase {
     private final LinkMeter meter = new LinkMeter();
 
     private volatile @Nullable Thread sender;
-    private volatile boolean isSendingSnapshot;
     private volatile long lastReplyNanos = System.nanoTime();
+
+    /** The log index of the snapshot that is being sent. */
+    private volatile long sentSnapshotIndex = NO_SNAPSHOT;
+
+    /** When the follower last answered, refused or reported that bytes arrive, and whether it still can. */
+    private volatile long answeredNanos = lastReplyNanos;
+
+    private volatile boolean isConnected;
 
     /** When the last request that the follower has accepted was sent. */
     private volatile long acceptedNanos = lastReplyNanos - SILENCE.toNanos();
@@ -206,13 +215,17 @@ final class PeerAppender extends LogAppenderBase {
 
     /** A follower that has lost its disk can have less than it has once confirmed. */
     private FollowerReport report() {
+        long sent = sentSnapshotIndex; // first, because the indexes of the follower grow before it is cleared
+        long stored = Math.min(getFollower().getMatchIndex(), getFollower().getNextIndex() - 1);
+        boolean makesProgress = isConnected && System.nanoTime() - answeredNanos < SILENCE.toNanos();
         return new FollowerReport(
                 getFollowerId().toString(),
-                Math.min(getFollower().getMatchIndex(), getFollower().getNextIndex() - 1),
+                stored,
                 acceptedNanos,
                 roundTrip.nanos(),
                 hasBadDisk,
-                meter.problem());
+                meter.problem(),
+                makesProgress ? OptionalLong.of(sent == NO_SNAPSHOT ? stored : sent) : OptionalLong.empty());
     }
 
     @Override
@@ -429,7 +442,7 @@ final class PeerAppender extends LogAppenderBase {
     }
 
     private void install(SnapshotInfo snapshot) throws RaftLogIOException, InterruptedException {
-        isSendingSnapshot = true;
+        sentSnapshotIndex = snapshot.getIndex();
         Runnable unpin = settings.pinSnapshot().apply(snapshot.getTermIndex());
         try {
             new SnapshotSender(this, sequence, size, meter).send(snapshot);
@@ -438,7 +451,7 @@ final class PeerAppender extends LogAppenderBase {
         } catch (IOException e) {
             locked(() -> pauseAfter(e));
         } finally {
-            isSendingSnapshot = false;
+            sentSnapshotIndex = NO_SNAPSHOT;
             unpin.run();
         }
     }
@@ -480,6 +493,7 @@ final class PeerAppender extends LogAppenderBase {
                     return;
                 }
                 if (refusal.isBusy()) {
+                    bytesArrive();
                     sequence.busy();
                 } else {
                     sequence.rejected();
@@ -585,6 +599,8 @@ final class PeerAppender extends LogAppenderBase {
     /** Keeps the connections open. It is no sign that the follower still accepts this leader. */
     void bytesArrive() {
         lastReplyNanos = System.nanoTime();
+        answeredNanos = lastReplyNanos;
+        isConnected = true;
     }
 
     long roundTripNanos() {
@@ -638,6 +654,9 @@ final class PeerAppender extends LogAppenderBase {
         LOG.debug("{} did not answer", getFollowerId(), failure);
         // The first failure can be that of a connection which the follower closed long ago.
         if (failures++ > 0) {
+            if (!(failure instanceof RefusedException || failure instanceof SocketTimeoutException)) {
+                isConnected = false;
+            }
             pause(failures <= MAX_SHORT_PAUSES ? PAUSE : LONG_PAUSE);
         }
     }
@@ -663,7 +682,7 @@ final class PeerAppender extends LogAppenderBase {
         try {
             while (isRunning()) {
                 Thread.sleep(pauseMillis);
-                if (!isAwaitingReply() && !isSendingSnapshot) {
+                if (!isAwaitingReply() && sentSnapshotIndex == NO_SNAPSHOT) {
                     continue;
                 }
                 if (getHeartbeatWaitTimeMs() <= 0) {
@@ -707,12 +726,12 @@ final class PeerAppender extends LogAppenderBase {
             AppendEntriesReplyProto reply = getServerRpc().appendEntries(heartbeat.request);
             heard();
             getFollower().updateLastRespondedAppendEntriesSendTime(heartbeat.sent);
-            if (isSendingSnapshot) {
+            if (sentSnapshotIndex != NO_SNAPSHOT) {
                 locked(() -> roundTrip.add(heartbeat.elapsedNanos())); // the pipe measures nothing meanwhile
             }
             report(heartbeat.request, round, reply);
         } catch (RefusedException e) {
-            lastReplyNanos = System.nanoTime(); // the follower loads a snapshot
+            bytesArrive(); // the follower loads a snapshot
         } catch (IOException e) {
             LOG.debug("{} did not answer a heartbeat", getFollowerId(), e);
         }

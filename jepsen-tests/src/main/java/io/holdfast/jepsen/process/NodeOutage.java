@@ -1,4 +1,4 @@
-package io.holdfast.jepsen.nemesis;
+package io.holdfast.jepsen.process;
 
 import java.util.List;
 
