@@ -78,7 +78,7 @@ raft:
   # Default: 750ms. Allowed: 100ms to 60s.
   election-timeout-max: 750ms
   # How long a member with a higher priority than the leader must have been healthy before it asks for the leadership.
-  # Each further attempt waits four times as long, until the member has led for an hour or is stopped on purpose.
+  # After each transfer it waits four times as long, until it has led for an hour or is stopped on purpose.
   # Default: 1m. Allowed: 1s to 1h.
   priority-delay: 1m
 

@@ -77,8 +77,8 @@ public final class ConfigKeys {
     public static final ConfigKey<Duration> PRIORITY_DELAY =
             add(duration("raft.priority-delay", "1m", "1s", "1h", """
             How long a member with a higher priority than the leader must have been healthy before it asks for the
-            leadership. Each further attempt waits four times as long, until the member has led for an hour or is stopped
-            on purpose."""));
+            leadership. After each transfer it waits four times as long, until it has led for an hour or is stopped on
+            purpose."""));
 
     public static final ConfigKey<Duration> DEAD_PEER_TIMEOUT =
             add(duration("network.dead-peer-timeout", "1m", "10s", "1h", """

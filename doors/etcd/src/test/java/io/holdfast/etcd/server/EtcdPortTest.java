@@ -291,6 +291,9 @@ class EtcdPortTest {
                 .as("streams with a watch, and both ends of its range")
                 .isEqualTo((1 << 20) / 4_561);
         assertThat(created.toString()).contains(limit, "14");
+        assertThat(client.open("watch", watch("short", 0)).next().keySet())
+                .as("it takes the last room")
+                .contains("created");
         assertThat(client.call("lock/lock", lock(10)).toString()).contains(limit, "14");
         until(() -> node.waiters() == 0);
         LeaderRequest election =

@@ -1,5 +1,6 @@
 package io.holdfast.redis.keyspace.library;
 
+import java.util.stream.Stream;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -16,9 +17,9 @@ public final class LibraryPermissions {
 
     private static final int MAX_NAME_CHARS = 1_024;
 
-    /** The second group begins with the name of the lock. */
+    /** The second group begins with the name of the lock, in braces unless it contains one. */
     private static final Pattern OF_REDISSON =
-            Pattern.compile("(redisson_(?:unlock_latch|lock_token|lock_queue|lock_timeout):\\{?)(.*)");
+            Pattern.compile("(redisson_(?:unlock_latch|lock_token|lock_queue|lock_timeout):)(.*)");
 
     /** In these two, the locks begin with the second group and a colon. */
     private static final Pattern OF_SPRING = Pattern.compile("((.+?)-channel)(?::.*)?");
@@ -54,6 +55,7 @@ public final class LibraryPermissions {
         Matcher key = OF_REDISSON.matcher(name);
         return key.matches()
                 ? writable.stream()
+                        .flatMap(prefix -> Stream.of(prefix, "{" + prefix))
                         .filter(key.group(2)::startsWith)
                         .findFirst()
                         .map(prefix -> describe("Redisson", key.group(1) + prefix))
