@@ -330,6 +330,25 @@ final class ConsoleIT {
     }
 
     @Test
+    void a_preferred_follower_shows_its_priority_and_its_next_attempt() {
+        open("n1", "#/nodes", "Limits");
+
+        browser.executeScript("""
+                const fetchFromNode = fetch
+                window.fetch = async (...request) => {
+                  const response = await fetchFromNode(...request)
+                  if (!response.url.includes('/v1/nodes')) return response
+                  const body = await response.json()
+                  Object.assign(body.members[0].status ?? {}, { priority: 3, leadershipAttemptMs: '44200', leadershipObstacle: 'it is not ready' })
+                  return Response.json(body)
+                }
+                """);
+
+        awaitText("priority 3, asks for the leadership in 45");
+        assertThat(text()).contains("; it is not ready");
+    }
+
+    @Test
     void the_start_page_shows_whole_holders() {
         open("n1", "#/", "Held longest");
         await().atMost(PATIENCE)

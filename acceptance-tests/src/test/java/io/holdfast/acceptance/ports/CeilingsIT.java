@@ -88,7 +88,7 @@ class CeilingsIT {
                 Library large = connect(port)) {
             AutoCloseable held = holder.hold();
             int used = small.watch(CEILING / 20);
-            used += large.watch(CEILING - used);
+            used += large.watch(CEILING - CEILING / 100 - used);
             int unused = small.watch(CEILING / 20);
 
             Future<?> granted = small.await();

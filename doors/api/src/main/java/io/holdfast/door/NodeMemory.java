@@ -178,7 +178,7 @@ public final class NodeMemory {
 
     /**
      * Turns bytes that {@link #add} has counted into lasting memory, until {@link #freeLasting}. No closed connection
-     * would free them, so they leave half of the reserve to watches and to the first waiters of further clients.
+     * would free them, so they use only half of the reserve. The first waiters of a client can use a further quarter, and the last quarter is for watches.
      *
      * @param client identifies the client
      * @param moved the bytes
@@ -187,7 +187,7 @@ public final class NodeMemory {
     public Optional<Ceiling> makeLasting(Object client, long moved) {
         synchronized (lock()) {
             long ofClient = waitingByClient.getOrDefault(client, 0L) + moved;
-            long reserve = ofClient <= FEW_LASTING_BYTES ? reserveBytes() : reserveBytes() / 2;
+            long reserve = ofClient <= FEW_LASTING_BYTES ? reserveBytes() / 4 * 3 : reserveBytes() / 2;
             if (exceeds(moved, reserve) || (exceeds(moved, 0) && !mayUseReserve(ofClient))) {
                 return Optional.of(ceiling);
             }

@@ -186,6 +186,7 @@ public final class LeaderReturn {
         failure.ifPresent(why -> LOG.info("This node did not get the leadership, and will ask again later: {}", why));
         synchronized (this) {
             isAsking = false;
+            sinceNanos = nanoTime.getAsLong();
             lastFailure = failure;
             count = wasRefused ? countBefore : count;
         }

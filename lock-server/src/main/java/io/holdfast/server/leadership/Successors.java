@@ -66,6 +66,14 @@ public final class Successors {
     public Optional<String> objection(String nodeId, Set<String> otherFollowers) throws InterruptedException {
         long goal = appliedIndex.getAsLong();
         long beganNanos = nanoTime.getAsLong();
+        // All questions leave at once, because a leader that stops has time for only a few round trips.
+        Set<String> reached = new TreeSet<>(otherFollowers);
+        reached.add(leaderId);
+        CompletionStage<List<String>> ofTarget = questions.tryRaftPorts(nodeId, reached);
+        List<CompletionStage<List<String>>> ofOthers = otherFollowers.stream()
+                .sorted()
+                .map(other -> questions.tryClientPort(other, nodeId))
+                .toList();
         MemberState state;
         try {
             state = await(questions.stateOf(nodeId));
@@ -87,7 +95,7 @@ public final class Successors {
             return Optional.of(
                     "the leader " + leaderId + " gets no answer at the client port of " + nodeId + ": " + cause(e));
         }
-        return unreachablePorts(nodeId, state, otherFollowers);
+        return unreachablePorts(nodeId, state, ofTarget, ofOthers);
     }
 
     /** If no follower gets its requests to the leader, a transfer is the remedy, so it must stay possible. */
@@ -103,16 +111,16 @@ public final class Successors {
                 .noneMatch(MemberState::isServing);
     }
 
-    private Optional<String> unreachablePorts(String nodeId, MemberState state, Set<String> otherFollowers)
+    private static Optional<String> unreachablePorts(
+            String nodeId,
+            MemberState state,
+            CompletionStage<List<String>> ofTarget,
+            List<CompletionStage<List<String>>> ofOthers)
             throws InterruptedException {
-        List<CompletionStage<List<String>>> ofOthers = new TreeSet<>(otherFollowers)
-                .stream().map(other -> questions.tryClientPort(other, nodeId)).toList();
         List<String> failures = new ArrayList<>();
         if (state.canTryPorts()) {
-            Set<String> reached = new TreeSet<>(otherFollowers);
-            reached.add(leaderId);
             try {
-                failures.addAll(await(questions.tryRaftPorts(nodeId, reached)));
+                failures.addAll(await(ofTarget));
             } catch (ExecutionException e) {
                 failures.add(nodeId + " has not said which members it reaches: " + cause(e));
             }

@@ -69,7 +69,8 @@ public final class Node implements AutoCloseable {
 
     // These leave some time for Raft within the five seconds of a stop.
     private static final Duration DRAIN_TIMEOUT = Duration.ofMillis(600);
-    private static final Duration MAX_CHOICE = Duration.ofMillis(1_500);
+    private static final long MIN_CHOICE_MILLIS = 1_500;
+    private static final long MAX_CHOICE_MILLIS = 2_200;
     private static final long MIN_TRANSFER_MILLIS = 1_200;
     private static final long MAX_TRANSFER_MILLIS = 2_000;
     private static final Duration DOOR_TIMEOUT = Duration.ofMillis(400);
@@ -481,9 +482,11 @@ public final class Node implements AutoCloseable {
     private void transferLeadership() throws InterruptedException {
         if (cluster.isLeading() && raft != null && cluster.view().members().size() > 1) {
             // Distant nodes have longer election timeouts, and need longer for a transfer.
-            Duration timeout = Duration.ofMillis(Math.clamp(
-                    config.get(ConfigKeys.ELECTION_TIMEOUT_MAX).toMillis(), MIN_TRANSFER_MILLIS, MAX_TRANSFER_MILLIS));
-            TransferResult result = raft.transferLeadership(MAX_CHOICE, this::drainBeforeTransfer, timeout);
+            long election = config.get(ConfigKeys.ELECTION_TIMEOUT_MAX).toMillis();
+            TransferResult result = raft.transferLeadership(
+                    Duration.ofMillis(Math.clamp(election, MIN_CHOICE_MILLIS, MAX_CHOICE_MILLIS)),
+                    this::drainBeforeTransfer,
+                    Duration.ofMillis(Math.clamp(election, MIN_TRANSFER_MILLIS, MAX_TRANSFER_MILLIS)));
             result.failure()
                     .ifPresentOrElse(
                             why -> LOG.info(

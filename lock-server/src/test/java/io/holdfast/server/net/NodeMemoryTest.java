@@ -107,8 +107,12 @@ class NodeMemoryTest {
         assertThat(node.makeLasting("modest", 4 * MIB)).isEmpty();
         assertThat(node.makeLasting("modest", 512)).isPresent();
         assertThat(node.makeLasting("new", 512)).isEmpty();
+        for (int client = 0; client < 1_000; client++) {
+            node.add(4_096);
+            node.makeLasting(client, 4_096).ifPresent(refused -> node.add(-4_096));
+        }
         NodeMemory.Account watcher = node.open(() -> closed.add("watcher"));
-        assertThat(watcher.makeRoom(3 * MIB)).isEmpty();
+        assertThat(watcher.makeRoom(2 * MIB)).isEmpty();
 
         node.freeLasting("greedy", 64 * MIB);
         assertThat(node.makeLasting("modest", MIB)).isEmpty();

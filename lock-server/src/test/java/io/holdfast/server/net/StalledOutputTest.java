@@ -3,6 +3,9 @@ package io.holdfast.server.net;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -22,6 +25,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 /** Uses the socket that all ports for clients have. */
 @Tag("slow")
@@ -35,6 +39,8 @@ class StalledOutputTest {
     private final ClientLimits limits =
             new ClientLimits(Optional.empty(), Optional.empty(), 1 << 20, TIMEOUT, System::nanoTime);
     private final BlockingQueue<Channel> accepted = new LinkedBlockingQueue<>();
+    private final Logger log = (Logger) LoggerFactory.getLogger(StalledOutput.class);
+    private final ListAppender<ILoggingEvent> lines = new ListAppender<>();
     private final List<Socket> sockets = new ArrayList<>();
     private final Channel server = new ServerBootstrap()
             .group(thread)
@@ -51,6 +57,7 @@ class StalledOutputTest {
 
     @AfterEach
     void stop() throws IOException {
+        log.detachAppender(lines);
         for (Socket socket : sockets) {
             socket.close();
         }
@@ -72,6 +79,8 @@ class StalledOutputTest {
         Channel idle = connectAndSend();
         sockets.get(0).getInputStream().skipNBytes(LARGE_BYTES);
         Channel slow = connectAndSend();
+        lines.start();
+        log.addAppender(lines);
 
         // Twice, so that the others outlast the timeout for certain.
         for (int i = 0; i < 2; i++) {
@@ -88,5 +97,9 @@ class StalledOutputTest {
 
         assertThat(List.of(idle, slow)).allMatch(Channel::isOpen);
         assertThat(limits.counts(ClientLimits.Port.HTTP).tooSlow().sum()).isEqualTo(2);
+        assertThat(lines.list)
+                .map(ILoggingEvent::getFormattedMessage)
+                .anySatisfy(line -> assertThat(line)
+                        .contains(":" + sockets.getLast().getLocalPort() + " ", "network.dead-peer-timeout"));
     }
 }

@@ -22,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.apache.ratis.client.impl.ClientProtoUtils;
 import org.apache.ratis.proto.RaftProtos.GroupInfoReplyProto;
 import org.apache.ratis.proto.RaftProtos.GroupInfoRequestProto;
@@ -72,28 +73,39 @@ public final class PeerProbe implements AutoCloseable {
         this.tls = config.tls();
     }
 
-    /** {@return why nodes do not answer, by node id} */
+    /** {@return why nodes do not answer one request on a new connection, by node id} */
     public Map<String, String> failures(Collection<RaftNodeConfig.Member> nodes) {
         Map<String, String> failures = new TreeMap<>();
-        ask(nodes).forEach((nodeId, result) -> {
-            if (result instanceof ProbeResult.NoAnswer(String reason)) {
-                failures.put(nodeId, reason);
-            }
-        });
+        forEachAtOnce(nodes, this::failureOf)
+                .forEach((nodeId, failure) -> failure.ifPresent(why -> failures.put(nodeId, why)));
         return failures;
+    }
+
+    private Optional<String> failureOf(RaftNodeConfig.Member node) {
+        try (PeerConnection connection = PeerConnection.open(node.raftAddress(), tls, TIMEOUT)) {
+            var unused = groups(connection, RaftPeerId.valueOf(node.nodeId()));
+            return Optional.empty();
+        } catch (IOException | RuntimeException e) {
+            return Optional.of(reason(e));
+        }
     }
 
     /** {@return the answers of the nodes, by node id} */
     Map<String, ProbeResult> ask(Collection<RaftNodeConfig.Member> nodes) {
-        Map<String, CompletableFuture<ProbeResult>> answers = new TreeMap<>();
+        return forEachAtOnce(nodes, this::ask);
+    }
+
+    private static <T> Map<String, T> forEachAtOnce(
+            Collection<RaftNodeConfig.Member> nodes, Function<RaftNodeConfig.Member, T> question) {
+        Map<String, CompletableFuture<T>> answers = new TreeMap<>();
         for (RaftNodeConfig.Member node : nodes) {
             answers.put(
                     node.nodeId(),
                     CompletableFuture.supplyAsync(
-                            () -> ask(node),
+                            () -> question.apply(node),
                             task -> Thread.ofVirtual().name("holdfast-probe").start(task)));
         }
-        Map<String, ProbeResult> results = new TreeMap<>();
+        Map<String, T> results = new TreeMap<>();
         answers.forEach((nodeId, answer) -> results.put(nodeId, answer.join()));
         return results;
     }

@@ -1,11 +1,11 @@
 package io.holdfast.redis.keyspace.library;
 
-import java.util.stream.Stream;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Finds the permission that a lock library lacks for a channel or key which it uses beside its lock. It only explains a
