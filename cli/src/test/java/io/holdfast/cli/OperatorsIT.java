@@ -123,7 +123,7 @@ final class OperatorsIT {
                 .untilAsserted(() -> assertThat(
                                 holdfast("cluster", "status", "-o", "json").out())
                         .contains("\"featureLevel\":" + FeatureLevel.NEWEST + ",\"featureLevelKnown\":"
-                                + FeatureLevel.NEWEST + "}"));
+                                + FeatureLevel.NEWEST + ",\"priority\":0}"));
     }
 
     @Test

@@ -178,7 +178,8 @@ public final class NodeMemory {
 
     /**
      * Turns bytes that {@link #add} has counted into lasting memory, until {@link #freeLasting}. No closed connection
-     * would free them, so they use only half of the reserve. The first waiters of a client can use a further quarter, and the last quarter is for watches.
+     * would free them, so they use only half of the reserve. The first waiters of a client can use a further quarter,
+     * and the last quarter is for watches.
      *
      * @param client identifies the client
      * @param moved the bytes

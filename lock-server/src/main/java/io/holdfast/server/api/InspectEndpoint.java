@@ -66,7 +66,6 @@ final class InspectEndpoint extends InspectServiceGrpc.InspectServiceImplBase {
 
     private final ReplicatedStore store;
     private final LeaderRouter router;
-    private final LocalReads reads;
     private final ResponseMapper responses;
     private final GrpcConfig limits;
     private final TopLocks topLocks;
@@ -83,7 +82,6 @@ final class InspectEndpoint extends InspectServiceGrpc.InspectServiceImplBase {
         this.clients = clients;
         this.store = store;
         this.router = router;
-        this.reads = reads;
         this.responses = responses;
         this.limits = limits;
         this.topLocks = new TopLocks(store, reads::readHere);

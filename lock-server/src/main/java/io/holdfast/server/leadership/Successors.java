@@ -11,6 +11,8 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Decides on the leader whether a follower could serve the cluster in its place. Each transfer asks it. Thread safe.
@@ -20,6 +22,8 @@ import java.util.function.LongSupplier;
  * older version cannot try ports, so only its status counts.
  */
 public final class Successors {
+    private static final Logger LOG = LoggerFactory.getLogger(Successors.class);
+
     /**
      * A follower must apply within this time what the leader had applied before. As the leader, it would pause so long.
      */
@@ -138,7 +142,7 @@ public final class Successors {
             try {
                 answers.add(await(question));
             } catch (ExecutionException e) {
-                continue;
+                LOG.debug("A further member has not answered", e);
             }
         }
         return answers;

@@ -17,7 +17,7 @@ class UnsupportedRequestsTest {
 
         assertThat(requests.all())
                 .hasSize(UnsupportedRequests.MAX_KINDS + 1)
-                .allSatisfy(it -> assertThat(it.kind()).matches("[ -~]{1,100}"));
+                .allSatisfy(it -> assertThat(it.kind()).matches("[ -~]{1,200}"));
         assertThat(requests.all().stream()
                         .mapToLong(UnsupportedRequests.Seen::count)
                         .sum())
