@@ -21,7 +21,6 @@ import io.holdfast.jepsen.process.RealCluster;
 import io.holdfast.jepsen.process.TestPrincipals;
 import io.holdfast.jepsen.wire.HarnessToken;
 import io.holdfast.jepsen.wire.WireConnection;
-import io.holdfast.support.client.RespClient;
 import io.holdfast.v1.ClusterServiceGrpc;
 import io.holdfast.v1.GetNodeStatusResponse;
 import io.holdfast.v1.ListLocksRequest;
@@ -139,10 +138,8 @@ class NarrowLinkIT {
     @Test
     @Tag("extended") // CI has KnownPermissionsTest and CatchUpTest
     void a_client_that_waits_at_a_node_that_lags_after_an_outage_is_sent_on() throws Exception {
-        try (Socket redis = new Socket(
-                        far.listens().host(), far.listens().doorPorts().get("redis"));
-                RespClient idle = new RespClient(far.listens().doorAddress("redis"))) {
-            assertThat(idle.call(List.of("AUTH", HarnessToken.VALUE)).line()).isEqualTo("+OK");
+        try (Socket redis =
+                new Socket(far.listens().host(), far.listens().doorPorts().get("redis"))) {
             redis.setSoTimeout((int) PATIENCE.toMillis());
             BufferedReader replies = new BufferedReader(new InputStreamReader(redis.getInputStream(), UTF_8));
             redis.getOutputStream().write(("AUTH " + HarnessToken.VALUE + "\r\nBLPOP jobs 0\r\n").getBytes(UTF_8));
@@ -160,8 +157,6 @@ class NarrowLinkIT {
             fromFar.forEach(path -> network.set(path, PathConditions.CLEAR));
 
             assertThat(replies.readLine()).as("the end of the connection").isNull();
-            assertThatThrownBy(() -> idle.call(List.of("PING")), "an error such as LOADING")
-                    .isInstanceOf(IOException.class);
             network.clear();
             ballast.delete();
         }
@@ -260,8 +255,10 @@ class NarrowLinkIT {
             takeSnapshot(leader);
         }
         assertThat(pieces()).isNotEmpty();
+        long goal = status(leader).getAppliedIndex();
         network.clear();
 
+        await().atMost(PATIENCE).until(() -> status(far).getAppliedIndex() >= goal);
         await().atMost(PATIENCE).until(() -> status(far).getServing());
         assertThat(receivedSnapshots()).isEqualTo(before + 1);
         ballast.delete();

@@ -15,6 +15,7 @@ import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.grpc.TestDoor;
 import io.holdfast.server.node.Node;
 import io.holdfast.server.node.TestNode;
+import io.holdfast.support.client.RespClient;
 import io.holdfast.v1.AccessRule.Permission;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -32,6 +33,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -204,6 +206,29 @@ class RedisPortIT {
         for (String allowed : List.of("PSUBSCRIBE orders/*", "SUBSCRIBE redisson_lock__channel:{orders/1}")) {
             assertThat(client.call(allowed)).as(allowed).isEqualTo("*3");
             assertThat(client.receives(5)).isTrue();
+        }
+    }
+
+    @Test
+    void a_served_client_loses_its_connection_instead_of_getting_an_error_when_the_permissions_are_unknown()
+            throws Exception {
+        AtomicBoolean areKnown = new AtomicBoolean(true);
+        AccessControl access = new AccessControl(Optional.empty(), AuditLog.NONE);
+        access.closeUntil(areKnown::get, Duration.ZERO);
+        TestDoor node = TestDoor.leading(DoorSecurity.plain(access));
+        opened.add(node);
+        HostPort address = HostPort.parse(TestNode.freeAddress()).orElseThrow();
+        ServerConfig config = TestNode.config(folder, "n1", folder.resolve("data"));
+        DoorPort door =
+                new DoorPort(node.doorEndpoints.getFirst(), config, node.doorMembers, DoorSecurity.plain(access));
+        opened.add(door);
+        door.listen(address);
+        try (RespClient client = new RespClient(address.toString())) {
+            assertThat(client.call(List.of("CLIENT", "ID")).line()).startsWith(":");
+
+            areKnown.set(false);
+
+            assertThatThrownBy(() -> client.call(List.of("CLIENT", "ID"))).isInstanceOf(IOException.class);
         }
     }
 }
