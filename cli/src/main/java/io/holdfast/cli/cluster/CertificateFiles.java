@@ -7,6 +7,7 @@ import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.MemberConfig;
 import io.holdfast.server.tls.CertificateAuthority;
 import io.holdfast.server.tls.CertificateRenewal;
+import io.netty.util.NetUtil;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -42,6 +43,10 @@ public final class CertificateFiles {
         } catch (ConfigException e) {
             throw CommandFailure.usage("config", String.valueOf(e.getMessage()));
         }
+    }
+
+    static boolean isIpv6Address(String host) {
+        return NetUtil.isValidIpV6Address(host);
     }
 
     /**

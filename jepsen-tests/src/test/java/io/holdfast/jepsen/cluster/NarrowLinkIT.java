@@ -12,6 +12,7 @@ import io.holdfast.jepsen.load.Ballast;
 import io.holdfast.jepsen.network.NetworkPath;
 import io.holdfast.jepsen.network.PathConditions;
 import io.holdfast.jepsen.network.PeerRequest;
+import io.holdfast.jepsen.network.PortFilter;
 import io.holdfast.jepsen.network.ProxyNetwork;
 import io.holdfast.jepsen.network.ReplyFault;
 import io.holdfast.jepsen.process.ClassArchive;
@@ -235,6 +236,54 @@ class NarrowLinkIT {
         assertThat(pieces()).isEmpty();
         assertThat(cluster.leader().logTail(500)).doesNotContain("cannot be read");
         ballast.delete();
+    }
+
+    @Test
+    @Tag("extended") // CI has KeptLogTest
+    void a_follower_that_makes_progress_needs_one_snapshot() throws Exception {
+        far.kill();
+        Ballast.write(cluster, 17 << 20).delete(); // Ratis deletes only whole files of 16 MiB
+        Ballast ballast = Ballast.write(cluster, 2 << 20);
+        takeSnapshot(leader);
+        long before = receivedSnapshots();
+        narrow(PathConditions.throttled(20_000));
+        far.start();
+        await().atMost(PATIENCE).ignoreExceptions().until(() -> !pieces().isEmpty());
+
+        for (int i = 0; i < 9; i++) {
+            var unused = Ballast.write(cluster, 2 << 20);
+            takeSnapshot(leader);
+        }
+        assertThat(pieces()).isNotEmpty();
+        long goal = status(leader).getAppliedIndex();
+        network.clear();
+
+        await().atMost(PATIENCE).until(() -> status(far).getAppliedIndex() >= goal);
+        await().atMost(PATIENCE).until(() -> status(far).getServing());
+        assertThat(receivedSnapshots()).isEqualTo(before + 1);
+        ballast.delete();
+    }
+
+    private long receivedSnapshots() {
+        return far.logTail(Integer.MAX_VALUE)
+                .lines()
+                .filter(line -> line.contains("Continuing from the leader's snapshot"))
+                .count();
+    }
+
+    @Test
+    void a_follower_that_does_not_reach_another_one_does_not_become_the_leader() throws Exception {
+        NetworkPath toOther = new NetworkPath(far.id(), near.id());
+        network.set(toOther, PathConditions.CUT);
+        assertThatThrownBy(() -> operator.admin().transferLeadership(Optional.of(far.id())))
+                .hasMessageContaining(far.id() + " cannot reach the Raft port of " + near.id());
+        network.clear();
+
+        network.filterClientPort(toOther.back(), PortFilter.REJECT);
+        assertThatThrownBy(() -> operator.admin().transferLeadership(Optional.of(far.id())))
+                .hasMessageContaining(near.id() + " cannot reach the client port of " + far.id());
+
+        assertThat(cluster.leader()).isEqualTo(leader);
     }
 
     private List<Path> pieces() throws IOException {

@@ -16,6 +16,7 @@ import io.holdfast.server.error.ApiException;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import io.holdfast.server.routing.LeaderRouter;
+import io.holdfast.server.routing.LocalReads;
 import io.holdfast.v1.AccessRule;
 import io.holdfast.v1.AccessServiceGrpc;
 import io.holdfast.v1.ChangeAccessRequest;
@@ -40,19 +41,21 @@ final class AccessEndpoint extends AccessServiceGrpc.AccessServiceImplBase {
 
     private final ReplicatedStore store;
     private final LeaderRouter router;
+    private final LocalReads reads;
     private final ResponseMapper responses;
     private final SecureRandom random = new SecureRandom();
 
-    AccessEndpoint(ReplicatedStore store, LeaderRouter router, ResponseMapper responses) {
+    AccessEndpoint(ReplicatedStore store, LeaderRouter router, LocalReads reads, ResponseMapper responses) {
         this.store = store;
         this.router = router;
+        this.reads = reads;
         this.responses = responses;
     }
 
     @Override
     public void getCaller(GetCallerRequest request, StreamObserver<GetCallerResponse> out) {
         Caller caller = CallProperties.ofRequest().caller();
-        router.readHere(
+        reads.readHere(
                 AccessServiceGrpc.getGetCallerMethod(),
                 out,
                 () -> GetCallerResponse.newBuilder()

@@ -8,6 +8,7 @@ import io.holdfast.server.net.ClientLimits;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.routing.Cluster;
 import io.holdfast.server.routing.LeaderRouter;
+import io.holdfast.server.routing.LocalReads;
 import io.holdfast.server.routing.PeerForwarder;
 import io.holdfast.server.watch.WatchHub;
 import java.time.Duration;
@@ -31,6 +32,7 @@ public final class ApiServices {
             ReplicatedStore store,
             Cluster cluster,
             LeaderRouter router,
+            LocalReads reads,
             PeerForwarder peers,
             Operations operations,
             WatchHub watchers,
@@ -40,21 +42,31 @@ public final class ApiServices {
                 () -> store.featureLevel().leaseTimeNanos(),
                 () -> store.featureLevel().value());
         ResponseMapper responses = new ResponseMapper(identity.nodeId(), cluster::clusterId);
-        sessions = new SessionEndpoint(store, router, commands, responses, config);
+        sessions = new SessionEndpoint(store, router, reads, commands, responses, config);
         backups = new BackupSender(identity.nodeId(), operations, BACKUP_TIMEOUT);
         definitions = Stream.of(
-                        new LockEndpoint(store, router, commands, responses, config),
+                        new LockEndpoint(store, router, reads, commands, responses, config),
                         sessions,
                         new InspectEndpoint(
                                 store,
                                 router,
+                                reads,
                                 responses,
                                 config,
-                                new ClientList(identity.nodeId(), cluster, store, router, limits.registry())),
+                                new ClientList(identity.nodeId(), cluster, store, router, reads, limits.registry())),
                         new ClusterEndpoint(
-                                identity, cluster, store, router, peers, operations, backups, commands, responses),
+                                identity,
+                                cluster,
+                                store,
+                                router,
+                                reads,
+                                peers,
+                                operations,
+                                backups,
+                                commands,
+                                responses),
                         new WatchEndpoint(watchers, cluster::restoredIndex),
-                        new AccessEndpoint(store, router, responses))
+                        new AccessEndpoint(store, router, reads, responses))
                 .map(service -> StrictRequests.parse(service.bindService(), config.maxRequestBytes(), onTooLarge))
                 .map(service -> ServerInterceptors.intercept(service, new ClusterIdCheck(identity, cluster)))
                 .toList();

@@ -13,9 +13,11 @@ import io.holdfast.server.error.StatusMapper;
 import io.holdfast.server.health.Health;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
+import io.holdfast.server.routing.CallAnswers;
 import io.holdfast.server.routing.Cluster;
 import io.holdfast.server.routing.LeaderRouter;
 import io.holdfast.server.routing.LeaderRouter.Operation;
+import io.holdfast.server.routing.LocalReads;
 import io.holdfast.server.routing.PeerForwarder;
 import io.holdfast.server.routing.Retries.Repetition;
 import io.holdfast.v1.AddMemberRequest;
@@ -63,6 +65,7 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
     private final Cluster cluster;
     private final ReplicatedStore store;
     private final LeaderRouter router;
+    private final LocalReads reads;
     private final PeerForwarder peers;
     private final Operations operations;
     private final BackupSender backups;
@@ -75,6 +78,7 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
             Cluster cluster,
             ReplicatedStore store,
             LeaderRouter router,
+            LocalReads reads,
             PeerForwarder peers,
             Operations operations,
             BackupSender backups,
@@ -84,13 +88,14 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
         this.cluster = cluster;
         this.store = store;
         this.router = router;
+        this.reads = reads;
         this.peers = peers;
         this.operations = operations;
         this.backups = backups;
         this.commands = commands;
         this.responses = responses;
         this.digests = new StateDigests(
-                query -> router.readHere(() -> store.readStale(query)), ClusterEndpoint::after, System::nanoTime);
+                query -> reads.readHere(() -> store.readStale(query)), ClusterEndpoint::after, System::nanoTime);
     }
 
     private static Runnable after(Duration delay, Runnable action) {
@@ -102,12 +107,12 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
     @Override
     public void getNodeStatus(GetNodeStatusRequest request, StreamObserver<GetNodeStatusResponse> out) {
         boolean isKnown = isCallerKnown();
-        LeaderRouter.answer(
+        CallAnswers.answer(
                 ClusterServiceGrpc.getGetNodeStatusMethod(),
                 out,
                 isKnown && request.getDigest()
-                        ? digests.request().thenCompose(state -> router.readHere(() -> status(state)))
-                        : router.readHere(() -> isKnown ? status() : withoutData(status())));
+                        ? digests.request().thenCompose(state -> reads.readHere(() -> status(state)))
+                        : reads.readHere(() -> isKnown ? status() : withoutData(status())));
     }
 
     /** A node that does not know the permissions yet tells everybody its state, but nothing about the data. */
@@ -153,6 +158,11 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
         Operations.Commits commits = operations.commits();
         status.setCommits(commits.count()).setCommitNs(commits.nanos());
         health.diskFreeBytes().ifPresent(status::setDiskFreeBytes);
+        operations.priority(health).ifPresent(it -> {
+            status.setPriority(it.priority())
+                    .setLeadershipObstacle(it.obstacle().orElse(""));
+            it.nextAttempt().ifPresent(time -> status.setLeadershipAttemptMs(time.toMillis()));
+        });
         health.troubles()
                 .forEach(trouble -> status.addTroubles(Trouble.newBuilder()
                         .setKind(Trouble.Kind.valueOf(trouble.kind().name()))
@@ -166,7 +176,7 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
                 .sorted(Comparator.comparing(Cluster.Member::id))
                 .map(this::memberStatus)
                 .toList();
-        LeaderRouter.answer(
+        CallAnswers.answer(
                 ClusterServiceGrpc.getListNodeStatusesMethod(),
                 out,
                 CompletableFuture.allOf(statuses.toArray(CompletableFuture[]::new))
@@ -182,7 +192,7 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
         MemberStatus.Builder answer = MemberStatus.newBuilder().setMember(member(member));
         boolean isKnown = isCallerKnown();
         CompletionStage<GetNodeStatusResponse> status =
-                member.id().equals(identity.nodeId()) ? router.readHere(() -> status()) : peers.status(member);
+                member.id().equals(identity.nodeId()) ? reads.readHere(() -> status()) : peers.status(member);
         return status.toCompletableFuture()
                 .copy()
                 .orTimeout(STATUS_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
@@ -290,7 +300,7 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
 
     @Override
     public void takeSnapshot(TakeSnapshotRequest request, StreamObserver<TakeSnapshotResponse> out) {
-        LeaderRouter.answer(
+        CallAnswers.answer(
                 ClusterServiceGrpc.getTakeSnapshotMethod(),
                 out,
                 operations

@@ -20,7 +20,9 @@ import io.holdfast.server.api.convert.ViewMapper;
 import io.holdfast.server.api.convert.WatchEncoder;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
+import io.holdfast.server.routing.CallAnswers;
 import io.holdfast.server.routing.LeaderRouter;
+import io.holdfast.server.routing.LocalReads;
 import io.holdfast.v1.GetHistoryRequest;
 import io.holdfast.v1.GetHistoryResponse;
 import io.holdfast.v1.GetPastHoldersRequest;
@@ -73,6 +75,7 @@ final class InspectEndpoint extends InspectServiceGrpc.InspectServiceImplBase {
     InspectEndpoint(
             ReplicatedStore store,
             LeaderRouter router,
+            LocalReads reads,
             ResponseMapper responses,
             GrpcConfig limits,
             ClientList clients) {
@@ -81,8 +84,8 @@ final class InspectEndpoint extends InspectServiceGrpc.InspectServiceImplBase {
         this.router = router;
         this.responses = responses;
         this.limits = limits;
-        this.topLocks = new TopLocks(store, router::readHere);
-        this.recipes = new RecipeSearch(store, router);
+        this.topLocks = new TopLocks(store, reads::readHere);
+        this.recipes = new RecipeSearch(store, reads);
     }
 
     @Override
@@ -146,12 +149,12 @@ final class InspectEndpoint extends InspectServiceGrpc.InspectServiceImplBase {
 
     @Override
     public void listClients(ListClientsRequest request, StreamObserver<ListClientsResponse> out) {
-        LeaderRouter.answer(InspectServiceGrpc.getListClientsMethod(), out, clients.list(request));
+        CallAnswers.answer(InspectServiceGrpc.getListClientsMethod(), out, clients.list(request));
     }
 
     @Override
     public void listUnknownRecipes(ListUnknownRecipesRequest request, StreamObserver<ListUnknownRecipesResponse> out) {
-        LeaderRouter.answer(InspectServiceGrpc.getListUnknownRecipesMethod(), out, recipes.run());
+        CallAnswers.answer(InspectServiceGrpc.getListUnknownRecipesMethod(), out, recipes.run());
     }
 
     @Override
@@ -197,7 +200,7 @@ final class InspectEndpoint extends InspectServiceGrpc.InspectServiceImplBase {
         } catch (RuntimeException e) {
             response = CompletableFuture.failedFuture(e);
         }
-        LeaderRouter.answer(InspectServiceGrpc.getListTopLocksMethod(), out, response);
+        CallAnswers.answer(InspectServiceGrpc.getListTopLocksMethod(), out, response);
     }
 
     private ListTopLocksResponse topLocks(ListTopLocksRequest request, TopLocks.Rankings rankings, int size) {

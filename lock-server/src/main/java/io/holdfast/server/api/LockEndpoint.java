@@ -24,6 +24,7 @@ import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import io.holdfast.server.routing.LeaderRouter;
 import io.holdfast.server.routing.LeaderRouter.Operation;
+import io.holdfast.server.routing.LocalReads;
 import io.holdfast.server.routing.Retries.Repetition;
 import io.holdfast.v1.AcquireAllRequest;
 import io.holdfast.v1.AcquireAllResponse;
@@ -82,6 +83,7 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
 
     private final ReplicatedStore store;
     private final LeaderRouter router;
+    private final LocalReads reads;
     private final CommandMapper commands;
     private final ResponseMapper responses;
     private final GrpcConfig limits;
@@ -89,11 +91,13 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
     LockEndpoint(
             ReplicatedStore store,
             LeaderRouter router,
+            LocalReads reads,
             CommandMapper commands,
             ResponseMapper responses,
             GrpcConfig limits) {
         this.store = store;
         this.router = router;
+        this.reads = reads;
         this.commands = commands;
         this.responses = responses;
         this.limits = limits;
@@ -233,7 +237,7 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
                         .anyMatch(origin -> origin.requests() > 1))
                 .value();
         // The thread of the read also makes the response. That of a set can be large, and must not delay renewals.
-        return holds.size() == 1 ? router.readAfterWrite(read) : router.readHere(read);
+        return holds.size() == 1 ? reads.readAfterWrite(read) : reads.readHere(read);
     }
 
     @Override
@@ -415,7 +419,7 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
                     (Answer<T> answer) -> toResponse.apply(answer.value(), responses.header(answer)));
             return;
         }
-        router.readHere(method, out, () -> {
+        reads.readHere(method, out, () -> {
             Function<LockTable, T> query = toQuery.apply(request);
             OptionalLong ageMillis = store.staleMillis(); // before the read, which is then not older
             Answer<T> answer = store.readStale(query);

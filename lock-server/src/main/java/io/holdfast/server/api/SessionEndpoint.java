@@ -23,6 +23,7 @@ import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import io.holdfast.server.routing.LeaderRouter;
 import io.holdfast.server.routing.LeaderRouter.Operation;
+import io.holdfast.server.routing.LocalReads;
 import io.holdfast.v1.CloseSessionRequest;
 import io.holdfast.v1.CloseSessionResponse;
 import io.holdfast.v1.ErrorReason;
@@ -57,6 +58,7 @@ final class SessionEndpoint extends SessionServiceGrpc.SessionServiceImplBase {
 
     private final ReplicatedStore store;
     private final LeaderRouter router;
+    private final LocalReads reads;
     private final CommandMapper commands;
     private final ResponseMapper responses;
     private final GrpcConfig limits;
@@ -65,11 +67,13 @@ final class SessionEndpoint extends SessionServiceGrpc.SessionServiceImplBase {
     SessionEndpoint(
             ReplicatedStore store,
             LeaderRouter router,
+            LocalReads reads,
             CommandMapper commands,
             ResponseMapper responses,
             GrpcConfig limits) {
         this.store = store;
         this.router = router;
+        this.reads = reads;
         this.commands = commands;
         this.responses = responses;
         this.limits = limits;
@@ -129,7 +133,7 @@ final class SessionEndpoint extends SessionServiceGrpc.SessionServiceImplBase {
         if (request.getSessionHoldsCount() == 0) {
             return CompletableFuture.completedFuture(renewed);
         }
-        return router.readAfterWrite(() -> renewed.toBuilder()
+        return reads.readAfterWrite(() -> renewed.toBuilder()
                 .setSessionHolds(
                         store.readStale(table -> sessionHolds(request, table)).value())
                 .build());

@@ -15,6 +15,7 @@ import io.holdfast.server.config.HostPort;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.error.StatusMapper;
 import io.holdfast.server.proposer.ReplicatedStore;
+import io.holdfast.server.routing.CallAnswers;
 import io.holdfast.server.routing.Cluster;
 import io.holdfast.server.routing.LeaderRouter;
 import io.holdfast.v1.ErrorReason;
@@ -111,7 +112,7 @@ public final class DoorMembers implements BindableService {
                 .addMethod(
                         DESCRIBE,
                         ServerCalls.asyncUnaryCall((request, out) ->
-                                LeaderRouter.answer(DESCRIBE, out, CompletableFuture.completedFuture(describe()))))
+                                CallAnswers.answer(DESCRIBE, out, CompletableFuture.completedFuture(describe()))))
                 .build();
     }
 

@@ -16,6 +16,7 @@ import io.holdfast.server.net.ClientLimits;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.routing.Cluster;
 import io.holdfast.server.routing.LeaderRouter;
+import io.holdfast.server.routing.LocalReads;
 import io.holdfast.server.routing.PeerForwarder;
 import io.holdfast.server.watch.WatchHub;
 import io.holdfast.statemachine.ratis.snapshot.SnapshotTaken;
@@ -65,13 +66,22 @@ public final class InMemoryDoor {
                 cluster,
                 store,
                 peers,
+                DoorSecurity.NONE.access(),
                 GRPC.leaderWait(),
-                Executors.newSingleThreadScheduledExecutor(),
-                Runnable::run,
-                Runnable::run);
+                Executors.newSingleThreadScheduledExecutor());
+        LocalReads reads = new LocalReads(DoorSecurity.NONE.access(), Runnable::run, Runnable::run);
         Identity identity = new Identity("memory", NODE, "in memory", FeatureLevel.NEWEST);
         return new ApiServices(
-                        GRPC, identity, store, cluster, router, peers, new NoOperations(), watchers, ClientLimits.NONE)
+                        GRPC,
+                        identity,
+                        store,
+                        cluster,
+                        router,
+                        reads,
+                        peers,
+                        new NoOperations(),
+                        watchers,
+                        ClientLimits.NONE)
                 .definitions().stream()
                         .map(service ->
                                 ServerInterceptors.intercept(StrictRequests.forServer(service), new StrictRequests()))

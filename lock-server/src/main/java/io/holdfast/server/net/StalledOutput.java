@@ -6,6 +6,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Closes a connection whose client reads none of its output for a long time. Used only by the thread of the connection.
@@ -14,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  * otherwise wait for the node for ever, and the node for the client.
  */
 final class StalledOutput {
+    private static final Logger LOG = LoggerFactory.getLogger(StalledOutput.class);
+
     /** The number of checks within the timeout. */
     private static final int CHECKS = 4;
 
@@ -58,6 +62,11 @@ final class StalledOutput {
         connection.unsafe().forceFlush();
         if (checksWithoutProgress > CHECKS && connection.isOpen()) {
             closedConnections.increment();
+            LOG.warn(
+                    "The connection from {} is closed, because its client has read no output for {} s"
+                            + " (network.dead-peer-timeout)",
+                    connection.remoteAddress(),
+                    timeout.toSeconds());
             MemoryGuard.abort(connection);
         }
     }

@@ -1,12 +1,7 @@
 package io.holdfast.server.node;
 
 import io.grpc.BindableService;
-import io.holdfast.core.LockTable;
-import io.holdfast.core.model.Limit;
-import io.holdfast.door.FrontDoor;
-import io.holdfast.door.NodeMemory;
 import io.holdfast.door.UnlessStopped;
-import io.holdfast.server.access.AuditLog;
 import io.holdfast.server.access.DoorSecurity;
 import io.holdfast.server.api.ApiServices;
 import io.holdfast.server.api.GrpcConfig;
@@ -22,26 +17,27 @@ import io.holdfast.server.grpc.GrpcDoor;
 import io.holdfast.server.grpc.GuardedServices;
 import io.holdfast.server.health.Health;
 import io.holdfast.server.http.HttpDoor;
+import io.holdfast.server.leadership.LeaderReturn;
+import io.holdfast.server.leadership.Successors;
 import io.holdfast.server.metrics.MetricsPort;
 import io.holdfast.server.metrics.NodeMetrics;
-import io.holdfast.server.metrics.OldestHolds;
 import io.holdfast.server.metrics.StatusPages;
 import io.holdfast.server.net.ClientLimits;
-import io.holdfast.server.overload.RequestMemory;
 import io.holdfast.server.proposer.Proposer;
 import io.holdfast.server.proposer.ProposerConfig;
 import io.holdfast.server.routing.Cluster;
 import io.holdfast.server.routing.LeaderPath;
 import io.holdfast.server.routing.NodeRequests;
 import io.holdfast.server.routing.NodeSupport;
+import io.holdfast.server.routing.SuccessorQuestions;
 import io.holdfast.server.tls.NodeCertificates;
 import io.holdfast.server.watch.WatchConfig;
 import io.holdfast.server.watch.WatchHub;
 import io.holdfast.statemachine.ratis.FatalListener;
 import io.holdfast.statemachine.ratis.RaftNode;
 import io.holdfast.statemachine.ratis.members.RemovedException;
+import io.holdfast.statemachine.ratis.members.TransferResult;
 import io.holdfast.statemachine.ratis.wire.PeerTls;
-import io.holdfast.statemachine.ratis.wire.RaftPortCounts;
 import io.micrometer.core.instrument.binder.grpc.MetricCollectingServerInterceptor;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
@@ -73,8 +69,10 @@ public final class Node implements AutoCloseable {
 
     // These leave some time for Raft within the five seconds of a stop.
     private static final Duration DRAIN_TIMEOUT = Duration.ofMillis(600);
+    private static final long MIN_CHOICE_MILLIS = 1_500;
+    private static final long MAX_CHOICE_MILLIS = 2_200;
     private static final long MIN_TRANSFER_MILLIS = 1_200;
-    private static final long MAX_TRANSFER_MILLIS = 2_500;
+    private static final long MAX_TRANSFER_MILLIS = 2_000;
     private static final Duration DOOR_TIMEOUT = Duration.ofMillis(400);
 
     private static final Duration HTTP_REQUEST_TIMEOUT = Duration.ofSeconds(10);
@@ -107,6 +105,7 @@ public final class Node implements AutoCloseable {
     private final ApiServices api;
     private final List<DoorEndpoint> doorEndpoints;
     private final DoorMembers doorMembers;
+    private final SuccessorQuestions questions;
     private final GuardedServices services;
     private final GrpcDoor grpc;
     private final FeatureLevelRaiser levels;
@@ -168,6 +167,7 @@ public final class Node implements AutoCloseable {
                 proposer,
                 cluster,
                 path.router(),
+                path.reads(),
                 path.peers(),
                 operations,
                 watchers,
@@ -176,9 +176,11 @@ public final class Node implements AutoCloseable {
                 .map(door -> new DoorEndpoint(door, proposer, path.router(), timer, limits.memory()))
                 .toList();
         doorMembers = new DoorMembers(config.node(), cluster, proposer, path.router());
+        questions = new SuccessorQuestions(
+                config.node(), cluster, path, () -> operations.health().isServing(), operations::tryRaftPorts);
         services = new GuardedServices(
                 api.definitions(),
-                Stream.<BindableService>concat(doorEndpoints.stream(), Stream.of(doorMembers))
+                Stream.<BindableService>concat(doorEndpoints.stream(), Stream.of(doorMembers, questions))
                         .toList(),
                 security.access(),
                 limits,
@@ -242,7 +244,6 @@ public final class Node implements AutoCloseable {
         HealthMonitor health =
                 new HealthMonitor(config, started, cluster, security, doorPorts, requests, isStopping::get);
         security.certificates().ifPresent(it -> it.acceptMembers(this::memberAddresses));
-        operations.start(started, health::health);
         started.usePriorities(health::priorityOf);
         leaderReturn = new LeaderReturn(
                 config.data(),
@@ -251,6 +252,9 @@ public final class Node implements AutoCloseable {
                 () -> requests.askForLeadership(config.node()),
                 task -> Thread.ofVirtual().name("holdfast-leader-return").start(task),
                 System::nanoTime);
+        operations.start(started, health::health, leaderReturn);
+        started.useSuccessorCheck(new Successors(
+                config.node(), () -> proposer.featureLevel().appliedIndex(), questions, System::nanoTime)::objection);
         proposer.start();
         watchers.start();
         try {
@@ -296,128 +300,12 @@ public final class Node implements AutoCloseable {
 
     private void addMetrics(RaftNode started, HealthMonitor health) {
         metrics.watchHealth(health::health);
-        metrics.watchWaits(
-                "holdfast",
-                () -> proposer.readStale(table -> table.longestWaitNanos("")).value());
-        OldestHolds holds = new OldestHolds(
-                (after, most, visitor) -> proposer.readStale(table -> table.visitHoldAges(after, most, visitor))
-                        .value());
-        metrics.watchHolds("holdfast", "", holds);
-        for (FrontDoor protocol : config.doors()) {
-            String keyspace = protocol.keyspace().id();
-            metrics.watchHolds(protocol.name(), keyspace, holds);
-            metrics.watchWaits(
-                    protocol.name(),
-                    () -> proposer.readStale(table -> table.longestWaitNanos(keyspace))
-                            .value());
-        }
-        metrics.gauge(
-                "holdfast.backup.last.success.timestamp.seconds",
-                "When this node last sent a complete backup, in seconds since 1970; 0 if it has not since its start",
-                operations,
-                it -> it.lastBackup().getEpochSecond());
-        metrics.counter(
-                "holdfast.audit.lines.lost",
-                "Lines that could not be written to the audit log",
-                security.access().audit(),
-                AuditLog::lostLines);
-        metrics.counter(
-                "holdfast.log.lines.lost",
-                "Lines of the log that were dropped, because they could not be written",
-                this,
-                it -> ProcessOutput.installed().map(ProcessOutput::lostLines).orElse(0L));
-        metrics.watchDisk(config.data());
-        metrics.watchCluster(cluster);
-        metrics.gauge(
-                "holdfast.disk.bad",
-                "1 while the data folder's disk is nearly full or takes no log entries",
-                started,
-                it -> it.disk().isBad() ? 1 : 0);
-        metrics.gauge(
-                "holdfast.feature.level",
-                "The cluster's feature level",
-                proposer,
-                it -> it.readStale(LockTable::featureLevel).value());
-        metrics.gauge(
-                "holdfast.store.bytes",
-                "Memory that sessions, locks, waiters and keys need",
-                cluster,
-                it -> it.memory().bytes());
-        metrics.gauge(
-                "holdfast.store.limit.bytes",
-                "The limit store-mib, in bytes",
-                cluster,
-                it -> it.memory().limitBytes());
-        metrics.gauge(
-                "holdfast.store.data.ratio",
-                "The used part of the limit store-percent-for-data",
-                cluster,
-                it -> it.memory().usedPartOf(Limit.STORE_PERCENT_FOR_DATA));
-        metrics.gauge(
-                "holdfast.store.principal.ratio",
-                "The part of the limit store-percent-per-principal that the fullest principal uses",
-                cluster,
-                it -> it.memory().usedPartOf(Limit.STORE_PERCENT_PER_PRINCIPAL));
-        metrics.gauge(
-                "holdfast.calls.bytes",
-                "Memory of the requests and responses under way",
-                limits.requestMemory(),
-                RequestMemory::usedBytes);
-        metrics.gauge(
-                "holdfast.waiting.memory.ratio",
-                "The used part of the limit waiting-memory, for waiting requests and watches",
-                limits.memory(),
-                NodeMemory::lastingRatio);
-        metrics.counter(
-                "holdfast.renewals",
-                "Renewals that this node has executed as the leader",
-                proposer,
-                Proposer::executedRenewals);
-        metrics.counter(
-                "holdfast.renewals.full.entries",
-                "Log entries that left a renewal waiting, because other renewals had filled their part",
-                proposer,
-                Proposer::entriesFullOfRenewals);
-        security.certificates()
-                .ifPresent(certificates -> metrics.gauge(
-                        "holdfast.certificate.expiry.timestamp.seconds",
-                        "When the certificate of this node expires, in seconds since 1970",
-                        certificates,
-                        it -> it.expires().getEpochSecond()));
-        metrics.gauge(
-                "holdfast.access.tokens.expiring",
-                "Access tokens that expire soon",
-                security.access(),
-                it -> it.nearTokenEnds().size());
-        watchLimits(started.portCounts());
-        metrics.gauge("holdfast.watchers", "Watchers of this node", watchers, WatchHub::watcherCount);
-    }
-
-    private void watchLimits(RaftPortCounts raftPort) {
-        metrics.counter(
-                "holdfast.connections.refused",
-                "Connections that were closed because of clients.max-connections-per-address",
-                limits,
-                ClientLimits::refusedConnections);
-        metrics.counter(
-                "holdfast.requests.refused",
-                "Requests that were refused because of clients.max-requests-per-second",
-                limits,
-                ClientLimits::refusedRequests);
-        List<ClientLimits.Port> ports = Stream.concat(
-                        Stream.of(ClientLimits.Port.CLIENT, ClientLimits.Port.HTTP),
-                        config.doors().stream().map(ClientLimits.Port::of))
-                .toList();
-        for (ClientLimits.Port port : ports) {
-            metrics.watchTraffic(port.name(), limits.registry().of(port));
-            metrics.watchPort(
-                    port.name(),
-                    limits.counts(port),
-                    it -> it.tooMany().sum(),
-                    it -> it.tooLarge().sum(),
-                    it -> it.tooSlow().sum());
-        }
-        metrics.watchPort("raft", raftPort, RaftPortCounts::tooMany, RaftPortCounts::tooLarge, RaftPortCounts::tooSlow);
+        NodeMeters meters = new NodeMeters(metrics);
+        meters.watchLocks(proposer, config.doors());
+        meters.watchStore(cluster);
+        meters.watchOperation(config.data(), started, operations);
+        meters.watchSecurity(security);
+        meters.watchLimits(limits, watchers, config.doors(), started.portCounts());
     }
 
     private RaftNode startRaft() throws StartException {
@@ -590,19 +478,34 @@ public final class Node implements AutoCloseable {
         LOG.info("Node {} has stopped", config.node());
     }
 
+    /** Chooses the next leader while this node still serves, and then answers the commands that are under way. */
     private void transferLeadership() throws InterruptedException {
-        boolean isLeader = cluster.isLeading();
-        boolean isDrained = proposer.drain(DRAIN_TIMEOUT);
-        if (isLeader && raft != null && cluster.view().members().size() > 1) {
+        if (cluster.isLeading() && raft != null && cluster.view().members().size() > 1) {
             // Distant nodes have longer election timeouts, and need longer for a transfer.
-            long millis = Math.clamp(
-                    config.get(ConfigKeys.ELECTION_TIMEOUT_MAX).toMillis(), MIN_TRANSFER_MILLIS, MAX_TRANSFER_MILLIS);
-            boolean isTransferred =
-                    raft.transferLeadership(Duration.ofMillis(millis)).isDone();
-            LOG.info(
-                    "Leadership {}{}",
-                    isTransferred ? "transferred" : "not transferred; the other members will elect a leader",
-                    isDrained ? "" : "; some commands were not answered in time");
+            long election = config.get(ConfigKeys.ELECTION_TIMEOUT_MAX).toMillis();
+            TransferResult result = raft.transferLeadership(
+                    Duration.ofMillis(Math.clamp(election, MIN_CHOICE_MILLIS, MAX_CHOICE_MILLIS)),
+                    this::drainBeforeTransfer,
+                    Duration.ofMillis(Math.clamp(election, MIN_TRANSFER_MILLIS, MAX_TRANSFER_MILLIS)));
+            result.failure()
+                    .ifPresentOrElse(
+                            why -> LOG.info(
+                                    "Leadership not transferred; the other members will elect a leader: {}", why),
+                            () -> LOG.info("Leadership transferred"));
+            if (result.wasStarted()) {
+                return;
+            }
+        }
+        boolean unused = proposer.drain(DRAIN_TIMEOUT);
+    }
+
+    private void drainBeforeTransfer() {
+        try {
+            if (!proposer.drain(DRAIN_TIMEOUT)) {
+                LOG.info("Some commands were not answered before the transfer of the leadership");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
         }
     }
 

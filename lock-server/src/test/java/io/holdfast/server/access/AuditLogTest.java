@@ -8,6 +8,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.holdfast.server.config.ConfigFile;
+import io.holdfast.server.net.ClientLimits;
 import io.holdfast.v1.LockServiceGrpc;
 import io.holdfast.v1.RevokeRequest;
 import io.holdfast.v1.RevokeResponse;
@@ -35,7 +36,7 @@ class AuditLogTest {
         try (AuditLog audit = AuditLog.of(ConfigFile.load(config))) {
             audit.open();
             AtomicReference<ServerCall<RevokeRequest, RevokeResponse>> handled = new AtomicReference<>();
-            PermissionCheck check = new PermissionCheck(new AccessControl(Optional.empty(), audit));
+            PermissionCheck check = new PermissionCheck(new AccessControl(Optional.empty(), audit), ClientLimits.NONE);
             ServerCall.Listener<RevokeRequest> listener = CallProperties.begin(Context.ROOT, new Metadata(), null)
                     .call(() -> check.interceptCall(new RevokeCall(), new Metadata(), (call, headers) -> {
                         handled.set(call);

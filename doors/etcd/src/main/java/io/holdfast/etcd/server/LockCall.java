@@ -21,7 +21,6 @@ import io.holdfast.etcd.v1.Turn;
 import io.holdfast.etcd.v1.UnlockRequest;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -129,10 +128,7 @@ final class LockCall {
     /** Only now is it known that the call waits. If it is refused, it leaves the queue like a cancelled one. */
     private void startWaiting(Turn turn) {
         long ofWatches = 2 * KeyWatch.bytes(KeyRange.of(turn.getKey(), ByteString.EMPTY));
-        Optional<EtcdError> refusal = call.refusalToWait(bytes() + ofWatches);
-        if (refusal.isPresent()) {
-            throw refusal.get().exception();
-        }
+        call.makeRoomToWait(bytes() + ofWatches);
         call.makeLasting();
         call.count(-bytes());
         call.countLasting(bytes());

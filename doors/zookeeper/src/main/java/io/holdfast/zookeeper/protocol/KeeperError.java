@@ -10,6 +10,8 @@ public final class KeeperError {
      */
     public static final int SYSTEM_ERROR = -1;
 
+    public static final int CONNECTION_LOSS = -4;
+
     /** A part of a multi that follows the one that has failed. */
     public static final int RUNTIME_INCONSISTENCY = -2;
 
