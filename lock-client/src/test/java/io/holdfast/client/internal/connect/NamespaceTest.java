@@ -52,6 +52,7 @@ class NamespaceTest {
             "message",
             "metadata",
             "namespace",
+            "leadership_obstacle",
             "node_id",
             "owner_before_label",
             "owner_id",
