@@ -45,6 +45,7 @@ export interface LockOptions {
 export const MAX_TTL_MS = 400 * 86_400_000;
 const OPTIONS = "ttlMs waitMs signal shared capacity permits value label progressWithinMs maxHoldMs until".split(" ");
 const MAX_WAITS_PER_LOCK = 16; // in the queue of the cluster; further ones queue in this process
+const MAX_OVERTAKING_PER_LOCK = 100;
 
 /** @internal */
 export function checkOptions(options: LockOptions): LockOptions {
@@ -62,6 +63,8 @@ export function copyOptions(options: LockOptions): LockOptions {
 interface LocalQueue {
   asking: Set<Acquire>;
   waiting: Queue<Acquire>;
+  /** The waiting calls that ask the cluster before their turn. */
+  overtaking: Set<Acquire>;
   holder?: string;
 }
 
@@ -177,15 +180,16 @@ export class Acquire {
   }
 
   /** Only some calls for one lock ask the cluster. The others wait in this process. */
-  #joinQueue(): { hasTurn: () => boolean; leave: () => void } {
+  #joinQueue(): { takeTurn: () => boolean; leave: () => void } {
     const [{ queues }, { title }] = [this.waits, this.request];
-    const queue = (this.#queue = queues.get(title) ?? { asking: new Set<Acquire>(), waiting: new Queue<Acquire>() });
-    const { asking, waiting } = queue;
+    const queue: LocalQueue = queues.get(title) ?? { asking: new Set(), waiting: new Queue(), overtaking: new Set() };
+    const { asking, waiting, overtaking } = (this.#queue = queue);
     queues.set(title, queue);
     (asking.size < MAX_WAITS_PER_LOCK ? asking : waiting).add(this);
     const leave = () => {
       const wasFirst = this.#isFirst;
       waiting.delete(this);
+      overtaking.delete(this);
       this.waits.open.polling.delete(this);
       const next = asking.delete(this) && waiting.shift();
       if (next) {
@@ -195,7 +199,10 @@ export class Acquire {
       const [first] = asking;
       if (wasFirst && first && this.waits.open.polling.has(first)) inTurn(() => first.#wake?.());
     };
-    return { hasTurn: () => asking.has(this), leave };
+    // A transaction with locks can be in a deadlock, which the cluster finds only among the waits that it knows.
+    const overtakes = () =>
+      this.transaction?.hasLocks === true && overtaking.size < MAX_OVERTAKING_PER_LOCK && overtaking.add(this).has(this);
+    return { takeTurn: () => asking.has(this) || overtakes(), leave };
   }
 
   /**
@@ -215,8 +222,7 @@ export class Acquire {
       const releases = this.#end === Infinity ? [] : pendingReleases(this.request.names);
       await (releases.length > 0 && this.#awaitKept(releases));
       this.checkCancelled();
-      // The cluster finds a deadlock only among the waits that it knows.
-      while (this.#leftMs && !place.hasTurn() && !this.transaction?.hasLocks) await this.#rest(this.#leftMs);
+      while (this.#leftMs && !place.takeTurn()) await this.#rest(this.#leftMs);
       for (;;) {
         const grant = await this.#step();
         this.checkCancelled();

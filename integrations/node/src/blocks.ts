@@ -1,7 +1,7 @@
 // Lets the blocks of one transaction take turns with each of its locks. A block inside another one enters at once.
 import { AsyncLocalStorage } from "node:async_hooks";
 import { NotAcquired } from "./errors.js";
-import { onLongWait, warnEachMinute } from "./long-waits.js";
+import { LONG_WAIT_MS, onLongWait, warnEachMinute } from "./long-waits.js";
 import type { Request } from "./request.js";
 import { inLaterTurn, onAbort } from "./turns.js";
 
@@ -27,6 +27,7 @@ export class Block {
   /** The blocks inside this one that are waiting. */
   readonly #waitingInside = new Set<Block>();
   #blocker?: Block;
+  #blockedSince = 0;
   #settle?: (error?: unknown) => void;
 
   constructor(
@@ -35,12 +36,13 @@ export class Block {
     private readonly around: readonly Block[],
   ) {}
 
-  /** Returns when no other block has one of the locks. The transaction has them already, so there is no limit. */
-  awaitTurn(signals: readonly AbortSignal[]): Promise<void> | undefined {
+  /** Returns when no other block has one of the locks. `waitMs` limits the wait for each block, not for all. */
+  awaitTurn(waitMs: number, signals: readonly AbortSignal[]): Promise<void> | undefined {
     if (!this.#findBlocker()) return void this.#start();
     return new Promise((resolve, reject) => {
       const stops = signals.map((it) => onAbort(it, () => this.#settle?.(it.reason)));
       stops.push(onLongWait(() => this.#warn()));
+      if (waitMs < Infinity) stops.push(this.#limitWait(Math.max(waitMs, LONG_WAIT_MS)));
       this.around.forEach((it) => it.#waitingInside.add(this));
       this.#settle = (error) => {
         this.#settle = this.#blocker = undefined;
@@ -83,6 +85,18 @@ export class Block {
     this.#next.splice(0).forEach((it) => it.#tryAgain());
   }
 
+  /** Returns a function that ends the limit. */
+  #limitWait(limitMs: number): () => void {
+    const check = () => {
+      const leftMs = this.#blockedSince + limitMs - performance.now();
+      if (leftMs > 0) return void (timer = setTimeout(check, Math.min(leftMs, LONG_WAIT_MS)));
+      const problem = `${this.request.title} was not granted in time, because another block of its transaction has it`;
+      this.#settle?.(new NotAcquired(problem, "TIMED_OUT"));
+    };
+    let timer = setTimeout(check, LONG_WAIT_MS);
+    return () => clearTimeout(timer);
+  }
+
   #start(): void {
     this.isRunning = true;
     for (const name of this.request.names) {
@@ -111,6 +125,7 @@ export class Block {
       return this.#settle(new NotAcquired(`${problem}; ${remedy}`, "DEADLOCK"));
     }
     this.#blocker = blocker;
+    this.#blockedSince = performance.now();
     blocker.#next.push(this);
   }
 

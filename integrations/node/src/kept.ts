@@ -1,6 +1,6 @@
 // The leases of this process that no block uses, and that last until a transaction ends.
 import timers from "node:timers";
-import { LONG_WAIT_MS } from "./long-waits.js";
+import { LONG_WAIT_MS, warnEachMinute } from "./long-waits.js";
 import type { Request } from "./request.js";
 
 const CHECK_EVERY_MS = 250;
@@ -86,6 +86,12 @@ function releaseAfterLongWaits(): void {
     } else if (latestStart > since) {
       // A call for another lock that was waiting before, such as that of a standby, is no part of the transaction.
       lease.releaseEarly(`a call of this process has waited for ${latest!.title} for 10 s`);
+    } else if (latest) {
+      warnEachMinute(
+        `kept ${lease.request.title}`,
+        `${lease.request.title} has been kept for an open transaction for 10 s, while a call waits for ${latest.title}.` +
+          " If that transaction waits for the call, both can wait for ever. Pass `until` to all calls of a transaction",
+      );
     }
   }
   if (kept.size > 0) return;

@@ -78,11 +78,10 @@ export class LockCalls {
   }
 
   async #forTransaction(acquire: Acquire, around: readonly Block[]): Promise<LeaseUse> {
-    const { request, options } = acquire;
-    const transaction = await TransactionLocks.of(options.until, this.#transactions);
+    const transaction = await TransactionLocks.of(acquire.options.until, this.#transactions);
     const use = await this.#takeFor(transaction, acquire);
     try {
-      use.block = await transaction.awaitTurn(request, around, [this.closed, ...(options.signal ? [options.signal] : [])]);
+      use.block = await transaction.awaitTurn(acquire, around, this.closed);
       return use;
     } catch (error) {
       void use.lease.suspend(use);

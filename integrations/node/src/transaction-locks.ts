@@ -94,10 +94,11 @@ export class TransactionLocks {
     return this.#leases.size > 0;
   }
 
-  /** Waits until no other block of this transaction uses the locks of a call. The signals cancel that. */
-  async awaitTurn(request: Request, around: readonly Block[], signals: AbortSignal[]): Promise<Block> {
+  /** Waits until no other block of this transaction uses the locks of a call, or until the client is closed. */
+  async awaitTurn({ request, options }: Acquire, around: readonly Block[], closed: AbortSignal): Promise<Block> {
     const [block, { signal }] = [new Block(this.#blocks, request, around), this.#ended];
-    await block.awaitTurn([signal, ...signals])?.catch((error: unknown) => {
+    const signals = [signal, closed, ...(options.signal ? [options.signal] : [])];
+    await block.awaitTurn(options.waitMs ?? Infinity, signals)?.catch((error: unknown) => {
       throw signal.aborted ? hasEnded(request) : error;
     });
     return block;

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { test } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
+import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import { drizzle } from "drizzle-orm/node-postgres";
 import type { Handle, LockOptions } from "holdfast";
 import { openLibrary } from "./libraries.js";
@@ -144,6 +144,29 @@ test("a signal or the end of the transaction ends the wait for a turn", async ()
     await Promise.all([bothEnded(), first]);
   });
   assert.equal(await other.get(name), null);
+});
+
+test("the wait for a turn ends if a block waits for a callback that is not inside it", async ({ mock }) => {
+  await inTransaction(async (until) => {
+    const [name, start, realNow] = [randomUUID(), barrier(2), performance.now.bind(performance)];
+    let [skippedMs, result] = [0, ""];
+    void start()
+      .then(() => locks.withLock(name, { until, waitMs: 0 }, () => "entered").catch(String))
+      .then((it) => (result = it));
+    await locks.withLock(name, { ttlMs: 86_400_000, until }, async () => {
+      mock.timers.enable({ apis: ["setTimeout"] });
+      mock.method(performance, "now", () => realNow() + skippedMs);
+      await start();
+      for (let i = 0; i < 100 && !result; i++) {
+        await until.query("SELECT 1").then(() => nextTurn());
+        skippedMs += 1000;
+        mock.timers.tick(1000);
+      }
+      mock.reset();
+    });
+    assert.match(result, /^NotAcquired.*in time, because another block of its transaction has it/);
+    assert.ok(skippedMs >= 10_000);
+  });
 });
 
 test("an undefined until causes no warning if a block releases the lock", async () => {

@@ -4,6 +4,7 @@ import asyncio
 import contextvars
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from unittest import mock
 
 import sqlalchemy
 from sqlalchemy.orm import Session
@@ -88,6 +89,18 @@ class Blocks(unittest.IsolatedAsyncioTestCase):
             self.assertEqual(thread.submit(inner).result(60), token)
         with locks.lock("a", until=self.session):
             self.assertEqual(thread.submit(contextvars.copy_context().run, inner).result(60), token)
+
+    def test_the_wait_ends_if_a_block_waits_for_a_thread_that_is_not_inside_it(self):
+        locks, thread = self.cluster.connect(), ThreadPoolExecutor(1)
+
+        def inner():
+            with locks.lock("a", until=self.session, wait=0) as held:
+                return held.token
+
+        with locks.lock("a", until=self.session) as held, mock.patch("holdfast._blocks.LONG_WAIT", 0.05):
+            error = thread.submit(inner).exception(60)
+        self.assertRegex(str(error), "^a was not granted in time, because another block of its transaction has it")
+        self.assertEqual(thread.submit(inner).result(60), held.token)
 
 
 if __name__ == "__main__":

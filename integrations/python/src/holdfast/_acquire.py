@@ -28,6 +28,7 @@ from ._workers import Caller, current_caller, known_caller, log, remaining_work
 Seconds = Union[float, timedelta]
 
 _MAX_WAITS_PER_LOCK = 16  # in the queue of the cluster; further ones queue in this process
+_MAX_OVERTAKING_PER_LOCK = 100
 _MAX_CANCELLATIONS = 32
 _MAX_TTL_SECONDS = 400 * 86_400
 _COMMIT_PAUSE = 0.005
@@ -81,6 +82,8 @@ class Process(Leases):
         self.queues: dict[str, OrderedDict[Acquire, None]] = {}
         self.holders: dict[str, str] = {}
         """For each of these queues, the label of the holder that the cluster has last reported."""
+        self.overtaking: dict[str, set[Acquire]] = {}
+        """For each of these queues, the calls that ask the cluster before their turn."""
         self.leaving: set[Acquire] = set()
         """The calls whose caller has left, until the cluster knows it."""
         self.cancellations = Pool("holdfast-cancel", _MAX_CANCELLATIONS)
@@ -171,8 +174,8 @@ class Acquire:
         self.hold: Hold | None = None
         self._process = process
         caller = caller or (current_caller() if transaction else known_caller())
-        self._ask = Ask(self.request, caller, transaction, is_renewed)
         self._max_wait = math.inf if wait is None else seconds("wait", wait, 0)
+        self._ask = Ask(self.request, caller, transaction, is_renewed, self._max_wait)
         self._started = started or now()
         self._end = self._started + self._max_wait
         self._obstacles: list[Obstacle] = []
@@ -225,22 +228,35 @@ class Acquire:
             queue[self] = None
             position = len(queue)
         try:
-            transaction = self._ask.transaction
-            # The cluster finds a deadlock only among the waits that it knows.
-            if position <= _MAX_WAITS_PER_LOCK or process.is_closed or (transaction and transaction.leases):
+            if position <= _MAX_WAITS_PER_LOCK or process.is_closed:
                 self.begin_turn(position == 1)
+            self._overtake_for_transaction()
             with process.kept.waiting(self._ask):
                 yield
         finally:
             process.open_waits.end_call(self)
             with process.lock:
                 del queue[self]
+                process.overtaking.get(key, set()).discard(self)
                 first = list(islice(queue, _MAX_WAITS_PER_LOCK))
                 if not queue:
                     del process.queues[key]
                     process.holders.pop(key, None)
+                    process.overtaking.pop(key, None)
             for it in first:
                 it.begin_turn(it is first[0])
+
+    def _overtake_for_transaction(self) -> None:
+        """A transaction with locks can be in a deadlock, which the cluster finds only among the waits that it knows."""
+        process, transaction = self._process, self._ask.transaction
+        if self._turn.is_set or not (transaction and transaction.leases):
+            return
+        with process.lock:
+            overtaking = process.overtaking.setdefault(self.request.title, set())
+            if len(overtaking) >= _MAX_OVERTAKING_PER_LOCK:
+                return
+            overtaking.add(self)
+        self._turn.set()
 
     def _limits(self) -> Limits:
         limits = Limits(now() + self._max_hold, self._progress)
@@ -307,6 +323,7 @@ class Acquire:
             self._pause, self._end = _COMMIT_PAUSE, now() + _COMMIT_PAUSE + self._max_wait
             return
         if self._left() and not self._turn.is_set:
+            self._overtake_for_transaction()
             return
         try:
             with self._permit(started) as left:

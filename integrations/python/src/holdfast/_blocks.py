@@ -35,17 +35,19 @@ class Block:
         """The blocks that wait for the end of this one, in the order of their arrival."""
         self._waiting_inside: set[Block] = set()
         self._blocker: Block | None = None
+        self._blocked_since = 0.0
 
-    def pauses(self) -> Iterator[tuple[Signal, float]]:
-        """Yields what the caller must wait for. The transaction has the lock already, so there is no limit."""
+    def pauses(self, max_wait: float) -> Iterator[tuple[Signal, float]]:
+        """Yields what the caller must wait for. `max_wait` limits the wait for each other block, not for all."""
         with self._lock:
             self._try_again()
-        start = now()
+        start, limit = now(), max(max_wait, LONG_WAIT)
         self._use.ended.listen(self._decided.set)
         while not self._decided.is_set:
-            yield self._decided, LONG_WAIT
+            yield self._decided, max(0, min(LONG_WAIT, self._blocked_since + limit - now()))
             if not self._decided.is_set and now() - start >= LONG_WAIT:
                 self._warn()
+                self._give_up_after(limit)
         if self._error:
             raise self._error
         _enclosing.set((*self._around, self))
@@ -59,6 +61,13 @@ class Block:
             waiting, self._next = self._next, []
             for it in waiting:
                 it._try_again()
+
+    def _give_up_after(self, limit: float) -> None:
+        with self._lock:
+            if not self._decided.is_set and now() - self._blocked_since >= limit:
+                cause = "because another block of its transaction has it"
+                self._error = NotAcquired(f"{self._request.title} was not granted in time, {cause}", "TIMED_OUT")
+                self._decide()
 
     def _others(self) -> weakref.WeakSet[Block]:
         return _running.setdefault(self._use.lease, weakref.WeakSet())
@@ -83,7 +92,7 @@ class Block:
             self._error = NotAcquired(f"{problem}; {remedy}", "DEADLOCK")
             self._decide()
         else:
-            self._blocker = blocker
+            self._blocker, self._blocked_since = blocker, now()
             blocker._next.append(self)
             for it in self._around:
                 it._waiting_inside.add(self)

@@ -34,6 +34,7 @@ class Ask(NamedTuple):
     transaction: Transaction | None
     """From the option `until`."""
     is_renewed: bool
+    max_wait: float
 
 
 class _TransactionHold(Hold):
@@ -42,7 +43,7 @@ class _TransactionHold(Hold):
     def __init__(self, locks: KeptLocks, lease: Lease, limits: Limits, ask: Ask, transaction: Transaction) -> None:
         super().__init__(lease, limits, ask.request.names, locks.keep)
         self.transaction, self.caller, self._locks = transaction, ask.caller, locks
-        self._request = ask.request
+        self._request, self._max_wait = ask.request, ask.max_wait
         self._block: Block | None = None
 
     @contextmanager
@@ -52,7 +53,7 @@ class _TransactionHold(Hold):
             return
         block = Block(self, self._request, self.lease.leases.lock)
         try:
-            yield block.pauses()
+            yield block.pauses(self._max_wait)
             self._block = block
         except BaseException:
             block.leave()
@@ -122,6 +123,13 @@ class _Kept(Use):
             self.give_up(f"the guard has found no row, and the block ended {LONG_WAIT} s ago")
         elif wanted := waits.long_wait(self.lease.request.names, self._since):
             self.give_up(f"a call of this process has waited for {wanted} for {LONG_WAIT} s")
+        elif wanted := waits.earlier_long_wait():
+            waits.warn_each_minute(
+                f"kept {self.lease.request.title}",
+                "%s has been kept for an open transaction for 10 s, while a call waits for %s. If that transaction"
+                " waits for the call, both can wait for ever. Pass `until` to all calls of a transaction",
+                *(self.lease.request.title, wanted),
+            )
 
     def give_up(self, cause: str) -> None:
         with self.lease.lock:

@@ -45,6 +45,10 @@ class _Waits:
         found = [it for it in names if it in wanted] + [it.title for it, start in latest if start > since]
         return found[0] if found else ""
 
+    def earlier_long_wait(self) -> str:
+        """Names the lock of a call that has waited long, if `long_wait` has just found none that counts."""
+        return next((it.title for it, _ in self._long[1]), "")
+
     def warn_each_minute(self, subject: str, message: str, *values: object) -> None:
         """Warns at most once a minute for each subject, because many calls can wait for one lock."""
         if now() - self._minute_start >= 60:
