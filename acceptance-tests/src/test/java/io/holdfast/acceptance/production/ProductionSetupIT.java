@@ -197,6 +197,8 @@ class ProductionSetupIT {
                         + "unset HOLDFAST_ACCESS_TOKEN_FILE\nholdfast get orders/kiosk || echo refused with $?");
 
         assertThat(output).contains("orders/kiosk\n  token", "kiosk: acquire=orders/", "refused with 5");
+        String fromWindows = "sed 's/$/\\r/' kiosk/kiosk.env > windows.env\n. ./windows.env\nholdfast auth whoami";
+        assertThat(setup.run(STRANGER, "PATH=$PWD:$PATH\n" + fromWindows)).contains("kiosk: acquire=orders/");
     }
 
     @Test

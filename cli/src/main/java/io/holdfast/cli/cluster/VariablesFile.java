@@ -24,12 +24,13 @@ public final class VariablesFile {
                 "# Load this file with '. FILE' in a shell or crontab, or with EnvironmentFile in a systemd unit.\n");
         variables.forEach((name, value) ->
                 text.append(name).append('=').append(ShellWords.quoted(value)).append('\n'));
-        text.append("export ").append(String.join(" ", variables.keySet())).append('\n');
+        // The comments keep the last name valid if an editor adds carriage returns.
+        text.append("export ").append(String.join(" ", variables.keySet())).append(" # for a shell\n");
         List<String> unused =
                 OTHERS.stream().filter(it -> !variables.containsKey(it)).toList();
         return text.append("unset ")
                 .append(String.join(" ", unused))
-                .append('\n')
+                .append(" # from another file\n")
                 .toString();
     }
 

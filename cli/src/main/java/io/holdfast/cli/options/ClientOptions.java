@@ -1,5 +1,6 @@
 package io.holdfast.cli.options;
 
+import picocli.CommandLine.ITypeConverter;
 import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.cli.output.Durations;
 import io.holdfast.cli.output.Printer;
@@ -52,6 +53,7 @@ public final class ClientOptions {
             names = "--tls-ca",
             paramLabel = "FILE",
             defaultValue = "${env:HOLDFAST_TLS_CA}",
+            converter = Name.class,
             description =
                     "Encrypt, and trust nodes whose certificate this authority signed (PEM), or 'system' for the authorities of this machine. Default: $HOLDFAST_TLS_CA.")
     private @Nullable String tlsCa;
@@ -60,6 +62,7 @@ public final class ClientOptions {
             names = "--tls-certificate",
             paramLabel = "FILE",
             defaultValue = "${env:HOLDFAST_TLS_CERTIFICATE}",
+            converter = File.class,
             description =
                     "Certificate of this client, for nodes that require one (PEM). Default: $HOLDFAST_TLS_CERTIFICATE.")
     private @Nullable Path tlsCertificate;
@@ -68,6 +71,7 @@ public final class ClientOptions {
             names = "--tls-key",
             paramLabel = "FILE",
             defaultValue = "${env:HOLDFAST_TLS_KEY}",
+            converter = File.class,
             description = "Private key of that certificate (PEM). Default: $HOLDFAST_TLS_KEY.")
     private @Nullable Path tlsKey;
 
@@ -75,9 +79,25 @@ public final class ClientOptions {
             names = "--access-token-file",
             paramLabel = "FILE",
             defaultValue = "${env:HOLDFAST_ACCESS_TOKEN_FILE}",
+            converter = File.class,
             description =
                     "File with an access token, for nodes that require one. Default: $HOLDFAST_ACCESS_TOKEN_FILE, or the access token itself in $HOLDFAST_ACCESS_TOKEN.")
     private @Nullable Path accessTokenFile;
+
+    /** A shell keeps the carriage return if a file of variables has the line ends of Windows. */
+    static final class Name implements ITypeConverter<String> {
+        @Override
+        public String convert(String value) {
+            return value.endsWith("\r") ? value.substring(0, value.length() - 1) : value;
+        }
+    }
+
+    static final class File implements ITypeConverter<Path> {
+        @Override
+        public Path convert(String value) {
+            return Path.of(new Name().convert(value));
+        }
+    }
 
     public HoldfastClient client() {
         List<String> nodes = endpoints(endpoints, System.getenv("HOLDFAST_ENDPOINTS"));
