@@ -12,7 +12,6 @@ import io.holdfast.client.Grant;
 import io.holdfast.client.Holder;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
-import io.holdfast.client.KeepAlive;
 import io.holdfast.client.LockRequest;
 import io.holdfast.client.Owner;
 import io.holdfast.client.Renewal;
@@ -46,7 +45,7 @@ final class OncePerPeriod {
     private final long startNanos = System.nanoTime();
 
     private @Nullable Grant reservation;
-    private @Nullable KeepAlive renewing;
+    private @Nullable Thread renewing;
     private boolean mayBeUsed;
 
     /** Another run has the period. The message says which. */
@@ -101,7 +100,8 @@ final class OncePerPeriod {
             requireNoMarker(client);
         }
         Optional<OtherRun> neighbour = markers.acrossBorder(other -> read(client, other));
-        if (neighbour.isPresent()) {
+        // A scheduler does not make a start twice, so a run of this host was another start.
+        if (neighbour.isPresent() && !isOwnHost(neighbour.get().marker())) {
             throw skipped(neighbour.get());
         }
         while (reservation != null) {
@@ -146,7 +146,10 @@ final class OncePerPeriod {
             switch (takeMarker(client, PeriodMarkers.RESERVATION_TTL)) {
                 case Acquisition.Granted it -> {
                     reservation = it.grant();
-                    renewing = client.keepAlive(it.grant(), (grant, reason) -> {}); // begin() notices a loss
+                    renewing = Thread.ofPlatform()
+                            .daemon()
+                            .name("holdfast-reservation")
+                            .start(() -> renew(client, it.grant()));
                     return;
                 }
                 case Acquisition.NotGranted no -> {
@@ -163,9 +166,29 @@ final class OncePerPeriod {
         }
     }
 
+    /**
+     * Renews the reservation until this thread is interrupted; {@link #begin} notices a loss. A {@code KeepAlive} would
+     * send the short TTL with each renewal, and one that arrives late would shorten the extended marker.
+     */
+    private void renew(HoldfastClient client, Grant reserved) {
+        try {
+            while (true) {
+                Thread.sleep(PeriodMarkers.RESERVATION_TTL.dividedBy(3));
+                try {
+                    var unused =
+                            client.renew(reserved.name(), owner, OptionalLong.of(reserved.token()), Optional.empty());
+                } catch (HoldfastException e) {
+                    // The next try can reach a new leader.
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
     private void stopRenewing() {
         if (renewing != null) {
-            renewing.close();
+            renewing.interrupt();
             renewing = null;
         }
     }
@@ -194,9 +217,11 @@ final class OncePerPeriod {
     }
 
     private Skipped skipped(Holder marker) {
-        boolean isOwnHost =
-                marker.ownerLabel().equals(job.label()) && job.label().equals(LeaseOptions.userAtHost());
-        return skipped(markers.inThisPeriod(marker, waited(), isOwnHost));
+        return skipped(markers.inThisPeriod(marker, waited(), isOwnHost(marker)));
+    }
+
+    private boolean isOwnHost(Holder marker) {
+        return marker.ownerLabel().equals(job.label()) && job.label().equals(LeaseOptions.userAtHost());
     }
 
     private Skipped skipped(OtherRun other) {

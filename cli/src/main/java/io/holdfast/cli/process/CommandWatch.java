@@ -36,6 +36,9 @@ final class CommandWatch implements AutoCloseable {
     /** Programs that run their command as another user. */
     private static final Set<String> USER_SWITCHES = Set.of("sudo", "su", "doas", "pkexec");
 
+    /** With these codes, {@code timeout} reports that it has ended its command with SIGTERM or SIGKILL. */
+    private static final Set<Integer> TIMEOUT_EXIT_CODES = Set.of(124, 137);
+
     private final Job job;
     private final Supervisor.Lease lease;
     private final Supervisor.Order order;
@@ -109,6 +112,9 @@ final class CommandWatch implements AutoCloseable {
             messages.accept("the command has ended, but its exit code is unknown: its parent was killed or frozen");
             exitCode = ExitCode.INTERNAL.code();
         }
+        if (program().equals("timeout") && TIMEOUT_EXIT_CODES.contains(exitCode)) {
+            warden.noticeCutOff();
+        }
         if (exitCode == 0) {
             stopSignal = null; // the command has handled it, as an interactive program handles Ctrl-C
         }
@@ -147,6 +153,9 @@ final class CommandWatch implements AutoCloseable {
 
     private void stopLeftovers(BlockingQueue<Event> events) throws InterruptedException, IOException {
         Duration grace = isStopping() ? Duration.ofNanos(Math.max(0, killAt - clock.now())) : LEFTOVER_GRACE;
+        String advice = clock.now() >= overTimeAt
+                ? "; --max-time is over"
+                : "; give them more time with --linger, or start a daemon with 'setsid -f'";
         Warden.Swept swept = ask(it -> it.sweep(grace));
         if (isStopping()) {
             job.killTree();
@@ -155,9 +164,7 @@ final class CommandWatch implements AutoCloseable {
             awaitSurvivors(events);
         } else if (!isStopping() && swept.found() > 0) {
             messages.accept("stopped processes that the command had left running: " + swept.found()
-                    + (stopSignal != null
-                            ? ""
-                            : "; give them more time with --linger, or start a daemon with 'setsid -f'"));
+                    + (stopSignal != null ? "" : advice));
         }
     }
 
@@ -219,8 +226,7 @@ final class CommandWatch implements AutoCloseable {
             warden.beQuiet();
         }
         lease.forStandby().ifPresent(warden::allowStandby);
-        String program = order.command().getFirst();
-        if (USER_SWITCHES.contains(program.substring(program.lastIndexOf('/') + 1))) {
+        if (USER_SWITCHES.contains(program())) {
             warden.expectOtherUser();
         }
         if (job.leadsSession()) {
@@ -228,6 +234,12 @@ final class CommandWatch implements AutoCloseable {
         } else {
             warden.guard(job.pid(), "HOLDFAST_TOKEN=" + order.environment().get("HOLDFAST_TOKEN"));
         }
+    }
+
+    /** {@return the name of the command's program, without its folder} */
+    private String program() {
+        String path = order.command().getFirst();
+        return path.substring(path.lastIndexOf('/') + 1);
     }
 
     private StopTimes timesNow() {

@@ -150,6 +150,11 @@ final class Warden implements AutoCloseable {
         order("noticed");
     }
 
+    /** Tells the warden that the command was ended before its work, so that what sudo has left is no daemon. */
+    void noticeCutOff() {
+        order("cut-off");
+    }
+
     /** {@return the number of processes that the ended command has left; empty if the warden was killed} */
     Optional<Integer> countLeftovers() throws InterruptedException {
         order("count");

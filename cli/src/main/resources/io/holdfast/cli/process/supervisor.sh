@@ -106,24 +106,25 @@ keep_lease() {
 
 # All users can read the arguments of a process, so no variable may become one. And a shell changes or drops variables
 # such as PWD and spring.profile. So each NAME=VALUE travels as the value of a numbered variable, and `env -S` unpacks it.
+# Their names are short, because the argument that lists them can have at most 128 KiB.
 load_environment() {
   packed=0 unpack='-i --' can_unpack=''
   while LC_ALL=C IFS= read -r -d '' variable; do
     case $variable in ?*=*) add_variable "$variable" ;; esac
   done
-  [ "$(HOLDFAST_PACKED='a=b  $c' env -S '-i -- ${HOLDFAST_PACKED}' 2>/dev/null)" != 'a=b  $c' ] || can_unpack=yes
+  [ "$(_HF='a=b  $c' env -S '-i -- ${_HF}' 2>/dev/null)" != 'a=b  $c' ] || can_unpack=yes
 }
 
 add_variable() {
   packed=$((packed + 1))
-  export "HOLDFAST_PACKED_$packed=$1"
-  unpack="$unpack \${HOLDFAST_PACKED_$packed}"
+  export "_HF$packed=$1"
+  unpack="$unpack \${_HF$packed}"
 }
 
 # For an `env` without -S, as in BusyBox. The shells of such systems pass on the names that bash cannot export.
-unpack_in_bash='unset LC_ALL HOLDFAST_PACKED
-  for ((HOLDFAST_PACKED = 1; ; HOLDFAST_PACKED++)); do
-    set -- "HOLDFAST_PACKED_$HOLDFAST_PACKED" "$@"
+unpack_in_bash='unset LC_ALL _HF
+  for ((_HF = 1; ; _HF++)); do
+    set -- "_HF$_HF" "$@"
     [ -n "${!1-}" ] || break
     export -- "${!1}" 2>/dev/null
     unset "$1"

@@ -21,6 +21,7 @@
 #   ignore-lease       ignore the lease: stop nothing because of the clock, or because the input has ended
 #   signal NAME        send it to the process group of the command, or to the command alone if it shares a session
 #   noticed            the terminal has sent a signal that can end the command
+#   cut-off            the command was ended before its work, so what sudo has left is no daemon
 #   count              the command has ended; answer "left COUNT" with the number of processes that it has left
 #   terminate          SIGTERM to all processes
 #   kill               SIGKILL to all processes
@@ -362,8 +363,6 @@ orphaned() {
 }
 
 count_leftovers() {
-  # In a shared session, an earlier search can have seen a process without the mark. That chance must not decide its fate.
-  [ -n "$kept_sessions" ] || members=''
   # A search misses the child of a process that has just ended.
   find_members || ! has_group || ! kill -s 0 -- "-$child" || find_members
   set -- $members
@@ -414,6 +413,7 @@ obey() {
     ignore-lease) term_at='' kill_at='' obeys_lease='' ;;
     signal) pass_on "$2" ;;
     noticed) find_and_keep_members ;;
+    cut-off) kept_launcher=yes ;;
     count) count_leftovers ;;
     terminate)
       told_expiry=yes stops_all=yes
@@ -458,6 +458,16 @@ follow() {
   done
 } 2>/dev/null
 
+# If su gets SIGTERM, as from `timeout`, it ends only the leader of its session. The rest is unfinished work, and no daemon.
+# That leader stays a zombie for 2 s, and its last field is its status for wait(2): signal 15, or exit code 143.
+keep_cut_off_sessions() {
+  for leader in $sessions; do
+    [ "$leader" != "$child" ] || continue
+    read -r stat <"/proc/$leader/stat" || continue
+    case ${stat##*') '} in 'Z '*' 15' | 'Z '*' 36608') kept_sessions="$kept_sessions $leader " ;; esac
+  done
+} 2>/dev/null
+
 # Stops the command if it is time.
 watch_lease() {
   [ -n "$kill_at" ] || return
@@ -478,6 +488,7 @@ watch_clock() {
   pause=50
   [ -n "$child" ] && [ -n "$now" ] || return
   watch_lease
+  keep_cut_off_sessions
   [ "$now" -lt "$follow_at" ] || follow
   look_at_clock
   next=$term_at

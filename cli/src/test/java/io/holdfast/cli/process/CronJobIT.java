@@ -8,18 +8,22 @@ import io.holdfast.cli.CommandLineRun;
 import io.holdfast.client.Acquisition;
 import io.holdfast.client.Grant;
 import io.holdfast.client.HeldLock;
+import io.holdfast.client.Holder;
 import io.holdfast.client.LockRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.LocalDate;
+import java.time.LocalTime;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -51,6 +55,8 @@ final class CronJobIT {
     /** A zone in which it is about noon, so that no day ends during a test. */
     private final String zone =
             "GMT%+d".formatted(12 - ZonedDateTime.now(ZoneOffset.UTC).getHour());
+
+    private final int minuteOfDay = LocalTime.now(ZoneOffset.UTC).toSecondOfDay() / 60;
 
     @BeforeAll
     static void startNode() throws Exception {
@@ -120,6 +126,40 @@ final class CronJobIT {
 
         assertThat(end(run).out()).isEqualTo("ran\n");
         assertThat(ttlOfMarker("short")).isGreaterThan(Duration.ofDays(1));
+    }
+
+    @Test
+    void a_late_renewal_of_the_short_lease_does_not_shorten_the_marker() throws Exception {
+        try (HeldLock earlier = node.client().tryLock("late", Duration.ZERO)) {
+            assertThat(earlier).isNotNull();
+            holdfast("run late --once-per 1d --wait 1m true");
+            await().atMost(Duration.ofSeconds(60))
+                    .until(() -> node.client().get("late", false).orElseThrow().waiterCount() == 1);
+            Duration extended = Duration.ofHours(1);
+
+            // The run renews after this extension, as if its renewal had been delayed.
+            var unused = node.client()
+                    .renew(marker("late"), holderOfMarker("late").owner(), OptionalLong.empty(), Optional.of(extended));
+            long start = System.nanoTime();
+            await().atMost(Duration.ofSeconds(60)).until(() -> {
+                Duration waited = Duration.ofNanos(System.nanoTime() - start);
+                Holder marker = holderOfMarker("late");
+                return marker.ttl().minus(marker.remaining()).plusSeconds(1).compareTo(waited) < 0;
+            });
+
+            assertThat(ttlOfMarker("late")).isEqualTo(extended);
+        }
+    }
+
+    @Test
+    void a_run_before_midnight_prevents_the_start_after_it_only_on_another_host() throws Exception {
+        String line = "exec " + LAUNCHER + " run border --once-per 1d ";
+        assertThat(end(shell(node, zoneWithTime(-2) + line + "echo ran")).out()).isEqualTo("ran\n");
+
+        assertThat(end(shell(node, zoneWithTime(0) + line + "--label other echo ran"))
+                        .err())
+                .contains("skipped");
+        assertThat(end(shell(node, zoneWithTime(0) + line + "echo ran"))).isEqualTo(new CommandLineRun(0, "ran\n", ""));
     }
 
     @Test
@@ -244,12 +284,17 @@ final class CronJobIT {
     }
 
     private Duration ttlOfMarker(String job) throws InterruptedException {
-        return node.client()
-                .get(marker(job), false)
-                .orElseThrow()
-                .holders()
-                .getFirst()
-                .ttl();
+        return holderOfMarker(job).ttl();
+    }
+
+    private Holder holderOfMarker(String job) throws InterruptedException {
+        return node.client().get(marker(job), false).orElseThrow().holders().getFirst();
+    }
+
+    /** {@return a command that sets a zone in which it was that many minutes after midnight when the test began} */
+    private String zoneWithTime(int minutes) {
+        int offset = Math.floorMod(720 - minuteOfDay, 1_440) - 720 + minutes;
+        return "export TZ=GMT" + (offset == 0 ? "" : ZoneOffset.ofTotalSeconds(offset * 60)) + "; ";
     }
 
     private Process holdfast(String arguments) throws IOException {

@@ -53,6 +53,17 @@ enum JobStart {
      * and {@code run.pid}.
      */
     Process start(Path launcher, String endpoints, Path folder, String options) throws IOException {
+        return start(launcher, endpoints, folder, options, command);
+    }
+
+    /** Starts the script {@code job} with a program such as {@code timeout} before the usual words. */
+    Process startUnder(String wrapper, Path launcher, String endpoints, Path folder, String options)
+            throws IOException {
+        return start(launcher, endpoints, folder, options, wrapper + " " + command);
+    }
+
+    private Process start(Path launcher, String endpoints, Path folder, String options, String words)
+            throws IOException {
         Path sudoers = Files.writeString(folder.resolve("sudoers"), "Defaults use_pty\nALL ALL=(ALL) NOPASSWD: ALL\n");
         Files.setPosixFilePermissions(sudoers, PosixFilePermissions.fromString("r--r-----"));
         Files.writeString(folder.resolve("pam"), PAM);
@@ -62,7 +73,7 @@ enum JobStart {
                 "mount --bind sudoers /etc/sudoers && mount --bind pam /etc/pam.d/su || exit\n"
                         + "echo $$ >run.pid; job=$PWD/job\n"
                         + "exec " + user + " " + launcher + " run " + folder.getFileName() + " " + options + " "
-                        + command + "\n");
+                        + words + "\n");
         ProcessBuilder builder = name().endsWith("TERMINAL")
                 ? new ProcessBuilder(
                         "unshare", "--mount", "script", "-qfec", "trap : HUP; sh start; exit $?", "/dev/null")

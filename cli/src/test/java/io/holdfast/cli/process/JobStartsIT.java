@@ -147,6 +147,45 @@ final class JobStartsIT {
         checkServers(starts, seconds);
     }
 
+    @Test
+    void work_that_timeout_cuts_off_from_its_su_or_sudo_keeps_the_lock() throws Exception {
+        Map<Path, Process> started = new LinkedHashMap<>();
+        try {
+            for (JobStart start : List.of(JobStart.ROOT_SU, JobStart.PLAIN_SUDO)) {
+                Path files = folderWith(start, JOB);
+                // The script pauses, so that process 1 has removed the shell of su when the command ends.
+                String script = "sh -c 'timeout 3 \"$@\"; sleep 2; exit 124' script";
+                String wrapper = start == JobStart.ROOT_SU ? script : "timeout 3";
+                started.put(
+                        files,
+                        start.startUnder(
+                                wrapper, launcher, nodes.endpoints(), files, "--ttl 1m --timeout 1m --linger 0"));
+            }
+            for (Path files : started.keySet()) {
+                Process process = Objects.requireNonNull(started.get(files));
+                await().atMost(PATIENCE)
+                        .until(() -> !process.isAlive()
+                                || Files.readString(files.resolve("log")).contains("cannot stop processes"));
+            }
+            assertThat(started.keySet()).allSatisfy(files -> {
+                long step = Long.parseLong(
+                        Files.readString(files.resolve("step.pid")).strip());
+                String name = files.getFileName().toString();
+                assertThat(!Proc.isAlive(step)
+                                || nodes.client().get(name, false).isPresent())
+                        .as(name)
+                        .isTrue();
+            });
+        } finally {
+            for (Path files : started.keySet()) {
+                Files.delete(files.resolve("go"));
+            }
+        }
+        for (Process process : started.values()) {
+            assertThat(process.waitFor()).isEqualTo(124);
+        }
+    }
+
     private void checkServers(Set<JobStart> starts, String seconds) throws Exception {
         Map<Path, Process> started = new LinkedHashMap<>();
         try {

@@ -102,13 +102,22 @@ final class RunIT {
         for (String path : List.of("$PATH", folder + ":$PATH")) {
             Process run = shell("PATH=" + path + " folder='s3cr3t  $x \\ \"' HOLDFAST_ACCESS_TOKEN=s3cr3t-0123456789"
                     + " strace -f --seccomp-bpf -qq -s 100000 -e trace=execve -e signal=none -o " + folder + "/trace "
-                    + LAUNCHER + " run secret printenv folder HOLDFAST_NAME HOLDFAST_PACKED_1");
+                    + LAUNCHER + " run secret printenv folder HOLDFAST_NAME _HF1");
 
             assertThat(output(run)).isEqualTo("s3cr3t  $x \\ \"\nsecret\n");
             assertThat(Files.readString(folder.resolve("trace")))
                     .contains("/printenv\"")
                     .doesNotContain("s3cr3t", "HOLDFAST_OWNER=");
         }
+    }
+
+    @Test
+    @Tag("extended") // CI runs the test above
+    void a_command_gets_the_thousands_of_variables_of_a_large_kubernetes_namespace() throws Exception {
+        Process run =
+                shell("env $(seq -f SERVICE_%g_PORT=80 6000) " + LAUNCHER + " run many printenv SERVICE_6000_PORT");
+
+        assertThat(output(run)).isEqualTo("80\n");
     }
 
     @Test
@@ -138,7 +147,8 @@ final class RunIT {
         Proc.signal("TERM", signalled.pid());
 
         for (Process run : List.of(signalled, limited)) {
-            assertThat(run.inputReader().lines()).anyMatch(it -> it.contains("had left running: 1"));
+            String end = run.equals(signalled) ? "" : "; --max-time is over";
+            assertThat(run.inputReader().lines()).anyMatch(it -> it.endsWith("had left running: 1" + end));
             assertThat(run.waitFor()).isEqualTo(run.equals(signalled) ? 143 : 0);
         }
     }
@@ -275,6 +285,20 @@ final class RunIT {
 
         assertThat(output(terminal)).contains("foreground secret");
         assertThat(Proc.isAlive(Long.parseLong(Files.readString(orphan).strip())))
+                .isFalse();
+    }
+
+    @Test
+    void at_a_terminal_a_worker_that_has_lost_its_environment_ends_with_the_command() throws Exception {
+        assumeTrue(Files.isExecutable(Path.of("/usr/bin/script")), "no program that makes a terminal");
+        Path worker = folder.resolve("worker");
+        // A program that sets its process title has the same effect as `env -i`.
+        Path script = Files.writeString(
+                folder.resolve("run.sh"),
+                LAUNCHER + " run title --linger 0 sh -c 'env -i sleep 100 & echo $! >" + worker + "; sleep 1'");
+
+        assertThat(output(shell("script -qec 'bash " + script + "' /dev/null"))).contains("had left running: 1");
+        assertThat(Proc.isAlive(Long.parseLong(Files.readString(worker).strip())))
                 .isFalse();
     }
 
