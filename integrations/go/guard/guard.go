@@ -89,9 +89,9 @@ type sqlTx interface {
 	Stmt(*sql.Stmt) *sql.Stmt
 }
 
-// sqlPool is a *sql.DB, or a type that embeds one.
-type sqlPool interface {
-	Stats() sql.DBStats
+// sqlConn is a *sql.Conn, or a type that embeds one.
+type sqlConn interface {
+	Raw(func(any) error) error
 }
 
 // transaction lets a lock warn if it is released before the commit.

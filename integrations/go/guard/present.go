@@ -11,9 +11,11 @@ import (
 // no earlier one afterwards. It needs the schema of "holdfast guard postgres --install".
 //
 // tx is a transaction, or a connection after BEGIN. A pool such as *sql.DB is refused, because each statement has its
-// own transaction there.
+// own transaction there. So is an unknown type, which can hide a pool.
 func PresentToken(ctx context.Context, tx Handle, fence Fence, resource string) error {
-	if _, isPool := tx.(sqlPool); isPool {
+	switch tx.(type) {
+	case sqlTx, sqlConn, pgxHandle:
+	default:
 		return invalid("PresentToken was given a %T; it needs a *sql.Tx, or a *sql.Conn in a transaction", tx)
 	}
 	if resource == "" {
