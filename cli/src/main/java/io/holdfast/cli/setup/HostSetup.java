@@ -244,7 +244,7 @@ final class HostSetup {
     private NodeReport start(
             ServerConfig config, Optional<ServerConfig> before, boolean isOnlyInstalling, Duration maxWait)
             throws IOException, InterruptedException, StartException {
-        NodeWatch node = new NodeWatch(config);
+        StartWatch node = new StartWatch(config);
         boolean isRunning = StartCheck.isFolderInUse(config);
         if (isRunning
                 && before.filter(it -> !it.values().equals(config.values())).isPresent()) {

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** Waits until a running node serves or depends on other hosts, and adds a new node to its cluster. */
-final class NodeWatch {
+final class StartWatch {
     private static final Duration PAUSE = Duration.ofMillis(500);
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration CATCH_UP = Duration.ofMinutes(5);
@@ -29,7 +29,7 @@ final class NodeWatch {
     private final ServerConfig config;
     private String lastProblem = "it does not answer";
 
-    NodeWatch(ServerConfig config) {
+    StartWatch(ServerConfig config) {
         this.config = config;
     }
 
