@@ -10,6 +10,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,6 +47,8 @@ public final class Successors {
 
     private final String leaderId;
     private final LongSupplier appliedIndex;
+    private final BooleanSupplier isServing;
+    private final IntSupplier memberCount;
     private final Questions questions;
     private final LongSupplier nanoTime;
 
@@ -53,10 +57,20 @@ public final class Successors {
      *
      * @param leaderId the id of this node
      * @param appliedIndex returns the log index of its lock table
+     * @param isServing tells whether it is ready
+     * @param memberCount returns the number of members of the cluster
      */
-    public Successors(String leaderId, LongSupplier appliedIndex, Questions questions, LongSupplier nanoTime) {
+    public Successors(
+            String leaderId,
+            LongSupplier appliedIndex,
+            BooleanSupplier isServing,
+            IntSupplier memberCount,
+            Questions questions,
+            LongSupplier nanoTime) {
         this.leaderId = leaderId;
         this.appliedIndex = appliedIndex;
+        this.isServing = isServing;
+        this.memberCount = memberCount;
         this.questions = questions;
         this.nanoTime = nanoTime;
     }
@@ -72,7 +86,9 @@ public final class Successors {
         long beganNanos = nanoTime.getAsLong();
         // All questions leave at once, because a leader that stops has time for only a few round trips.
         Set<String> reached = new TreeSet<>(otherFollowers);
-        reached.add(leaderId);
+        if (mustReachLeader(otherFollowers)) {
+            reached.add(leaderId);
+        }
         CompletionStage<List<String>> ofTarget = questions.tryRaftPorts(nodeId, reached);
         List<CompletionStage<List<String>>> ofOthers = otherFollowers.stream()
                 .sorted()
@@ -100,6 +116,15 @@ public final class Successors {
                     "the leader " + leaderId + " gets no answer at the client port of " + nodeId + ": " + cause(e));
         }
         return unreachablePorts(nodeId, state, ofTarget, ofOthers);
+    }
+
+    /**
+     * A leader that is not ready, for example because its certificate has expired, has no clients to lose. Its own
+     * fault must not keep the leadership with it, so it counts only if the next leader needs its vote.
+     */
+    private boolean mustReachLeader(Set<String> otherFollowers) {
+        boolean areFollowersMajority = otherFollowers.size() + 1 > memberCount.getAsInt() / 2;
+        return isServing.getAsBoolean() || !areFollowersMajority;
     }
 
     /** If no follower gets its requests to the leader, a transfer is the remedy, so it must stay possible. */

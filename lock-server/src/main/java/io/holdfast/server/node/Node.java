@@ -253,8 +253,14 @@ public final class Node implements AutoCloseable {
                 task -> Thread.ofVirtual().name("holdfast-leader-return").start(task),
                 System::nanoTime);
         operations.start(started, health::health, leaderReturn);
-        started.useSuccessorCheck(new Successors(
-                config.node(), () -> proposer.featureLevel().appliedIndex(), questions, System::nanoTime)::objection);
+        Successors successors = new Successors(
+                config.node(),
+                () -> proposer.featureLevel().appliedIndex(),
+                () -> health.health().isServing(),
+                () -> cluster.view().members().size(),
+                questions,
+                System::nanoTime);
+        started.useSuccessorCheck(successors::objection);
         proposer.start();
         watchers.start();
         try {

@@ -27,6 +27,8 @@ class SuccessorsTest implements Successors.Questions {
     private final List<String> blocked = new ArrayList<>();
 
     private long now;
+    private boolean isLeaderServing = true;
+    private int memberCount = 3;
 
     /** What n1 applies between two questions, each of which takes 300 ms. */
     private long progress;
@@ -73,7 +75,8 @@ class SuccessorsTest implements Successors.Questions {
     }
 
     private Optional<String> objection(String... otherFollowers) throws InterruptedException {
-        return new Successors("n2", () -> APPLIED, this, () -> now).objection("n1", Set.of(otherFollowers));
+        return new Successors("n2", () -> APPLIED, () -> isLeaderServing, () -> memberCount, this, () -> now)
+                .objection("n1", Set.of(otherFollowers));
     }
 
     @Test
@@ -111,6 +114,19 @@ class SuccessorsTest implements Successors.Questions {
 
         blocked.add("n1 raft n2");
         assertThat(objection()).contains("n1 raft n2");
+    }
+
+    @Test
+    void it_must_reach_a_leader_that_is_not_ready_only_for_a_majority() throws Exception {
+        blocked.add("n1 raft n2");
+        assertThat(objection("n3")).as("the leader is ready").contains("n1 raft n2");
+
+        isLeaderServing = false;
+        assertThat(objection("n3")).isEmpty();
+        assertThat(objection()).as("n3 is down").contains("n1 raft n2");
+
+        memberCount = 4;
+        assertThat(objection("n3")).as("two of four").contains("n1 raft n2");
     }
 
     @Test
