@@ -123,6 +123,10 @@ func (f *tlsFiles) load() *Error {
 		if file == "" {
 			continue
 		}
+		if info, err := os.Stat(file); f.config != nil && err == nil && !info.Mode().IsRegular() {
+			texts[i] = f.texts[i] // a pipe can be read only once
+			continue
+		}
 		text, err := readText(settings[i], file)
 		if err != nil {
 			return err

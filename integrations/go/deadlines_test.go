@@ -35,6 +35,13 @@ func TestShortCallsOfANewClientLeaveASilentNode(t *testing.T) {
 	}
 }
 
+func TestTheFirstCallOfAProgramPassesASilentNode(t *testing.T) {
+	inBed(t, func(b *bed) {
+		b.injectIf(at("a"), hang)
+		expect(b, b.within(2*time.Second, "a", 0), nil, "")
+	})
+}
+
 func TestShortReadsLeaveASilentNodeButManyAtOnceDoNotLeaveASlowOne(t *testing.T) {
 	inBed(t, func(b *bed) {
 		b.lock("a", TTL(time.Hour))
@@ -136,6 +143,27 @@ func TestWaitersAboveTheLimitPollAndDelayNoOtherLock(t *testing.T) {
 			expect(b, waiter(), nil, "")
 		}
 		equal(b, time.Since(start) <= 600*time.Millisecond+minPollPause, true)
+	})
+}
+
+func TestACrowdOfWaitersStaysBelowTheSuggestedLimitOfConnections(t *testing.T) {
+	inBed(t, func(b *bed) {
+		for i := range 600 {
+			name := fmt.Sprint(i % 40)
+			if i < 40 {
+				b.lock(name, TTL(time.Hour))
+			}
+			go b.locks.Lock(b.Context(), name)
+		}
+		time.Sleep(time.Second)
+		var open atomic.Int32
+		b.inject(func(_ sent, pass func() (*http.Response, error)) (*http.Response, error) {
+			open.Add(1)
+			defer open.Add(-1)
+			return pass()
+		})
+		time.Sleep(3 * time.Second)
+		equal(b, open.Load() > 100 && open.Load() < 400, true)
 	})
 }
 

@@ -53,7 +53,7 @@ func (n *nodes) recentLeaseTime(ctx context.Context, timeout time.Duration) (int
 		return value, nil
 	}
 	attempt := attemptTime(n.config.Timeout)
-	status, err := n.send(ctx, call{path: statusPath, timeout: time.Until(end), attempt: attempt})
+	status, err := n.send(ctx, call{path: statusPath, timeout: time.Until(end), attempt: attempt, isUrgent: true})
 	if err != nil {
 		return 0, err
 	}

@@ -10,8 +10,9 @@ import (
 )
 
 // The requests of one client at the same time. Each has its own connection. Renewals have no limit (I11).
+// The sum stays well below the clients.max-connections-per-address of 500 that the manual suggests.
 const (
-	maxOpenWaits    = 1024 // of calls in a queue, which a node keeps open until the grant; further ones poll
+	maxOpenWaits    = 256 // of calls in a queue, which a node keeps open until the grant; further ones poll
 	maxPolls        = 32
 	maxOpenFirsts   = 32 // first requests that may stay open; further ones ask for an answer at once
 	maxCalls        = 32

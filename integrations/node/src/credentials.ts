@@ -65,7 +65,7 @@ export class TlsFiles {
   /** Returns the last files that were valid together. It reports invalid ones once. */
   current(): { context: SecureContext; pem: { ca?: string; cert?: string; key?: string } } {
     try {
-      const texts = this.#read();
+      const texts = this.#read(this.#texts);
       const changed = texts.findIndex((it, i) => it !== this.#texts[i] && isIncomplete(it));
       if (changed >= 0) throw new InvalidArgument(`${this.files[changed]} is incomplete`);
       if (texts.some((it, i) => it !== this.#texts[i])) {
@@ -81,8 +81,11 @@ export class TlsFiles {
     return { context: this.#context, pem: pemOf(this.#texts) };
   }
 
-  #read(): (string | undefined)[] {
-    return this.files.map((file) => (file && file !== "system" ? read(file) : undefined));
+  #read(previous: (string | undefined)[] = []): (string | undefined)[] {
+    return this.files.map((file, i) => {
+      if (!file || file === "system") return undefined;
+      return previous[i] === undefined || statSync(file).isFile() ? read(file) : previous[i]; // a pipe is read once
+    });
   }
 
   /** OpenSSL accepts a key of another type than its certificate, and then shows no certificate. */

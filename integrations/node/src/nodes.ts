@@ -173,7 +173,7 @@ export class Route {
     tls: TlsFiles,
     public node: number,
   ) {
-    const pool = { keepAlive: true, maxFreeSockets: MAX_OPEN_WAITS / 4 };
+    const pool = { keepAlive: true, maxFreeSockets: MAX_OPEN_WAITS };
     this.agents = { "http:": new http.Agent(pool), "https:": new TlsAgent(pool, tls) };
   }
 
@@ -354,7 +354,7 @@ export class Nodes implements Transport {
 
   async #askLeaseTime(timeoutMs: number, signal: AbortSignal): Promise<string> {
     const limits = { timeoutMs, attemptMs: timing.attemptTime(this.settings.timeoutMs), signal };
-    const { body: status, sent } = await this.call("node", null, limits);
+    const { body: status, sent } = await this.call("node", null, { ...limits, isUrgent: true });
     // With the time of a node that has not caught up, the leader would refuse the request as too old.
     const ofLeader = status.serving === false ? (await this.call("members", null, limits)).body.header : undefined;
     this.#leaseTime = { value: (ofLeader ?? status).leaseTime ?? "0", seenAt: sent.monotonic };

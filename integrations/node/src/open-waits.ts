@@ -1,8 +1,11 @@
 // Limits the requests that a node keeps open until the grant. `_open_waits.py` for Python does the same.
 import { readFileSync } from "node:fs";
 
-/** @internal Of calls in a queue; further ones poll. */
-export const MAX_OPEN_WAITS = 1024;
+/**
+ * @internal Of calls in a queue; further ones poll. With all other requests, a client stays well below the
+ * `clients.max-connections-per-address` of 500 that the manual suggests.
+ */
+export const MAX_OPEN_WAITS = 256;
 /** @internal */
 export const MAX_POLLS = 32;
 const MAX_OPEN_FIRSTS = 32; // first requests that may stay open; further ones ask for an answer at once

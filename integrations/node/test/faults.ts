@@ -10,6 +10,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
+import { rootCertificates } from "node:tls";
 import { connect, Denied, Unavailable, type LockOptions, type Settings } from "holdfast";
 import { until } from "./support.js";
 
@@ -227,6 +228,42 @@ test("the reason of a signal stays the error, and says what its first call was w
   assert.equal(reason.name, "AbortError");
   for (const text of [reason.message, reason.stack!]) assert.match(text, /; holdfast: a is locked by worker-7/);
   await assert.rejects(locks.lock("a", { signal: AbortSignal.abort(own) }), { message: "own" });
+});
+
+test("the first call of a program passes a silent node", async (context) => {
+  const silent = createServer(() => {});
+  context.after(() => silent.closeAllConnections());
+  await once(silent.listen(0, "127.0.0.1").unref(), "listening");
+  await using locks = connect([`127.0.0.1:${(silent.address() as AddressInfo).port}`, await node(200, GRANT)]);
+  const held = await locks.lock("a", { ttlMs: 600_000, signal: AbortSignal.timeout(2900) });
+  assert.equal(held.token, 7n);
+});
+
+test("a crowd of waiters stays below the suggested limit of connections", async () => {
+  const [count, requests] = [600, new Map<string, number>()];
+  let open = 0;
+  const server = createServer(async (request, response) => {
+    const { name, blockMs } = JSON.parse((await text(request)) || "{}");
+    if (blockMs) requests.set(name, (requests.get(name) ?? 0) + 1);
+    if (blockMs > 250) open++;
+    else response.end(JSON.stringify({ header: {}, waiting: {} }));
+  });
+  await once(server.listen(0, "127.0.0.1").unref(), "listening");
+  const locks = connect(`127.0.0.1:${(server.address() as AddressInfo).port}`, { timeoutMs: 60_000 });
+  const calls = Promise.allSettled(Array.from({ length: count }, (_, i) => locks.lock(`${i}`, { ttlMs: 600_000 })));
+  await until(() => requests.size === count && [...requests.values()].every((it) => it >= 2));
+  const most = open;
+  await Promise.all([locks.close(), calls]);
+  assert.ok(most > 100 && most < 400, `${most} open requests`);
+});
+
+test("an authority in a pipe is read only once", async () => {
+  const program = `import { connect } from "holdfast";
+    process.on("warning", (it) => console.log(it.message));
+    await connect("${await node(200, GRANT)}", { tlsCa: "/dev/stdin", timeoutMs: 100 }).get("a").catch(() => {});`;
+  const script = 'echo "$1" | "$2" --input-type=module -e "$3"';
+  const child = spawn("sh", ["-c", script, "sh", rootCertificates[0]!, process.execPath, program]);
+  assert.deepEqual(await Promise.all([text(child.stdout), once(child, "exit")]), ["", [0, null]]);
 });
 
 test("the next attempt continues a handshake that waits at the node", async (context) => {

@@ -129,6 +129,13 @@ class Crowds(unittest.TestCase):
 
         asyncio.run(run())
 
+    def test_waiters_leave_the_last_file_descriptors_to_the_program(self):
+        waits = self.process.open_waits
+        waits.limit = 100
+        for files, open_waits in (4, 32), (1_000_000, 100):
+            with mock.patch("holdfast._open_waits._open_files_limit", return_value=files):
+                self.assertEqual(sum(waits.try_queued(i, 0, True) for i in range(200)), open_waits)
+
     def test_calls_that_follow_each_other_share_a_thread(self):
         pool = Pool("holdfast-test", 10)
         with mock.patch("holdfast._threads._MAX_IDLE_SECONDS", 60):

@@ -3,6 +3,7 @@
 import asyncio
 import json
 import os
+import socket
 import sqlite3
 import ssl
 import subprocess
@@ -57,6 +58,16 @@ class Faults(unittest.TestCase):
         self.addCleanup(server.server_close)
         self.addCleanup(server.shutdown)
         return f"127.0.0.1:{server.server_port}"
+
+    def test_the_first_call_of_a_program_passes_a_silent_node(self):
+        with socket.create_server(("127.0.0.1", 0)) as silent:
+            addresses = f"127.0.0.1:{silent.getsockname()[1]}", self.node(lambda _: GRANT)
+
+            async def run():
+                async with holdfast.aio.connect(*addresses) as locks:
+                    return await asyncio.wait_for(locks.lease("a", ttl=600), 2.9)
+
+            self.assertEqual(asyncio.run(run()), 7)
 
     def test_the_end_of_the_program_frees_a_lock_unless_its_work_can_continue_and_reports_no_loss(self):
         child = "subprocess.Popen(['cat'], stdin=subprocess.PIPE, stderr=subprocess.DEVNULL)"

@@ -305,7 +305,7 @@ class Nodes:
     def _ask_lease_time(self, route: Route, timeout: float, is_over: Callable[[], bool]) -> str:
         if is_over():
             raise Unavailable("the call was cancelled", "UNAVAILABLE")
-        status, sent, _ = self.call(route, "node", None, timeout, None, is_over)
+        status, sent, _ = self.call(route, "node", None, timeout, None, is_over, is_urgent=True)
         if status.get("serving") is False:
             # That node has not caught up. With its time, the leader would refuse the request as too old.
             status = self.call(route, "members", None, timeout, None, is_over).body.get("header", status)

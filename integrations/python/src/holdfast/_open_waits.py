@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import sys
 import threading
 
@@ -10,6 +11,7 @@ MAX_OPEN_WAITS = 256  # of calls in a queue, each with a thread; further ones po
 MAX_POLLS = 8
 
 _NEW_WAITER_SECONDS = 5
+_OPEN_WAITS_WITHOUT_SPARE_FILES = 32
 
 
 def _open_files_limit() -> int:
@@ -19,6 +21,16 @@ def _open_files_limit() -> int:
 
     limit = resource.getrlimit(resource.RLIMIT_NOFILE)[0]
     return sys.maxsize if limit == resource.RLIM_INFINITY else limit
+
+
+def _has_spare_files() -> bool:
+    """Tells whether a new connection would leave the last quarter of the file descriptors to the program."""
+    try:
+        lowest_free = os.open(os.devnull, os.O_RDONLY)
+    except OSError:
+        return False
+    os.close(lowest_free)
+    return lowest_free < _open_files_limit() * 3 // 4
 
 
 class OpenWaits:
@@ -41,7 +53,10 @@ class OpenWaits:
         Others are kept for the first waiter of each lock, which stays unused while that one polls.
         """
         kept = (self.limit // 4 if waited > _NEW_WAITER_SECONDS else 0) + (0 if is_first else self.limit // 8)
-        is_open = self._try(call, self._queued, self.limit - kept)
+        limit = self.limit - kept
+        if _OPEN_WAITS_WITHOUT_SPARE_FILES <= len(self._queued) < limit and not _has_spare_files():
+            limit = 0
+        is_open = self._try(call, self._queued, limit)
         (self.polling.discard if is_open else self.polling.add)(call)
         return is_open
 
