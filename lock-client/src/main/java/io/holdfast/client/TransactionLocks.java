@@ -138,7 +138,8 @@ final class TransactionLocks {
                         "the thread of that transaction asks for it in another form or transaction, or the"
                                 + " lock is lost or being revoked"));
         Locker locker = lockers.get(Thread.currentThread());
-        try (WaitingCalls.Call call = waits.begin(wants, caller)) {
+        WaitingCalls.Call call = waits.begin(wants, caller);
+        try (call) {
             return asking.ask(locker != null && locker.isTaking ? locker.transactionId : 0);
         }
     }
