@@ -1,6 +1,5 @@
 package io.holdfast.cli.options;
 
-import picocli.CommandLine.ITypeConverter;
 import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.cli.output.Durations;
 import io.holdfast.cli.output.Printer;
@@ -27,6 +26,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 
 /** The connection options of every command that talks to a cluster. */
