@@ -10,6 +10,7 @@ import io.holdfast.cli.process.TemporaryFolder;
 import io.holdfast.server.config.ConfigException;
 import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.ConfigKeys;
+import io.holdfast.server.config.RaftEncryption;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.node.StartCheck;
 import io.holdfast.server.node.StartException;
@@ -67,8 +68,11 @@ final class HostSetup {
                 service.get().requirePossible();
             }
             Optional<ServerConfig> before = installed();
-            check(content, title, before);
+            Optional<TokenHistory> tokens = check(content, title, before);
+            // The first call remembers the tokens of a host that was installed by hand.
+            remember(tokens);
             boolean isChanged = install(content);
+            remember(tokens);
             ServerConfig config = StartCheck.configuration(configuration());
             Printer.note((isChanged ? "installed the files of " : "unchanged: the files of ") + config.node() + " in "
                     + folder);
@@ -80,6 +84,12 @@ final class HostSetup {
             throw CommandFailure.usage("file", "cannot install " + title + " in " + folder + ": " + e);
         } catch (ConfigException | StartException e) {
             throw CommandFailure.usage("config", String.valueOf(e.getMessage()));
+        }
+    }
+
+    private static void remember(Optional<TokenHistory> tokens) throws IOException {
+        if (tokens.isPresent()) {
+            tokens.get().record();
         }
     }
 
@@ -104,7 +114,9 @@ final class HostSetup {
 
     // ---- the checks
 
-    private void check(HostFile content, String title, Optional<ServerConfig> before) throws IOException {
+    /** {@return the history of the access tokens that the file will replace; empty if it has none} */
+    private Optional<TokenHistory> check(HostFile content, String title, Optional<ServerConfig> before)
+            throws IOException {
         try (TemporaryFolder draft = TemporaryFolder.create("setup")) {
             for (Map.Entry<String, byte[]> it : content.files().entrySet()) {
                 SecretFiles.replace(draft.path().resolve(it.getKey()), it.getValue());
@@ -117,11 +129,14 @@ final class HostSetup {
                 if (before.isPresent()) {
                     requireSameNode(before.get(), config, title);
                 }
+                requireSameAuthority(config, title);
+                Optional<TokenHistory> tokens = requireCurrentTokens(config, title);
                 requireThisHost(config, title);
                 report(
                         MachineDoctor.check(
                                 withRealData(config), StartCheck.encryptionProblems(config), Optional.empty()),
                         draft.path());
+                return tokens;
             } catch (ConfigException | StartException e) {
                 throw refusal(title + " is not valid:\n"
                         + String.valueOf(e.getMessage()).replace(draft.path() + "/", ""));
@@ -148,9 +163,15 @@ final class HostSetup {
         }
         // Two clusters often have the same name. While the authority is changed, a file contains the old and the new
         // one.
-        Collection<? extends Certificate> trusted = authorities(before);
-        if (!trusted.isEmpty() && Collections.disjoint(trusted, authorities(after))) {
+        if (isOtherAuthority(before.get(ConfigKeys.TLS_CA), after)) {
             throw refusal(title + " has another authority than this host, so it belongs to another cluster" + remedy);
+        }
+        if (before.get(ConfigKeys.TLS_CERTIFICATE).isEmpty()
+                && after.get(ConfigKeys.TLS_RAFT) == RaftEncryption.REQUIRED
+                && Files.exists(before.data())) {
+            throw refusal("this host has a node without TLS, and " + title + " requires TLS between nodes."
+                    + " To secure the present cluster, see 'Enable TLS in a running cluster' in docs/operators/tls.md."
+                    + " To give it up, stop its service, and move " + folder + " and " + before.data() + " away first");
         }
         if (!before.data().equals(withRealData(after).data()) && Files.exists(before.data())) {
             throw refusal("the node has its data in " + before.data() + ", and " + title
@@ -158,8 +179,41 @@ final class HostSetup {
         }
     }
 
-    private static Collection<? extends Certificate> authorities(ServerConfig config) throws IOException {
-        Optional<Path> file = config.get(ConfigKeys.TLS_CA).filter(Files::exists);
+    /** The folder can have the authority of a client or of another configuration, also without {@code node.yaml}. */
+    private void requireSameAuthority(ServerConfig draft, String title) throws IOException {
+        Optional<Path> replaced = replacedBy(draft, draft.get(ConfigKeys.TLS_CA));
+        if (isOtherAuthority(replaced, draft)) {
+            throw refusal(title + " has another authority than " + replaced.orElseThrow()
+                    + ". Use the right file, or move " + folder + " away first");
+        }
+    }
+
+    private Optional<TokenHistory> requireCurrentTokens(ServerConfig draft, String title) throws IOException {
+        Optional<Path> offered = draft.get(ConfigKeys.ACCESS_TOKENS);
+        Optional<TokenHistory> history = replacedBy(draft, offered).map(TokenHistory::new);
+        if (history.isPresent()) {
+            Optional<String> conflict = history.get().conflictWith(offered.orElseThrow());
+            if (conflict.isPresent()) {
+                throw refusal(
+                        title + " " + conflict.get() + ". " + history.get().remedy());
+            }
+        }
+        return history;
+    }
+
+    /** {@return where a file of the draft will be installed; empty if the host's file does not contain it} */
+    private Optional<Path> replacedBy(ServerConfig draft, Optional<Path> file) {
+        return file.filter(it -> it.equals(draft.file().resolveSibling(it.getFileName())))
+                .map(it -> folder.resolve(it.getFileName()));
+    }
+
+    private static boolean isOtherAuthority(Optional<Path> present, ServerConfig after) throws IOException {
+        Collection<? extends Certificate> trusted = authorities(present);
+        return !trusted.isEmpty() && Collections.disjoint(trusted, authorities(after.get(ConfigKeys.TLS_CA)));
+    }
+
+    private static Collection<? extends Certificate> authorities(Optional<Path> named) throws IOException {
+        Optional<Path> file = named.filter(Files::exists);
         if (file.isEmpty()) {
             return List.of();
         }
@@ -264,7 +318,7 @@ final class HostSetup {
             return node.report(
                     NodeReport.State.INSTALLED,
                     "Start " + config.node()
-                            + " with this command. If its cluster already runs, repeat setup afterwards:\n  "
+                            + " with this command. Then repeat setup, which checks the node, and adds a new one to a running cluster:\n  "
                             + command);
         }
         if (!isRunning) {

@@ -58,16 +58,22 @@ public final class InitCommand implements Callable<ExitCode> {
     @Option(
             names = "--client-port",
             paramLabel = "PORT",
-            description = "Another port than 7401. All others move with it.")
+            description =
+                    "The port for clients (default: 7401). The others move with it, also Raft (7411) and HTTP (7431).")
     private @Nullable Integer clientPort;
 
     @Option(
             names = "--data",
             paramLabel = "DIR",
-            description = "The data folder on each host (default: /var/lib/holdfast/data).")
+            description =
+                    "The data folder on each host (default: /var/lib/holdfast/data). A relative one is beside the installed configuration.")
     private @Nullable String data;
 
-    @Option(names = "--add", paramLabel = "HOST", description = "Add a host to the files of an existing cluster.")
+    @Option(
+            names = "--add",
+            arity = "1..*",
+            paramLabel = "HOST",
+            description = "Add hosts to the files of an existing cluster.")
     private List<String> added = List.of();
 
     @Option(names = "--remove", paramLabel = "HOST", description = "Remove a host from those files.")

@@ -48,12 +48,23 @@ final class NodeWatch {
                         nodeOf(status, config.self()).filter(ClusterStatus.Node::isReachable);
                 List<String> silent = silent(status);
                 if (own.filter(it -> it.health().isServing()).isPresent()) {
-                    return serving(silent);
+                    return serving(silent, unlisted(status));
                 }
                 own.ifPresent(it ->
                         lastProblem = it.waiting().isEmpty() ? "it has no leader, or has not caught up" : it.waiting());
                 checksWithoutLeader = status.leader().isEmpty() ? checksWithoutLeader + 1 : 0;
-                if (own.isPresent() && !silent.isEmpty() && checksWithoutLeader >= CHECKS_BEFORE_WAITING) {
+                boolean isWaiting = own.isPresent() && checksWithoutLeader >= CHECKS_BEFORE_WAITING;
+                Optional<ClusterStatus.Node> unlisted = unlisted(status).filter(it -> !it.isReachable());
+                if (isWaiting && unlisted.isPresent()) {
+                    return report(
+                            NodeReport.State.WAITING,
+                            config.node() + " runs, but a node still waits for "
+                                    + unlisted.get().endpoint()
+                                    + ", which this file does not list. If the cluster has never served, run 'holdfast"
+                                    + " setup' on all hosts, and restart the nodes that began with an earlier file."
+                                    + " Otherwise run 'holdfast doctor'.");
+                }
+                if (isWaiting && !silent.isEmpty()) {
                     return report(
                             NodeReport.State.WAITING,
                             config.node() + " runs, and waits for " + String.join(", ", silent)
@@ -116,8 +127,25 @@ final class NodeWatch {
                 .toList();
     }
 
-    private NodeReport serving(List<String> silent) {
+    /** {@return a member that the nodes name, and the configuration does not} */
+    private Optional<ClusterStatus.Node> unlisted(ClusterStatus status) {
+        return status.nodes().stream()
+                .filter(node -> config.members().stream()
+                        .noneMatch(it -> it.id().equals(node.id())
+                                || it.client().toString().equals(node.endpoint())))
+                .findFirst();
+    }
+
+    private NodeReport serving(List<String> silent, Optional<ClusterStatus.Node> unlisted) {
         String start = config.node() + " serves. ";
+        if (unlisted.isPresent()) {
+            String id = unlisted.get().id();
+            return report(
+                    NodeReport.State.SERVING,
+                    start + "Cluster " + config.cluster() + " has the member " + id
+                            + ", which this file does not list. If you have removed its host, run 'holdfast cluster remove "
+                            + id + "' on your own machine. Otherwise use a newer file.");
+        }
         return report(
                 NodeReport.State.SERVING,
                 silent.isEmpty()

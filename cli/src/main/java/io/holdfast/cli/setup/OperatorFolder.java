@@ -202,7 +202,15 @@ final class OperatorFolder {
         List<String> goneIds = gone.stream().map(ServerConfig::node).toList();
         List<ServerConfig> staying =
                 present.stream().filter(it -> !goneIds.contains(it.node())).toList();
-        ServerConfig model = staying.isEmpty() ? present.getFirst() : staying.getFirst();
+        if (staying.isEmpty()) {
+            throw CommandFailure.usage(
+                    "remove",
+                    "--remove names all hosts, so nothing was changed: new hosts alone would begin a second, empty"
+                            + " cluster. First add them with --add and 'holdfast setup', and then remove the old ones."
+                            + " If the old ones are lost, see docs/operators/restore.md. For a new cluster, name a new"
+                            + " folder with --dir");
+        }
+        ServerConfig model = staying.getFirst();
         List<MemberConfig> members = new ArrayList<>(model.members());
         members.removeIf(it -> goneIds.contains(it.id()));
         // The id of a removed member is not used again, because the cluster may still have that member.
@@ -370,8 +378,13 @@ final class OperatorFolder {
             SecretFiles.replace(tokens, "# the nodes\n" + newToken() + "\n# the operator\n" + newToken() + "\n");
         }
         List<String> all = tokensIn(tokens);
-        if (Files.notExists(folder.resolve(OPERATOR_TOKEN)) && !all.isEmpty()) {
-            SecretFiles.replace(folder.resolve(OPERATOR_TOKEN), all.getLast() + "\n");
+        Path own = folder.resolve(OPERATOR_TOKEN);
+        if (Files.notExists(own) && !all.isEmpty()) {
+            SecretFiles.replace(own, all.getLast() + "\n");
+        } else if (Files.exists(own) && !all.containsAll(tokensIn(own))) {
+            // It is not replaced, because it can be the only copy of the token of a principal.
+            Printer.note("warning: the token in " + own + " is not in " + tokens + ". Unless it belongs to a principal,"
+                    + " delete " + OPERATOR_TOKEN + " and repeat this command, which then takes the last token");
         }
     }
 

@@ -45,7 +45,8 @@ public final class SetupCommand implements Callable<ExitCode> {
     @Option(
             names = "--dir",
             paramLabel = "DIR",
-            description = "Install into this folder for the present user, without a service.")
+            description =
+                    "Install the configuration into this folder, for the present user and without a service. The data folder stays that of 'init --data'.")
     private @Nullable Path folder;
 
     @Option(

@@ -38,6 +38,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class SetupIT {
     private static final String NET = "127." + (ProcessHandle.current().pid() % 200 + 1) + ".7.";
     private static final int PORT = Math.min(Ports.free(), 65_000);
+    private static final String NEW_TOKEN = "0123456789abcdef".repeat(4) + "\n";
 
     @TempDir
     static Path made;
@@ -202,6 +203,79 @@ class SetupIT {
     }
 
     @Test
+    void init_keeps_a_host_that_has_the_data() throws Exception {
+        succeeds(init(operator(), "--remove", NET + 2, "--remove", NET + 3));
+
+        assertRefused(() -> init(operator(), "--remove", NET + 1, "--add", NET + 4), "a second, empty cluster");
+    }
+
+    @Test
+    void init_adds_several_hosts_with_one_option() {
+        succeeds(init(operator(), "--add", NET + 4, NET + 5));
+
+        assertThat(fileOf(5)).exists();
+    }
+
+    @Test
+    void init_warns_if_the_token_of_the_operator_was_removed() throws IOException {
+        assertThat(succeeds(init(operator())).err()).doesNotContain("ops-token");
+        Files.writeString(operator().resolve("access-tokens"), NEW_TOKEN);
+
+        assertThat(succeeds(init(operator())).err()).contains("ops-token is not in");
+    }
+
+    @Test
+    void setup_does_not_undo_a_change_of_the_tokens_on_the_host() throws Exception {
+        Path onHost = host(1).resolve("access-tokens");
+        succeeds(setup(fileOf(1), 1));
+
+        Files.writeString(onHost, Files.readString(onHost) + NEW_TOKEN);
+        assertRefused(() -> setup(fileOf(1), 1), "lacks an access token that was added to");
+        Files.writeString(onHost, NEW_TOKEN);
+        assertRefused(() -> setup(fileOf(1), 1), "has an access token that was removed from");
+
+        Files.writeString(operator().resolve("access-tokens"), NEW_TOKEN);
+        succeeds(init(operator()));
+        succeeds(setup(fileOf(1), 1));
+    }
+
+    @Test
+    void setup_replaces_tokens_but_an_old_file_does_not_bring_them_back() throws Exception {
+        Path old = Files.copy(fileOf(1), folder.resolve("old.holdfast"));
+        succeeds(setup(old, 1));
+
+        succeeds(setup(changed(1, "access-tokens", NEW_TOKEN), 1));
+
+        assertThat(host(1).resolve("access-tokens")).hasContent(NEW_TOKEN);
+        assertRefused(() -> setup(old, 1), "has an access token that was removed from");
+    }
+
+    @Test
+    void setup_keeps_a_node_without_tls_unless_the_file_can_join_it() throws Exception {
+        Files.createDirectories(host(1).resolve("data"));
+        Files.writeString(host(1).resolve("node.yaml"), configuration(1).replaceFirst("(?s)tls:.*", ""));
+
+        assertRefused(() -> setup(fileOf(1), 1), "has a node without TLS");
+        succeeds(setup(changed(1, "node.yaml", configuration(1).replace("raft: required", "raft: optional")), 1));
+    }
+
+    @Test
+    void setup_keeps_another_authority_in_a_folder_without_a_node() throws Exception {
+        succeeds(run(List.of("certs", "--dir", host(1).toString(), NET + 1)));
+
+        assertRefused(() -> setup(fileOf(1), 1), "has another authority");
+    }
+
+    @Test
+    @Tag("extended") // starts a node
+    void setup_says_that_a_node_still_waits_for_a_mistyped_host() throws IOException {
+        start(1);
+        succeeds(init(operator(), "--remove", NET + 3, "--add", NET + 4));
+
+        assertThat(succeeds(setup(fileOf(1), 1)).out()).contains(NET + "3:" + PORT, "restart");
+    }
+
+    @Test
     void setup_refuses_a_damaged_or_foreign_file() throws Exception {
         Path cut = Files.write(folder.resolve("cut"), Arrays.copyOf(Files.readAllBytes(fileOf(1)), 700));
         assertRefused(() -> setup(cut, 1), "so nothing was changed");
@@ -262,6 +336,9 @@ class SetupIT {
         Objects.requireNonNull(nodes.get(3)).destroyForcibly().waitFor();
         succeeds(init(operator(), "--remove", NET + 3, "--add", NET + 4));
         assertThat(start(4).out()).contains("was not added", "holdfast cluster remove n3");
+        assertThat(setup(fileOf(1), 1).out())
+                .contains("holdfast cluster remove n3")
+                .doesNotContain("complete");
         succeeds(as(operator().resolve("ops-token"), "cluster", "remove", "n3"));
 
         assertThat(succeeds(setup(fileOf(4), 4)).out()).contains("n4 serves. Cluster prod is complete.");

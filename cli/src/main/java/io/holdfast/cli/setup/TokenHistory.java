@@ -1,0 +1,72 @@
+package io.holdfast.cli.setup;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.holdfast.cli.process.SecretFiles;
+import io.holdfast.server.access.AccessTokens;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HexFormat;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * Remembers the hashes of the access tokens that {@code setup} has installed on a host. A running node follows its file
+ * of tokens, so an outdated file would at once admit a removed token again.
+ */
+final class TokenHistory {
+    private final Path tokens;
+    private final Path history;
+
+    /** Names the installed file of the key {@code access.tokens}, which need not exist yet. */
+    TokenHistory(Path tokens) {
+        this.tokens = tokens;
+        this.history = tokens.resolveSibling(tokens.getFileName() + ".history");
+    }
+
+    /** {@return which change on this host another file of tokens would undo; empty if it can be installed} */
+    Optional<String> conflictWith(Path offeredFile) throws IOException {
+        if (Files.notExists(tokens) || Files.notExists(history)) {
+            return Optional.empty();
+        }
+        Set<String> known = known();
+        Set<String> present = hashes(tokens);
+        Set<String> offered = hashes(offeredFile);
+        if (offered.stream().anyMatch(it -> known.contains(it) && !present.contains(it))) {
+            return Optional.of("has an access token that was removed from " + tokens);
+        }
+        if (present.stream().anyMatch(it -> !known.contains(it) && !offered.contains(it))) {
+            return Optional.of("lacks an access token that was added to " + tokens);
+        }
+        return Optional.empty();
+    }
+
+    /** Adds the tokens that are installed now. */
+    void record() throws IOException {
+        if (Files.exists(tokens)) {
+            Set<String> all = known();
+            all.addAll(hashes(tokens));
+            SecretFiles.replace(history, String.join("\n", all) + "\n");
+        }
+    }
+
+    /** {@return how the operator can continue after a conflict} */
+    String remedy() {
+        return "Copy that file into the folder of 'holdfast init', run that command, and use its new file."
+                + " To install these tokens anyway, delete " + history;
+    }
+
+    private Set<String> known() throws IOException {
+        return Files.exists(history) ? new TreeSet<>(Files.readAllLines(history)) : new TreeSet<>();
+    }
+
+    private static Set<String> hashes(Path file) throws IOException {
+        Set<String> hashes = new TreeSet<>();
+        for (String token : OperatorFolder.tokensIn(file)) {
+            hashes.add(HexFormat.of().formatHex(AccessTokens.digest(token.getBytes(UTF_8))));
+        }
+        return hashes;
+    }
+}
