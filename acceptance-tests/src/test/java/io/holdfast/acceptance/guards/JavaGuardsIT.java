@@ -1,6 +1,7 @@
 package io.holdfast.acceptance.guards;
 
 import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
@@ -305,7 +306,7 @@ class JavaGuardsIT {
         TransactionStatus transaction = begin();
         HeldLock lock = writeAndClose();
 
-        holdfast.clock().advance(ofSeconds(180));
+        holdfast.clock().advance(ofMinutes(3));
 
         assertThat(isLocked(NAME)).isTrue();
         assertThat(List.of(lock.isHeld(), lock.grants().getFirst().isHeld())).containsOnly(false);
@@ -376,7 +377,7 @@ class JavaGuardsIT {
     void another_thread_that_waits_for_a_kept_lock_causes_a_warning_and_gets_it_after_two_minutes() throws Exception {
         var unusedTransaction = begin();
         var unusedLock = writeAndClose();
-        holdfast.clock().advance(ofSeconds(300));
+        holdfast.clock().advance(ofMinutes(5));
         long start = holdfast.clock().nanoTime();
 
         FutureTask<Long> grantedAt = new FutureTask<>(() -> {
@@ -395,7 +396,7 @@ class JavaGuardsIT {
                 });
 
         assertThat(grantedAt.get() - start)
-                .isGreaterThanOrEqualTo(ofSeconds(120).toNanos());
+                .isGreaterThanOrEqualTo(ofMinutes(2).toNanos());
         assertThat(warnings()).hasSize(2).allMatch(it -> it.contains("holdForTransaction"));
         assertThat(warnings().getFirst()).startsWith("A thread has waited for " + NAME + " for 10 s");
     }
