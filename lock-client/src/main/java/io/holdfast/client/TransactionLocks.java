@@ -131,7 +131,6 @@ final class TransactionLocks {
     }
 
     /** Runs a request for locks. Each request of the client passes here, so that the long waits are known. */
-    @SuppressWarnings("try") // the call is only closed
     <T> T ask(List<Want> wants, Asking<T> asking) throws InterruptedException {
         Thread caller = Objects.requireNonNullElse(CALLER.get(), Thread.currentThread());
         keptOf(wants, caller)
