@@ -44,6 +44,9 @@ final class StartWatch {
             // A client remembers the nodes that have failed, and here they are expected to appear.
             try (HoldfastClient client = client()) {
                 ClusterStatus status = client.clusterStatus(false);
+                if (nodeOf(status, config.self()).filter(StartWatch::deniesAccess).isPresent()) {
+                    return withoutAccess();
+                }
                 Optional<ClusterStatus.Node> own =
                         nodeOf(status, config.self()).filter(ClusterStatus.Node::isReachable);
                 List<String> silent = silent(status);
@@ -76,10 +79,7 @@ final class StartWatch {
                     return obstacle.get();
                 }
             } catch (HoldfastException.Denied e) {
-                return report(
-                        NodeReport.State.WAITING,
-                        config.node()
-                                + " runs, but setup has no access token to check or add it. Run 'holdfast doctor' as an administrator.");
+                return withoutAccess();
             } catch (HoldfastException e) {
                 lastProblem = String.valueOf(e.getMessage());
             }
@@ -108,6 +108,18 @@ final class StartWatch {
             OperatorFolder.tokensIn(tokens.get()).stream().findFirst().ifPresent(client::accessToken);
         }
         return client.build();
+    }
+
+    /** A cluster that was set up by hand can have its tokens only in the store. */
+    private NodeReport withoutAccess() {
+        return report(
+                NodeReport.State.WAITING,
+                config.node()
+                        + " runs, but setup has no access token to check or add it. Run 'holdfast doctor' as an administrator.");
+    }
+
+    private static boolean deniesAccess(ClusterStatus.Node node) {
+        return node.health().troubles().stream().anyMatch(it -> it.kind().equals("ACCESS_DENIED"));
     }
 
     private static Optional<ClusterStatus.Node> nodeOf(ClusterStatus status, MemberConfig member) {
