@@ -8,7 +8,8 @@ import org.junit.jupiter.api.Test;
 
 /** How long libraries sleep behind the lock of another protocol, which has a TTL of a minute here. */
 class LibrarySleepsTest {
-    private static final String PLAIN = "return redis.call('pttl', KEYS[1])";
+    private static final String TTL = "return redis.call('pttl', KEYS[1])";
+    private static final String PLAIN = "if redis.call('exists', KEYS[1]) == 0 then return nil end " + TTL;
 
     private static final String IS_FREE_OR_OWN =
             "if ((redis.call('exists', KEYS[1]) == 0) or (redis.call('hexists', KEYS[1], ARGV[2]) == 1)) then";
@@ -34,6 +35,15 @@ class LibrarySleepsTest {
     void an_unknown_library_tries_again_each_second() {
         assertThat(sleep(redis, PLAIN, "job")).isEqualTo(1_000);
         assertThat(redis.number("PTTL", "job")).as("outside a script").isEqualTo(60_000);
+    }
+
+    @Test
+    void a_script_that_has_not_tried_to_acquire_sees_the_true_ttl() {
+        assertThat(sleep(redis, "redis.call('set', KEYS[1], 'me', 'nx') " + TTL, "job"))
+                .isEqualTo(1_000);
+
+        assertThat(sleep(redis, TTL, "job")).isEqualTo(60_000);
+        assertThat(sleep(redis, "redis.call('pttl', KEYS[1]) " + TTL, "job")).isEqualTo(60_000);
     }
 
     @Test

@@ -38,10 +38,13 @@ record LevelRules(int featureLevel) {
     /**
      * {@return the longest TTL that a script sees for the lock of another protocol} See
      * {@link LibrarySleeps#longestTtlMillis}.
+     *
+     * @param hasFoundLock whether an earlier command of the script has found the lock. If not, the script only reads
+     *     the TTL, and has not tried to acquire
      */
-    long longestTtlInScript(String source, boolean expectsHash) {
+    long longestTtlInScript(String source, boolean hasFoundLock, boolean expectsHash) {
         if (limitsSleeps()) {
-            return LibrarySleeps.longestTtlMillis(source, expectsHash);
+            return hasFoundLock ? LibrarySleeps.longestTtlMillis(source, expectsHash) : Long.MAX_VALUE;
         }
         return featureLevel == FeatureLevel.SHORT_TTL_IN_SCRIPTS ? LibrarySleeps.POLL_MILLIS : Long.MAX_VALUE;
     }

@@ -93,6 +93,9 @@ final class RedisRequest {
     /** Those of these locks for which the running script has called {@code HEXISTS}. */
     private final Set<String> expectedHashes = new TreeSet<>();
 
+    /** The locks of other protocols that the running script has found, other than by asking for their TTL. */
+    private final Set<String> foundByScript = new TreeSet<>();
+
     private int database;
     private long randomDraws;
     private boolean inScript;
@@ -250,6 +253,7 @@ final class RedisRequest {
         scriptSource = script.source();
         hasScriptFoundOtherHold = false;
         expectedHashes.clear();
+        foundByScript.clear();
         try {
             RedisReply reply = script.run(
                     rules.dialect(),
@@ -554,9 +558,10 @@ final class RedisRequest {
         if (stored != null) {
             return OptionalLong.of(stored.deadlineMillis);
         }
-        Optional<KeyHolds.OtherHold> other = findOtherHold(name);
-        long longest =
-                inScript ? rules.longestTtlInScript(scriptSource, expectedHashes.contains(name)) : Long.MAX_VALUE;
+        Optional<KeyHolds.OtherHold> other = noteOtherHold(name);
+        long longest = inScript
+                ? rules.longestTtlInScript(scriptSource, foundByScript.contains(name), expectedHashes.contains(name))
+                : Long.MAX_VALUE;
         return other.isPresent()
                 ? OptionalLong.of(nowMillis + Math.min(longest, other.get().remainingMillis()))
                 : OptionalLong.empty();
@@ -714,8 +719,16 @@ final class RedisRequest {
         return key;
     }
 
-    /** Finds the lock of another protocol. Libraries acquire with a script, and can then wait for a message. */
     private Optional<KeyHolds.OtherHold> findOtherHold(String name) {
+        Optional<KeyHolds.OtherHold> other = noteOtherHold(name);
+        if (other.isPresent() && inScript) {
+            foundByScript.add(name);
+        }
+        return other;
+    }
+
+    /** Finds the lock of another protocol. Libraries acquire with a script, and can then wait for a message. */
+    private Optional<KeyHolds.OtherHold> noteOtherHold(String name) {
         Optional<KeyHolds.OtherHold> other = holds.otherHold(name);
         if (other.isPresent() && inScript && rules.hasReleaseMessages()) {
             budget.chargeWork(awaited.containsKey(name) ? 0 : WORK_PER_CHANGE);
