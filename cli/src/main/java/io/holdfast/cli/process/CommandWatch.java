@@ -36,8 +36,8 @@ final class CommandWatch implements AutoCloseable {
     /** Programs that run their command as another user. */
     private static final Set<String> USER_SWITCHES = Set.of("sudo", "su", "doas", "pkexec");
 
-    /** With these codes, {@code timeout} reports that it has ended its command with SIGTERM or SIGKILL. */
-    private static final Set<Integer> TIMEOUT_EXIT_CODES = Set.of(124, 137);
+    /** The exit codes of a command that {@code timeout}, SIGABRT, SIGKILL, SIGSEGV or SIGTERM has ended. */
+    private static final Set<Integer> CUT_OFF_EXIT_CODES = Set.of(124, 134, 137, 139, 143);
 
     private final Job job;
     private final Supervisor.Lease lease;
@@ -112,13 +112,15 @@ final class CommandWatch implements AutoCloseable {
             messages.accept("the command has ended, but its exit code is unknown: its parent was killed or frozen");
             exitCode = ExitCode.INTERNAL.code();
         }
-        if (program().equals("timeout") && TIMEOUT_EXIT_CODES.contains(exitCode)) {
-            warden.noticeCutOff();
+        // Before its own signals, the warden has searched for the processes.
+        if (CUT_OFF_EXIT_CODES.contains(exitCode) && stopSignal == null && !isStopping()) {
+            warden.noticeCutOff(exitCode);
         }
+        boolean wasSignalled = stopSignal != null;
         if (exitCode == 0) {
             stopSignal = null; // the command has handled it, as an interactive program handles Ctrl-C
         }
-        if (isStopping() || !awaitLeftovers(events) || isStopping()) {
+        if (isStopping() || !awaitLeftovers(events, wasSignalled) || isStopping()) {
             stopLeftovers(events);
             if (exitCode == 0 && stopSignal != null) {
                 exitCode = Signals.exitCode(stopSignal); // the signal has cut off a part of the work
@@ -132,9 +134,15 @@ final class CommandWatch implements AutoCloseable {
         return lost != null || isOverTime;
     }
 
-    /** {@return whether all processes that the command has left have ended by themselves in their time} */
-    private boolean awaitLeftovers(BlockingQueue<Event> events) throws InterruptedException, IOException {
+    /**
+     * {@return whether all processes that the command has left have ended by themselves in their time}
+     *
+     * @param wasSignalled whether somebody has asked for the end, and must be told the reason for a long wait
+     */
+    private boolean awaitLeftovers(BlockingQueue<Event> events, boolean wasSignalled)
+            throws InterruptedException, IOException {
         long end = Math.min(overTimeAt, clock.now() + order.linger().toNanos());
+        boolean mustExplain = wasSignalled;
         isLingering = true;
         try {
             for (long pause = FIRST_LINGER_PAUSE_NANOS;
@@ -142,6 +150,11 @@ final class CommandWatch implements AutoCloseable {
                     pause = Math.min(2 * pause, CHECK_NANOS)) {
                 if (stopSignal != null || isStopping() || clock.now() >= end) {
                     return false;
+                }
+                if (mustExplain && pause == CHECK_NANOS) {
+                    mustExplain = false;
+                    messages.accept("waiting at most " + Durations.text(order.linger())
+                            + " for processes that the command has left; to stop them now, repeat the signal");
                 }
                 var unused = handleNext(events, Math.min(pause, end - clock.now()));
             }

@@ -150,9 +150,9 @@ final class Warden implements AutoCloseable {
         order("noticed");
     }
 
-    /** Tells the warden that the command was ended before its work, so that what sudo has left is no daemon. */
-    void noticeCutOff() {
-        order("cut-off");
+    /** Tells the warden an exit code which can mean that the command was ended before its work. */
+    void noticeCutOff(int exitCode) {
+        order("cut-off " + exitCode);
     }
 
     /** {@return the number of processes that the ended command has left; empty if the warden was killed} */

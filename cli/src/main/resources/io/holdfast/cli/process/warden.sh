@@ -7,6 +7,7 @@
 # The processes of the command are those in its session. What a launcher such as su or sudo starts for one of them belongs
 # to the command while that launcher works, and is a daemon afterwards. Any other new session is a daemon too. So each
 # search decides by what it sees now. Only a signal makes a result last, because it can end a launcher before its work.
+# That signal can also come from the command itself, as from `timeout`, or from the kernel.
 # When the lock is lost, each living descendant belongs to the command.
 # A subreaper would get each orphan without a search, but neither bash nor Java 21 can become one.
 #
@@ -21,7 +22,7 @@
 #   ignore-lease       ignore the lease: stop nothing because of the clock, or because the input has ended
 #   signal NAME        send it to the process group of the command, or to the command alone if it shares a session
 #   noticed            the terminal has sent a signal that can end the command
-#   cut-off            the command was ended before its work, so what sudo has left is no daemon
+#   cut-off CODE       this exit code can mean that the command was ended before its work, which then is no daemon
 #   count              the command has ended; answer "left COUNT" with the number of processes that it has left
 #   terminate          SIGTERM to all processes
 #   kill               SIGKILL to all processes
@@ -34,8 +35,8 @@ java_folder=$PWD
 cd /
 exec 4>&2
 start_pipe=$1 lock=$2
-child='' mark='' shared_session='' sessions=' ' members='' strays='' foreign='' searched=0
-kept_sessions='' kept_launcher='' has_launcher='' spared=''
+child='' child_name='' mark='' shared_session='' sessions=' ' members='' strays='' foreign='' searched=0
+kept_sessions='' kept_launcher='' has_launcher='' spared='' shared_group='' launched='' earlier_sessions=''
 term_at='' kill_at='' obeys_lease=yes termed='' killed='' is_lost='' stops_all='' partial=''
 told_expiry='' told_risk='' told_survivors=''
 follow_at=0 follow_pause=5 last_pid='' idle_searches=0
@@ -82,15 +83,16 @@ read_processes() {
     fi
     [ "$session" != 0 ] || [ "$shared_session" = 0 ] || continue # threads of the kernel
     table="$table $pid:$parent:$session"
+    [ "$pid" != "$child" ] || child_name=$name
     [ "$session" != "$pid" ] || leaders="$leaders $pid:$parent"
-    [ "$group" != "$child" ] || in_group="$in_group$pid "
+    [ "$group" != "$child" ] && [ "$group" != "$shared_group" ] || in_group="$in_group$pid "
     case $name in '(su)' | '(runuser)' | '(sudo)' | '(script)') launchers="$launchers$pid " ;; esac
   done
 }
 
 # Forgets the sessions whose launcher has done its work. If the launcher was killed, the leader of its session still lives.
 forget_finished_sessions() {
-  unfinished=' '
+  unfinished=' ' earlier_sessions=$sessions
   for session in $sessions; do
     case " $child $kept_sessions $leaders" in *" $session"[\ :]*) unfinished="$unfinished$session " ;; esac
   done
@@ -124,6 +126,16 @@ is_from_sudo() {
   return 1
 }
 
+# Whether $pid, which has lost its parent, is unfinished work although sudo has ended. If it is the child of sudo itself,
+# sudo was killed. In another process group, `timeout` can have ended its parent, so there only `nohup` makes a daemon.
+is_cut_off() {
+  case "$was_launched " in *" $pid "*) return 0 ;; esac
+  case $in_group in *" $pid "*) return 1 ;; esac
+  read -r stat <"/proc/$pid/stat" || return
+  set -- ${stat##*') '}
+  [ $((${31} & 1)) = 0 ] # the ignored signals; the lowest bit is SIGHUP
+}
+
 # Whether $pid, with its $parent and $session, belongs to the command. $found has the members that are known already.
 is_member() {
   if [ "$session" = "$shared_session" ]; then
@@ -136,15 +148,19 @@ is_member() {
   fi
   # Its parent has ended, so a launcher can have left it behind.
   [ "$pid" != "$child" ] && [ -z "$has_launcher" ] || return 0
-  ! is_foreign "$pid" || return 1
-  [ -z "$stops_all" ] && is_from_sudo "$pid" || return 0
-  spared=yes
+  is_foreign "$pid" || { [ -z "$stops_all" ] && is_from_sudo "$pid"; } || return 0
+  if is_cut_off; then
+    has_launcher=yes
+    return 0
+  fi
+  is_foreign "$pid" || spared=yes
   return 1
 }
 
 # find_in_proc [PID…]: the PIDs are further members in a shared session.
 find_in_proc() {
   known=" $members $* " found=' ' before='' used=' ' strays='' has_launcher=$kept_launcher
+  was_launched=$launched launched=''
   read_processes
   forget_finished_sessions
   until [ "$before" = "$found$sessions" ]; do
@@ -155,6 +171,8 @@ find_in_proc() {
       case $found in *" $pid "*) continue ;; esac
       is_member || continue
       found="$found$pid "
+      case $launchers in *" $parent "*) launched="$launched $pid" ;; esac
+      case "$was_launched " in *" $pid "*) launched="${launched% "$pid"} $pid" ;; esac
       case $launchers in *" $pid "*) has_launcher=yes ;; *) ! is_foreign "$pid" || has_launcher=yes ;; esac
       case $in_group in *" $pid "*) [ -z "$mark" ] || strays="$strays $pid" ;; *) strays="$strays $pid" ;; esac
       case $used in *" $session "*) ;; *) [ "$session" = "$shared_session" ] || used="$used$session " ;; esac
@@ -387,6 +405,14 @@ find_and_keep_members() {
   find_members && keep_members
 }
 
+# keep_cut_off_work CODE. A script can have the exit code of `timeout` from any step, such as the check of a new server.
+keep_cut_off_work() {
+  [ "$1" != 124 ] || [ "$child_name" = '(timeout)' ] || return
+  # The last search can have come between the end of a launcher and this order.
+  sessions="$earlier_sessions$sessions"
+  kept_sessions=$sessions kept_launcher=yes
+}
+
 pass_on() {
   case $1 in TERM | INT | HUP | QUIT) find_and_keep_members ;; *) find_members ;; esac || return
   has_group && kill -s "$1" -- "-$child" && return
@@ -400,7 +426,7 @@ obey() {
       if [ -z "$mark" ]; then
         sessions=" $child "
       elif look_at "$child" 2>/dev/null; then
-        shared_session=$session members=$child
+        shared_session=$session shared_group=$group members=$child
       fi
       echo go >&3
       look_at_clock
@@ -413,7 +439,7 @@ obey() {
     ignore-lease) term_at='' kill_at='' obeys_lease='' ;;
     signal) pass_on "$2" ;;
     noticed) find_and_keep_members ;;
-    cut-off) kept_launcher=yes ;;
+    cut-off) keep_cut_off_work "$2" ;;
     count) count_leftovers ;;
     terminate)
       told_expiry=yes stops_all=yes
@@ -459,12 +485,19 @@ follow() {
 } 2>/dev/null
 
 # If su gets SIGTERM, as from `timeout`, it ends only the leader of its session. The rest is unfinished work, and no daemon.
-# That leader stays a zombie for 2 s, and its last field is its status for wait(2): signal 15, or exit code 143.
+# su then sleeps for 2 s instead of waiting for that leader. Where the kernel does not show that, the leader can be a zombie
+# whose last field, the status for wait(2), is signal 15 or exit code 143.
 keep_cut_off_sessions() {
   for leader in $sessions; do
     [ "$leader" != "$child" ] || continue
     read -r stat <"/proc/$leader/stat" || continue
-    case ${stat##*') '} in 'Z '*' 15' | 'Z '*' 36608') kept_sessions="$kept_sessions $leader " ;; esac
+    stat=${stat##*') '} waits_in=''
+    set -- $stat
+    case $launchers in *" $2 "*) read -r waits_in <"/proc/$2/wchan" ;; esac
+    case $waits_in:$stat in *nanosleep*:* | *':Z '*' 15' | *':Z '*' 36608')
+      kept_sessions="$kept_sessions $leader "
+      ;;
+    esac
   done
 } 2>/dev/null
 

@@ -61,6 +61,9 @@ final class JobStartsIT {
             until [ -s step.pid ]; do sleep 0.01; done
             """;
 
+    /** The script pauses, so that process 1 has removed the shell of su when the command ends. */
+    private static final String TIMEOUT_IN_SCRIPT = "sh -c 'timeout 3 \"$@\"; sleep 2' script";
+
     @TempDir
     private static Path folder;
 
@@ -135,7 +138,7 @@ final class JobStartsIT {
 
     @Test
     void a_server_that_a_slow_start_script_leaves_under_su_or_sudo_survives_without_the_lock() throws Exception {
-        checkServers(EnumSet.of(JobStart.ROOT_SU, JobStart.ROOT_SUDO, JobStart.PLAIN_SUDO), "2");
+        checkServers(EnumSet.of(JobStart.ROOT_SU, JobStart.ROOT_SUDO, JobStart.PLAIN_SUDO), "", "2", 0);
     }
 
     @ParameterizedTest
@@ -144,22 +147,66 @@ final class JobStartsIT {
     void the_fate_of_a_server_does_not_depend_on_the_time_of_its_start_script(String seconds) throws Exception {
         Set<JobStart> starts = EnumSet.allOf(JobStart.class);
         starts.removeIf(it -> !it.name().matches(".*(_SU|RUNUSER).*"));
-        checkServers(starts, seconds);
+        checkServers(starts, "", seconds, 0);
     }
 
     @Test
     void work_that_timeout_cuts_off_from_its_su_or_sudo_keeps_the_lock() throws Exception {
+        checkCutOffWork(
+                new CutOff(JobStart.ROOT_SU, TIMEOUT_IN_SCRIPT, JOB, 0),
+                new CutOff(JobStart.PLAIN_SUDO, "timeout 3", JOB, 124));
+    }
+
+    @Test
+    @Tag("extended") // CI runs the test above
+    void work_keeps_the_lock_if_a_script_ends_its_su_or_sudo_or_the_job_is_killed() throws Exception {
+        String cleansUp = JOB.replace("cd ", "trap 'exit 1' TERM; cd ");
+        // bash becomes the script, which so is the shell that su signals.
+        String underBash = "sh -c 'timeout 3 su nobody -s /bin/bash -c \"$6\"; sleep 3' script";
+        // Only sudo gets SIGKILL, as from subprocess.run(timeout=3) in Python.
+        String killsSudo = "sh -c '\"$@\" & sleep 3; kill -KILL $!; sleep 1' script";
+        String isKilled = START_SCRIPT.replace("nohup ", "") + "sleep 2; kill -KILL $$\n";
+
+        checkCutOffWork(
+                new CutOff(JobStart.PLAIN_SUDO, TIMEOUT_IN_SCRIPT, JOB.replace("TERM HUP", "TERM"), 0),
+                new CutOff(JobStart.ROOT_SUDO, TIMEOUT_IN_SCRIPT, JOB.replace("TERM HUP", "TERM"), 0),
+                new CutOff(JobStart.ROOT_SU, underBash, cleansUp, 0),
+                new CutOff(JobStart.PLAIN_SUDO, killsSudo, JOB, 0),
+                new CutOff(JobStart.ROOT_SUDO, killsSudo, JOB, 0),
+                new CutOff(JobStart.ROOT_SU, "", isKilled, 137),
+                new CutOff(JobStart.ROOT_SUDO, "", isKilled, 137));
+    }
+
+    @Test
+    @Tag("extended") // takes some seconds
+    void a_server_survives_if_its_start_script_ends_before_its_timeout() throws Exception {
+        checkServers(
+                EnumSet.of(JobStart.ROOT_SU, JobStart.ROOT_SUDO, JobStart.PLAIN_SUDO),
+                "sh -c 'timeout 1m \"$@\"; true' script",
+                "2",
+                0);
+    }
+
+    @Test
+    @Tag("extended") // takes some seconds
+    void a_server_survives_if_a_later_step_of_its_script_times_out() throws Exception {
+        checkServers(
+                EnumSet.of(JobStart.ROOT_SU, JobStart.ROOT_SUDO),
+                "sh -c '\"$@\"; timeout 0.2 sleep 10; exit $?' script",
+                "1",
+                124);
+    }
+
+    /** A job whose script is ended before its work, and the exit code of its command. */
+    private record CutOff(JobStart start, String wrapper, String script, int exitCode) {}
+
+    private void checkCutOffWork(CutOff... jobs) throws Exception {
         Map<Path, Process> started = new LinkedHashMap<>();
         try {
-            for (JobStart start : List.of(JobStart.ROOT_SU, JobStart.PLAIN_SUDO)) {
-                Path files = folderWith(start, JOB);
-                // The script pauses, so that process 1 has removed the shell of su when the command ends.
-                String script = "sh -c 'timeout 3 \"$@\"; sleep 2; exit 124' script";
-                String wrapper = start == JobStart.ROOT_SU ? script : "timeout 3";
-                started.put(
-                        files,
-                        start.startUnder(
-                                wrapper, launcher, nodes.endpoints(), files, "--ttl 1m --timeout 1m --linger 0"));
+            for (CutOff job : jobs) {
+                Path files = folderWith(job.start(), job.script());
+                String options = "--ttl 1m --timeout 1m --linger 0";
+                started.put(files, job.start().startUnder(job.wrapper(), launcher, nodes.endpoints(), files, options));
             }
             for (Path files : started.keySet()) {
                 Process process = Objects.requireNonNull(started.get(files));
@@ -181,25 +228,26 @@ final class JobStartsIT {
                 Files.delete(files.resolve("go"));
             }
         }
+        int index = 0;
         for (Process process : started.values()) {
-            assertThat(process.waitFor()).isEqualTo(124);
+            assertThat(process.waitFor()).isEqualTo(jobs[index++].exitCode());
         }
     }
 
-    private void checkServers(Set<JobStart> starts, String seconds) throws Exception {
+    private void checkServers(Set<JobStart> starts, String wrapper, String seconds, int exitCode) throws Exception {
         Map<Path, Process> started = new LinkedHashMap<>();
         try {
             for (JobStart start : starts) {
                 Path files = folderWith(start, START_SCRIPT + "sleep " + seconds + "\n");
-                started.put(
-                        files, start.start(launcher, nodes.endpoints(), files, "--ttl 1m --timeout 1m --linger 5s -q"));
+                String options = "--ttl 1m --timeout 1m --linger 5s -q";
+                started.put(files, start.startUnder(wrapper, launcher, nodes.endpoints(), files, options));
             }
             for (Path files : started.keySet()) {
                 Process process = Objects.requireNonNull(started.get(files));
                 String name = files.getFileName().toString();
                 assertThat(process.waitFor(1, TimeUnit.MINUTES)).as(name).isTrue();
                 assertThat(files.resolve("log")).as(name).content().doesNotContain("holdfast:");
-                assertThat(process.exitValue()).as(name).isZero();
+                assertThat(process.exitValue()).as(name).isEqualTo(exitCode);
                 long server = Long.parseLong(
                         Files.readString(files.resolve("step.pid")).strip());
                 assertThat(Proc.isAlive(server)).as(name).isTrue();

@@ -154,6 +154,21 @@ final class RunIT {
     }
 
     @Test
+    @Tag("extended") // takes some seconds
+    void after_a_signal_that_the_command_handles_run_says_why_it_still_waits() throws Exception {
+        Process run = shell("exec " + LAUNCHER + " run handled bash -c 'trap \"exit 0\" TERM;"
+                + " (trap \"\" TERM; echo ready; exec sleep 1000) & wait' 2>&1");
+        assertThat(run.inputReader().readLine()).isEqualTo("ready");
+
+        Proc.signal("TERM", run.pid());
+
+        assertThat(run.inputReader().readLine()).contains("waiting at most 30.0s", "repeat the signal");
+        Proc.signal("TERM", run.pid());
+        assertThat(run.inputReader().readLine()).endsWith("had left running: 1");
+        assertThat(run.waitFor()).isEqualTo(143);
+    }
+
+    @Test
     @Tag("extended") // waits 5 s; CI runs the next test
     void the_lock_is_released_when_the_command_has_ended_even_if_its_parent_does_not_say_so() throws Exception {
         Process run = shell("exec " + LAUNCHER + " run unreported sh -c 'kill -KILL $PPID' 2>&1");
