@@ -395,8 +395,7 @@ class JavaGuardsIT {
                     return grantedAt.isDone();
                 });
 
-        assertThat(grantedAt.get() - start)
-                .isGreaterThanOrEqualTo(ofMinutes(2).toNanos());
+        assertThat(grantedAt.get() - start).isGreaterThanOrEqualTo(ofMinutes(2).toNanos());
         assertThat(warnings()).hasSize(2).allMatch(it -> it.contains("holdForTransaction"));
         assertThat(warnings().getFirst()).startsWith("A thread has waited for " + NAME + " for 10 s");
     }

@@ -44,7 +44,9 @@ final class StartWatch {
             // A client remembers the nodes that have failed, and here they are expected to appear.
             try (HoldfastClient client = client()) {
                 ClusterStatus status = client.clusterStatus(false);
-                if (nodeOf(status, config.self()).filter(StartWatch::deniesAccess).isPresent()) {
+                if (nodeOf(status, config.self())
+                        .filter(StartWatch::deniesAccess)
+                        .isPresent()) {
                     return withoutAccess();
                 }
                 Optional<ClusterStatus.Node> own =
