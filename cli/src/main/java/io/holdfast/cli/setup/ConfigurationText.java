@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -24,6 +25,9 @@ final class ConfigurationText {
 
     /** The key, and all lines of its list. A comment or an empty line counts only if the list continues after it. */
     private static final Pattern MEMBERS = Pattern.compile("(?m)^members:.*\n(?:(?:[ \t]*(?:#.*)?\n)*+[ \t-].*\n)*+");
+
+    /** It is a comment, because only {@code setup} reads it. */
+    private static final String ORIGINAL = "# Keep this line for 'holdfast setup'. The original members: ";
 
     private ConfigurationText() {}
 
@@ -97,6 +101,19 @@ final class ConfigurationText {
         String lines = text.replace("\r\n", "\n");
         return MEMBERS.matcher(lines.endsWith("\n") ? lines : lines + "\n")
                 .replaceFirst(Matcher.quoteReplacement(list(members)));
+    }
+
+    /** {@return the ids of the members before the first host was added; empty if none was added} */
+    static Optional<List<String>> originalMembers(String text) {
+        return text.lines()
+                .filter(it -> it.startsWith(ORIGINAL))
+                .map(it -> List.of(it.substring(ORIGINAL.length()).strip().split(" +", -1)))
+                .findFirst();
+    }
+
+    /** {@return a configuration that names its original members} The text must end with a line break. */
+    static String withOriginalMembers(String text, List<String> ids) {
+        return originalMembers(text).isPresent() ? text : text + ORIGINAL + String.join(" ", ids) + "\n";
     }
 
     /** {@return the configuration of one member, changed for another one} The caller must check the result. */

@@ -16,6 +16,7 @@ import io.holdfast.server.node.StartCheck;
 import io.holdfast.server.node.StartException;
 import io.holdfast.statemachine.disk.Folders;
 import io.holdfast.statemachine.port.Ports;
+import io.holdfast.statemachine.ratis.folder.SavedMembership;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -68,7 +69,7 @@ final class HostSetup {
                 service.get().requirePossible();
             }
             Optional<ServerConfig> before = installed();
-            Optional<TokenHistory> tokens = check(content, title, before);
+            Optional<TokenHistory> tokens = check(content, title, before, isOnlyInstalling);
             // The first call remembers the tokens of a host that was installed by hand.
             remember(tokens);
             boolean isChanged = install(content);
@@ -115,8 +116,9 @@ final class HostSetup {
     // ---- the checks
 
     /** {@return the history of the access tokens that the file will replace; empty if it has none} */
-    private Optional<TokenHistory> check(HostFile content, String title, Optional<ServerConfig> before)
-            throws IOException {
+    private Optional<TokenHistory> check(
+            HostFile content, String title, Optional<ServerConfig> before, boolean isOnlyInstalling)
+            throws IOException, InterruptedException {
         try (TemporaryFolder draft = TemporaryFolder.create("setup")) {
             for (Map.Entry<String, byte[]> it : content.files().entrySet()) {
                 SecretFiles.replace(draft.path().resolve(it.getKey()), it.getValue());
@@ -136,6 +138,7 @@ final class HostSetup {
                         MachineDoctor.check(
                                 withRealData(config), StartCheck.encryptionProblems(config), Optional.empty()),
                         draft.path());
+                requireNoSecondCluster(config, title, isOnlyInstalling);
                 return tokens;
             } catch (ConfigException | StartException e) {
                 throw refusal(title + " is not valid:\n"
@@ -222,6 +225,30 @@ final class HostSetup {
         } catch (CertificateException e) {
             throw refusal(file.get() + " is damaged, so its cluster is unknown. Correct or remove it");
         }
+    }
+
+    /**
+     * Nodes begin a new cluster if none of their configured members has data. An original member prevents that, but
+     * {@code init} cannot know whether the added ones have joined before the last original one was removed.
+     */
+    private void requireNoSecondCluster(ServerConfig draft, String title, boolean isOnlyInstalling)
+            throws IOException, InterruptedException {
+        boolean hasOriginalMember = ConfigurationText.originalMembers(Files.readString(draft.file()))
+                .map(ids -> draft.members().stream().anyMatch(it -> ids.contains(it.id())))
+                .orElse(true);
+        if (hasOriginalMember
+                || SavedMembership.read(withRealData(draft).data()).isPresent()
+                || new StartWatch(draft).findsCluster()) {
+            return;
+        }
+        String problem = "this host has no data, " + title + " lists only hosts that were added later, and none of them"
+                + " serves. The node could begin a second, empty cluster";
+        if (!isOnlyInstalling) {
+            throw refusal(
+                    problem + ". If the listed hosts have the data, start them first. If removed hosts have it, see"
+                            + " 'Replace a host' in docs/operators/addresses.md. Before a restore, add --no-start");
+        }
+        Printer.note("warning: " + problem + ". Start it only after a restore, or when its cluster serves");
     }
 
     private void requireThisHost(ServerConfig config, String title) {

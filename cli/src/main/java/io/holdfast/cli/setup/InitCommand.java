@@ -76,7 +76,7 @@ public final class InitCommand implements Callable<ExitCode> {
             description = "Add hosts to the files of an existing cluster.")
     private List<String> added = List.of();
 
-    @Option(names = "--remove", paramLabel = "HOST", description = "Remove a host from those files.")
+    @Option(names = "--remove", arity = "1..*", paramLabel = "HOST", description = "Remove hosts from those files.")
     private List<String> removed = List.of();
 
     @Option(names = "--renew", description = "Make the hosts' certificates valid for a year from now.")

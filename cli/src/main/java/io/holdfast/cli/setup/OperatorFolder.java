@@ -245,6 +245,11 @@ final class OperatorFolder {
                         member.id() + ".yaml", copyFor(member, Files.readString(model.file()), model, members));
             }
         }
+        if (!added.isEmpty()) {
+            List<String> original = ConfigurationText.originalMembers(Files.readString(model.file()))
+                    .orElse(present.stream().map(ServerConfig::node).toList());
+            texts.replaceAll((name, text) -> ConfigurationText.withOriginalMembers(text, original));
+        }
         if (!checked(texts).getFirst().members().equals(members)) {
             throw CommandFailure.usage(
                     "config",

@@ -93,6 +93,18 @@ final class StartWatch {
                         + "\nRun 'holdfast doctor' on your own machine.");
     }
 
+    /** {@return whether one of the configured members serves, or at least runs with other credentials} */
+    boolean findsCluster() throws IOException, InterruptedException {
+        try (HoldfastClient client = client()) {
+            ClusterStatus status = client.clusterStatus(false);
+            return config.members().stream()
+                    .flatMap(it -> nodeOf(status, it).stream())
+                    .anyMatch(it -> it.isReachable() && it.health().isServing());
+        } catch (HoldfastException e) {
+            return e instanceof HoldfastException.Denied;
+        }
+    }
+
     /** The node's own credentials are enough, so the host's file needs no others. */
     private HoldfastClient client() throws IOException {
         ClientBuilder client = HoldfastClient.builder()

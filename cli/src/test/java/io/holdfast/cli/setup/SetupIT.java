@@ -210,10 +210,45 @@ class SetupIT {
     }
 
     @Test
-    void init_adds_several_hosts_with_one_option() {
+    void setup_does_not_let_added_hosts_begin_a_second_cluster() throws Exception {
+        succeeds(init(operator(), "--remove", NET + 1, "--add", NET + 4));
+        succeeds(init(operator(), "--remove", NET + 2, "--add", NET + 5));
+        succeeds(setup(fileOf(4), 4));
+        succeeds(init(operator(), "--remove", NET + 3, "--add", NET + 6));
+
+        assertRefused(() -> setup(fileOf(6), 6), "a second, empty cluster");
+        assertThat(succeeds(setup(fileOf(4), 4, "--no-start")).err()).contains("a second, empty cluster");
+    }
+
+    @Test
+    @Tag("extended") // starts nodes
+    void a_cluster_outlives_its_first_hosts() throws Exception {
+        succeeds(init(operator(), "--remove", NET + 2, "--remove", NET + 3));
+        start(1);
+        Path token = operator().resolve("ops-token");
+        succeeds(as(token, "acquire", "kept", "--ttl", "1h"));
+        succeeds(init(operator(), "--add", NET + 2));
+        assertThat(start(2).out()).contains("n4 serves");
+        succeeds(init(operator(), "--remove", NET + 1));
+        succeeds(as(token, "cluster", "remove", "n1"));
+        assertThat(succeeds(setup(fileOf(2), 2)).out()).contains("n4 serves");
+
+        succeeds(init(operator(), "--add", NET + 3));
+        assertThat(start(3).out()).contains("n5 serves");
+        assertThat(as(token, "acquire", "kept").code()).isEqualTo(1);
+
+        stopNodes();
+        succeeds(setup(fileOf(3), 3));
+        assertRefused(() -> setup(fileOf(3), 4), "a second, empty cluster");
+    }
+
+    @Test
+    void init_adds_or_removes_several_hosts_with_one_option() {
         succeeds(init(operator(), "--add", NET + 4, NET + 5));
+        succeeds(init(operator(), "--remove", NET + 1, NET + 2));
 
         assertThat(fileOf(5)).exists();
+        assertThat(fileOf(2)).doesNotExist();
     }
 
     @Test
