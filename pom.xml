@@ -83,10 +83,9 @@
     <ratis.version>3.3.0</ratis.version>
     <!-- Nodes send each other the files of RocksDB. A new major version needs a test that the last release opens them. -->
     <rocksdb.version>10.10.1.1</rocksdb.version>
-    <!-- Later versions of gRPC need Netty 4.2. The ports extend channels of Netty 4.1 and rely on its event loop, and
-         lock-testing runs in applications with Spring Boot 3, which selects Netty 4.1. -->
-    <grpc.version>1.82.2</grpc.version>
-    <netty.version>4.1.142.Final</netty.version>
+    <grpc.version>1.84.0</grpc.version>
+    <!-- The code must also run with Netty 4.1, which Spring Boot 3 selects for lock-testing. SpringBoot3IT checks that. -->
+    <netty.version>4.2.22.Final</netty.version>
     <!-- Applications can select any version from this one on. SpringBoot3IT runs the client with it. -->
     <oldest-grpc.version>1.78.0</oldest-grpc.version>
     <!-- Code from this protoc runs with protobuf 3.25 and 4. It must have the version of the runtime. -->
@@ -126,6 +125,7 @@
     <spring-framework-6.version>6.2.19</spring-framework-6.version>
     <spring-integration-6.version>6.5.10</spring-integration-6.version>
     <spring-retry.version>2.0.13</spring-retry.version>
+    <netty-of-spring-boot-3.version>4.1.135.Final</netty-of-spring-boot-3.version>
     <reactor-of-spring-boot-3.version>3.7.19</reactor-of-spring-boot-3.version>
     <micrometer-of-spring-boot-3.version>1.15.12</micrometer-of-spring-boot-3.version>
     <openapi-generator.version>7.17.0</openapi-generator.version>

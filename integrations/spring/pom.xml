@@ -202,6 +202,18 @@
                 <artifactItem><groupId>org.springframework</groupId><artifactId>spring-tx</artifactId><version>${spring-framework-6.version}</version></artifactItem>
                 <artifactItem><groupId>org.springframework.integration</groupId><artifactId>spring-integration-core</artifactId><version>${spring-integration-6.version}</version></artifactItem>
                 <artifactItem><groupId>org.springframework.retry</groupId><artifactId>spring-retry</artifactId><version>${spring-retry.version}</version></artifactItem>
+                <artifactItem><groupId>io.netty</groupId><artifactId>netty-buffer</artifactId><version>${netty-of-spring-boot-3.version}</version></artifactItem>
+                <artifactItem><groupId>io.netty</groupId><artifactId>netty-codec</artifactId><version>${netty-of-spring-boot-3.version}</version></artifactItem>
+                <artifactItem><groupId>io.netty</groupId><artifactId>netty-codec-http</artifactId><version>${netty-of-spring-boot-3.version}</version></artifactItem>
+                <artifactItem><groupId>io.netty</groupId><artifactId>netty-codec-http2</artifactId><version>${netty-of-spring-boot-3.version}</version></artifactItem>
+                <artifactItem><groupId>io.netty</groupId><artifactId>netty-codec-redis</artifactId><version>${netty-of-spring-boot-3.version}</version></artifactItem>
+                <artifactItem><groupId>io.netty</groupId><artifactId>netty-codec-socks</artifactId><version>${netty-of-spring-boot-3.version}</version></artifactItem>
+                <artifactItem><groupId>io.netty</groupId><artifactId>netty-common</artifactId><version>${netty-of-spring-boot-3.version}</version></artifactItem>
+                <artifactItem><groupId>io.netty</groupId><artifactId>netty-handler</artifactId><version>${netty-of-spring-boot-3.version}</version></artifactItem>
+                <artifactItem><groupId>io.netty</groupId><artifactId>netty-handler-proxy</artifactId><version>${netty-of-spring-boot-3.version}</version></artifactItem>
+                <artifactItem><groupId>io.netty</groupId><artifactId>netty-resolver</artifactId><version>${netty-of-spring-boot-3.version}</version></artifactItem>
+                <artifactItem><groupId>io.netty</groupId><artifactId>netty-transport</artifactId><version>${netty-of-spring-boot-3.version}</version></artifactItem>
+                <artifactItem><groupId>io.netty</groupId><artifactId>netty-transport-native-unix-common</artifactId><version>${netty-of-spring-boot-3.version}</version></artifactItem>
                 <artifactItem><groupId>io.projectreactor</groupId><artifactId>reactor-core</artifactId><version>${reactor-of-spring-boot-3.version}</version></artifactItem>
                 <artifactItem><groupId>io.micrometer</groupId><artifactId>micrometer-commons</artifactId><version>${micrometer-of-spring-boot-3.version}</version></artifactItem>
                 <artifactItem><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><version>${micrometer-of-spring-boot-3.version}</version></artifactItem>

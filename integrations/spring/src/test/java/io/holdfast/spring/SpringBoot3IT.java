@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
@@ -33,7 +34,10 @@ class SpringBoot3IT {
 
     @Test
     void jobs_locks_elections_health_and_metrics_work() throws Exception {
-        JavaCommand java = compiled();
+        JavaCommand java = compiled(
+                "spring|micrometer|reactor|netty|grpc",
+                "src/test/java/io/holdfast/spring/example/ShopApplication.java",
+                "src/test/resources/boot3/Report.java");
         Path log = folder.resolve("shop.log");
         try (RealHoldfast holdfast = RealHoldfast.start()) {
             Process shop = new ProcessBuilder(java.running(
@@ -75,6 +79,21 @@ class SpringBoot3IT {
         }
     }
 
+    @Test
+    void lock_testing_runs_a_real_node_with_the_netty_of_spring_boot_3() throws Exception {
+        JavaCommand java = compiled("netty", "src/test/resources/boot3/NodeInATest.java");
+        Path log = folder.resolve("test.log");
+        Process test = new ProcessBuilder(java.running("NodeInATest"))
+                .redirectErrorStream(true)
+                .redirectOutput(log.toFile())
+                .start();
+        try {
+            awaitOutput(test, log, "Netty 4.1.", "Granted");
+        } finally {
+            test.destroyForcibly().waitFor();
+        }
+    }
+
     private static void awaitOutput(Process shop, Path log, String... texts) throws IOException {
         await().atMost(Duration.ofMinutes(2)).untilAsserted(() -> {
             if (shop.isAlive()) {
@@ -84,31 +103,26 @@ class SpringBoot3IT {
         assertThat(Files.readString(log)).contains(texts);
     }
 
-    private JavaCommand compiled() throws IOException {
+    /** Compiles sources with the jars in {@link #BOOT_3} for these libraries, which a pattern names. */
+    private JavaCommand compiled(String libraries, String... sources) throws IOException {
         JavaCommand java = JavaCommand.likeThisJvm();
         Path classes = Files.createDirectory(folder.resolve("classes"));
+        Predicate<Path> isReplaced = it -> String.valueOf(it.getFileName()).matches("(" + libraries + ")-.*");
         String classPath;
         try (Stream<Path> boot3 = Files.list(BOOT_3.toAbsolutePath())) {
             Stream<Path> others = Stream.of(java.classPath().split(File.pathSeparator, -1))
                     .map(Path::of)
-                    .filter(it -> !String.valueOf(it.getFileName()).matches("(spring|micrometer|reactor|grpc)-.*"));
-            classPath =
-                    Stream.concat(boot3, others).map(Path::toString).collect(Collectors.joining(File.pathSeparator));
+                    .filter(isReplaced.negate());
+            classPath = Stream.concat(boot3.filter(isReplaced), others)
+                    .map(Path::toString)
+                    .collect(Collectors.joining(File.pathSeparator));
         }
+        String[] arguments = Stream.concat(
+                        Stream.of("-proc:none", "-parameters", "-cp", classPath, "-d", classes.toString()),
+                        Stream.of(sources))
+                .toArray(String[]::new);
         ByteArrayOutputStream errors = new ByteArrayOutputStream();
-        int exitCode = ToolProvider.getSystemJavaCompiler()
-                .run(
-                        null,
-                        errors,
-                        errors,
-                        "-proc:none",
-                        "-parameters",
-                        "-cp",
-                        classPath,
-                        "-d",
-                        classes.toString(),
-                        "src/test/java/io/holdfast/spring/example/ShopApplication.java",
-                        "src/test/resources/boot3/Report.java");
+        int exitCode = ToolProvider.getSystemJavaCompiler().run(null, errors, errors, arguments);
         assertThat(exitCode).as(errors.toString(UTF_8)).isZero();
         return new JavaCommand(java.java(), java.jvmArguments(), classPath).withFirst(classes);
     }

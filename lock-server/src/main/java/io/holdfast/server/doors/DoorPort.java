@@ -23,6 +23,7 @@ import io.holdfast.server.doors.EarlyRequests.Progress;
 import io.holdfast.server.net.ClientChannel;
 import io.holdfast.server.net.ClientEntry;
 import io.holdfast.server.net.ClientLimits;
+import io.holdfast.server.net.EventLoops;
 import io.holdfast.server.net.LimitedServerChannel;
 import io.holdfast.server.net.PortCounts;
 import io.holdfast.server.overload.Classification;
@@ -36,7 +37,6 @@ import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.ServerChannel;
-import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.handler.ssl.SslContext;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.EventExecutor;
@@ -81,7 +81,7 @@ public final class DoorPort implements AutoCloseable {
     public DoorPort(DoorEndpoint endpoint, ServerConfig config, DoorMembers members, DoorSecurity security)
             throws IOException {
         FrontDoor door = endpoint.door();
-        threads = new NioEventLoopGroup(THREADS, new DefaultThreadFactory(door.name(), true));
+        threads = EventLoops.create(THREADS, new DefaultThreadFactory(door.name(), true));
         Services services = new Services(endpoint, config, members, members.of(door), threads, this::onMessageThread);
         try {
             opened = door.open(services);

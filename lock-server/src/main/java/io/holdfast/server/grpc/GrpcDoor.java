@@ -12,6 +12,7 @@ import io.holdfast.server.api.StrictRequests;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.net.ClientLimits;
 import io.holdfast.server.net.DeferringServerChannel;
+import io.holdfast.server.net.EventLoops;
 import io.holdfast.server.net.LimitedServerChannel;
 import io.holdfast.server.net.PortCounts;
 import io.holdfast.server.routing.ForwardConnections;
@@ -22,7 +23,6 @@ import io.holdfast.v1.LockServiceGrpc;
 import io.holdfast.v1.SessionServiceGrpc;
 import io.holdfast.v1.WatchServiceGrpc;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.handler.ssl.SslContext;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.EventExecutor;
@@ -72,10 +72,10 @@ public final class GrpcDoor {
     private static final int MAX_HEADER_BYTES = 16 << 10;
 
     private final HealthStatusManager health = new HealthStatusManager();
-    private final EventLoopGroup acceptThread = new NioEventLoopGroup(1, new DefaultThreadFactory("holdfast-accept"));
+    private final EventLoopGroup acceptThread = EventLoops.create(1, new DefaultThreadFactory("holdfast-accept"));
 
     /** With more threads than processors, busy clients would take processor time from Raft and the other ports. */
-    private final EventLoopGroup ioThreads = new NioEventLoopGroup(
+    private final EventLoopGroup ioThreads = EventLoops.create(
             Math.max(2, Runtime.getRuntime().availableProcessors()), new DefaultThreadFactory("holdfast-io"));
 
     private final CallStreams callStreams;

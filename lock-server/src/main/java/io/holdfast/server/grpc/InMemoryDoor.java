@@ -21,7 +21,7 @@ import io.holdfast.server.routing.PeerForwarder;
 import io.holdfast.server.watch.WatchHub;
 import io.holdfast.statemachine.ratis.snapshot.SnapshotTaken;
 import io.holdfast.v1.Member;
-import io.netty.channel.DefaultEventLoopGroup;
+import io.netty.channel.DefaultEventLoop;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -59,7 +59,7 @@ public final class InMemoryDoor {
                 cluster,
                 GRPC.forwardTimeout(),
                 GRPC.maxCallsPerConnection(),
-                new DefaultEventLoopGroup(1),
+                new DefaultEventLoop(),
                 DoorSecurity.NONE);
         LeaderRouter router = new LeaderRouter(
                 NODE,

@@ -8,6 +8,7 @@ import io.holdfast.server.metrics.StatusPages;
 import io.holdfast.server.net.ClientChannel;
 import io.holdfast.server.net.ClientLimits;
 import io.holdfast.server.net.ConnectionMemory;
+import io.holdfast.server.net.EventLoops;
 import io.holdfast.server.net.LimitedServerChannel;
 import io.holdfast.server.overload.FairExecutor;
 import io.holdfast.server.tls.NodeCertificates;
@@ -22,7 +23,6 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPipeline;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.HttpMessage;
 import io.netty.handler.codec.http.HttpObjectAggregator;
@@ -94,7 +94,7 @@ public final class HttpDoor implements AutoCloseable {
     public static HttpDoor start(
             Options options, List<ServerServiceDefinition> services, StatusPages statusPages, DoorSecurity security)
             throws IOException {
-        EventLoopGroup threads = new NioEventLoopGroup(THREADS, new DefaultThreadFactory("holdfast-http", true));
+        EventLoopGroup threads = EventLoops.create(THREADS, new DefaultThreadFactory("holdfast-http", true));
         ExecutorService workers = Executors.newVirtualThreadPerTaskExecutor();
         ExecutorService jsonThread =
                 Executors.newSingleThreadExecutor(new DefaultThreadFactory("holdfast-http-json", true));

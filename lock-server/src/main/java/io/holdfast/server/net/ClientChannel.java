@@ -2,6 +2,7 @@ package io.holdfast.server.net;
 
 import io.holdfast.server.overload.FairExecutor;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.EventLoop;
@@ -83,6 +84,8 @@ public final class ClientChannel extends NioSocketChannel {
         this.sender = limits.memoryGuard().watch(this, this::pause, this::resume);
         this.nanoTime = limits.nanoTime();
         this.stalledOutput = new StalledOutput(this, limits.deadPeers().timeout(), counts.tooSlow());
+        // The allocator of gRPC's ports has the same code, so a node compiles only one of Netty's two.
+        config().setAllocator(PooledByteBufAllocator.DEFAULT);
         config().setRecvByteBufAllocator(new FixedRecvByteBufAllocator(READ_BYTES).maxMessagesPerRead(READS_PER_SLICE));
     }
 

@@ -66,7 +66,7 @@ public final class DeferringServerChannel extends LimitedServerChannel {
             return;
         }
         silent.put(socket, eventLoop().schedule(() -> timeOut(socket), maxSilence.toNanos(), TimeUnit.NANOSECONDS));
-        eventLoop().register(socket, SelectionKey.OP_READ, firstBytes);
+        EventLoops.whenReadable(eventLoop(), socket, firstBytes);
     }
 
     private void timeOut(SocketChannel socket) {
@@ -113,7 +113,7 @@ public final class DeferringServerChannel extends LimitedServerChannel {
             }
         }
 
-        /** Netty calls this after {@link #channelReady}, and when the accepting thread stops. */
+        /** Netty calls this at the latest when the accepting thread stops. */
         @Override
         public void channelUnregistered(SocketChannel socket, @Nullable Throwable cause) {
             dropIfSilent(socket);

@@ -35,21 +35,22 @@ final class JvmMemory {
         List<MemoryPoolMXBean> heap = ManagementFactory.getMemoryPoolMXBeans().stream()
                 .filter(it -> it.getType() == MemoryType.HEAP && it.isUsageThresholdSupported())
                 .toList();
-        List<BufferPoolMXBean> direct = ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
-                .filter(it -> it.getName().equals("direct"))
-                .toList();
         List<GarbageCollectorMXBean> collectors = ManagementFactory.getGarbageCollectorMXBeans();
         DoubleSupplier liveHeap = withoutNewGarbage(
                 () -> heap.stream().mapToDouble(JvmMemory::usedShareOf).max().orElse(0),
                 () -> collectors.stream()
                         .mapToLong(GarbageCollectorMXBean::getCollectionCount)
                         .sum());
-        return () -> Math.max(
-                liveHeap.getAsDouble(),
-                (double) direct.stream()
-                                .mapToLong(BufferPoolMXBean::getMemoryUsed)
-                                .sum()
-                        / PlatformDependent.maxDirectMemory());
+        LongSupplier direct = directBytes();
+        return () ->
+                Math.max(liveHeap.getAsDouble(), (double) direct.getAsLong() / PlatformDependent.maxDirectMemory());
+    }
+
+    static LongSupplier directBytes() {
+        List<BufferPoolMXBean> pools = ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
+                .filter(it -> it.getName().equals("direct"))
+                .toList();
+        return () -> pools.stream().mapToLong(BufferPoolMXBean::getMemoryUsed).sum();
     }
 
     /**

@@ -1,9 +1,9 @@
 package io.holdfast.server.routing;
 
 import io.holdfast.server.access.DoorSecurity;
+import io.holdfast.server.net.EventLoops;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.EventExecutor;
 import java.time.Duration;
@@ -33,7 +33,7 @@ public final class LeaderPath implements AutoCloseable {
 
     /** No port shares these threads, so that its busy clients cannot delay the requests of other ports. */
     private final EventLoopGroup forwardThreads =
-            new NioEventLoopGroup(ForwardRoute.values().length, new DefaultThreadFactory("holdfast-forward"));
+            EventLoops.create(ForwardRoute.values().length, new DefaultThreadFactory("holdfast-forward"));
 
     private final ThreadPoolExecutor readThreads = threads("holdfast-read", READ_THREADS, MAX_WAITING_READS);
     private final ThreadPoolExecutor afterWriteThread =

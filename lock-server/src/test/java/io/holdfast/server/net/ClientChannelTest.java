@@ -11,7 +11,6 @@ import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.SimpleChannelInboundHandler;
-import io.netty.channel.nio.NioEventLoopGroup;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -39,7 +38,7 @@ class ClientChannelTest {
     /** A socket accepts this much although nobody reads. */
     private static final int BACKLOG_BYTES = 8 * ClientChannel.READ_BYTES;
 
-    private final EventLoopGroup thread = new NioEventLoopGroup(1);
+    private final EventLoopGroup thread = EventLoops.create(1, Thread::new);
     private final List<Socket> sockets = new ArrayList<>();
     private final List<Channel> channels = new CopyOnWriteArrayList<>();
     private final AtomicInteger received = new AtomicInteger();

@@ -9,7 +9,6 @@ import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.nio.NioEventLoopGroup;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -30,8 +29,8 @@ class DeferringServerChannelTest {
     private static final Duration NEVER = Duration.ofHours(1);
     private static final int CLOSED = -1;
 
-    private final EventLoopGroup acceptThread = new NioEventLoopGroup(1);
-    private final EventLoopGroup ioThread = new NioEventLoopGroup(1);
+    private final EventLoopGroup acceptThread = EventLoops.create(1, Thread::new);
+    private final EventLoopGroup ioThread = EventLoops.create(1, Thread::new);
     private final ClientLimits limits =
             new ClientLimits(Optional.of(MAX_CONNECTIONS + 1), Optional.empty(), System::nanoTime);
     private final PortCounts counts = limits.counts(ClientLimits.Port.CLIENT);

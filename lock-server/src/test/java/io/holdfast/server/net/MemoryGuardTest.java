@@ -2,6 +2,8 @@ package io.holdfast.server.net;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -118,6 +120,18 @@ class MemoryGuardTest {
                 .filter(it -> !it.getValue().isOpen())
                 .map(Map.Entry::getKey)
                 .toList();
+    }
+
+    /** Netty can also get direct memory in ways that the JVM does not count. */
+    @Test
+    void the_jvm_counts_the_buffers_of_netty() {
+        int bytes = 64 * MIB;
+        ByteBuf buffer = PooledByteBufAllocator.DEFAULT.directBuffer(bytes);
+        try {
+            assertThat(JvmMemory.directBytes().getAsLong()).isGreaterThanOrEqualTo(bytes);
+        } finally {
+            buffer.release();
+        }
     }
 
     @Test

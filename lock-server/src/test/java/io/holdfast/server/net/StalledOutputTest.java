@@ -11,7 +11,6 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.nio.NioEventLoopGroup;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -35,7 +34,7 @@ class StalledOutputTest {
     /** More than the buffers of a socket take. */
     private static final int LARGE_BYTES = 32 << 20;
 
-    private final EventLoopGroup thread = new NioEventLoopGroup(1);
+    private final EventLoopGroup thread = EventLoops.create(1, Thread::new);
     private final ClientLimits limits =
             new ClientLimits(Optional.empty(), Optional.empty(), 1 << 20, TIMEOUT, System::nanoTime);
     private final BlockingQueue<Channel> accepted = new LinkedBlockingQueue<>();

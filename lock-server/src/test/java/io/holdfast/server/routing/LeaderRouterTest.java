@@ -25,6 +25,7 @@ import io.holdfast.server.api.GrpcConfig;
 import io.holdfast.server.api.LocalCall;
 import io.holdfast.server.grpc.Requests;
 import io.holdfast.server.grpc.TestDoor;
+import io.holdfast.server.net.EventLoops;
 import io.holdfast.server.overload.Classification;
 import io.holdfast.server.proposer.NoAnswerException;
 import io.holdfast.server.proposer.NoAnswerException.Why;
@@ -48,7 +49,6 @@ import io.holdfast.v1.RenewRequest;
 import io.holdfast.v1.RequestTag;
 import io.netty.channel.DefaultEventLoop;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.nio.NioEventLoopGroup;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -483,7 +483,7 @@ class LeaderRouterTest {
 
     @Test
     void a_cancelled_request_keeps_its_place_on_a_connection() {
-        EventLoopGroup threads = new NioEventLoopGroup(1);
+        EventLoopGroup threads = EventLoops.create(1, Thread::new);
         ForwardConnections connections = new ForwardConnections(
                 leader.member().endpoint(), ForwardRoute.SPARSE, threads.next(), DoorSecurity.NONE, 4);
         try {
@@ -507,7 +507,7 @@ class LeaderRouterTest {
 
     @Test
     void a_request_for_one_member_continues_when_another_one_becomes_leader() throws Exception {
-        EventLoopGroup threads = new NioEventLoopGroup(1);
+        EventLoopGroup threads = EventLoops.create(1, Thread::new);
         try (PeerForwarder peers =
                 new PeerForwarder("n2", follower.cluster, Duration.ZERO, 100, threads, DoorSecurity.NONE)) {
             CompletableFuture<Answer<Outcome>> open = leader.store.answerNextLater();

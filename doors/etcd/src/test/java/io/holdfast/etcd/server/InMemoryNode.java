@@ -25,7 +25,8 @@ import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.nio.NioEventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import java.lang.management.ManagementFactory;
 import java.net.InetSocketAddress;
@@ -72,7 +73,7 @@ final class InMemoryNode extends FakeNode<EtcdTable> implements DoorCluster, Aut
     /** The replies to clients wait for this. */
     volatile CompletableFuture<?> beforeReply = CompletableFuture.completedFuture(null);
 
-    private final EventLoopGroup threads = new NioEventLoopGroup(1);
+    private final EventLoopGroup threads = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
     private final OpenDoor door = new EtcdPort(this, nanoTime::get);
 
     InMemoryNode() {

@@ -6,7 +6,8 @@ import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.nio.NioEventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -14,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Serves the Redis protocol on a free port of the loopback interface, without a node. */
 public final class TestServer implements AutoCloseable {
-    private final EventLoopGroup threads = new NioEventLoopGroup(2);
+    private final EventLoopGroup threads = new MultiThreadIoEventLoopGroup(2, NioIoHandler.newFactory());
     private final Channel socket;
 
     public TestServer(int maxRequestBytes, CommandSubmitter commands, Subscriptions subscriptions) {
