@@ -25,6 +25,7 @@ import java.util.stream.Stream;
 import me.tongfei.progressbar.DelegatingProgressBarConsumer;
 import me.tongfei.progressbar.ProgressBar;
 import me.tongfei.progressbar.ProgressBarBuilder;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -56,12 +57,17 @@ import picocli.CommandLine.Option;
             "  W12 cold-start       fixed-rate on a warm cluster, and then on a new one",
             "  W13 waiters          fixed-rate beside --clients callers that wait",
             "  W14 random-arrivals  --rate locks a second on average, at random times",
+            "  W15 quiet-cluster    random-arrivals without a warm-up, after 1 and after",
+            "                       10 minutes; name it first, or alone",
+            "A JVM compiles code during its first minutes of load. So each load runs until the compilers of servers and"
+                    + " callers use less than 5 %% of a core for 10 s (warmUpSeconds); neverQuiet is 1 if --max-warm came first."
+                    + " compilerCpuPercent is their part of serverCpuPercent. Only Linux shows the compilers.",
             "For Holdfast, W1 and W2 also report the log entries for each lock (entriesPerPair) and the inverse"
                     + " (pairsPerEntry).",
             "",
             "No other programs should run at the same time. DIR gets results.jsonl, summary.jsonl, tables.md and plots. The"
                     + " summary includes earlier rounds in DIR if only --rounds differs, so a long comparison can be made in parts.",
-            "With -o json: system, workload (W1 to W14), clients, rounds, then medians (pairsPerSecond, p50Ms, p99Ms …), each also with"
+            "With -o json: system, workload (W1 to W15), clients, rounds, then medians (pairsPerSecond, p50Ms, p99Ms …), each also with"
                     + " Least and Most if there were several rounds.",
             "",
             "Examples:",
@@ -78,7 +84,7 @@ final class CompareCommand implements Callable<Integer> {
 
     private static final List<BenchWorkload> QUICK_WORKLOADS =
             List.of(BenchWorkload.DISTINCT_NAMES, BenchWorkload.ONE_LOCK, BenchWorkload.EXPIRY);
-    private static final Sizes QUICK = new Sizes(List.of(1, 64, 256), 5, 2, 1_000, List.of(1_000), 1, 5, 100);
+    private static final Sizes QUICK = new Sizes(List.of(1, 64, 256), 5, false, 2, 1_000, List.of(1_000), 1, 5, 100);
 
     @Option(
             names = "--quick",
@@ -101,7 +107,7 @@ final class CompareCommand implements Callable<Integer> {
             names = "--workloads",
             split = ",",
             description =
-                    "The workloads, by name or as W1 to W14: ${COMPLETION-CANDIDATES} (default: ${DEFAULT-VALUE}).")
+                    "The workloads, by name or as W1 to W15: ${COMPLETION-CANDIDATES} (default: ${DEFAULT-VALUE}).")
     private List<BenchWorkload> workloads = List.of(
             BenchWorkload.DISTINCT_NAMES,
             BenchWorkload.ONE_LOCK,
@@ -131,10 +137,23 @@ final class CompareCommand implements Callable<Integer> {
 
     @Option(
             names = "--warm",
-            defaultValue = "10",
+            description = "Warm up for these seconds before the first figure, and for a third of them later"
+                    + " (default: until the compilers are quiet).")
+    private @Nullable Integer warmSeconds;
+
+    @Option(
+            names = "--max-warm",
+            paramLabel = "SECONDS",
+            defaultValue = "300",
+            description = "The longest wait for quiet compilers before each figure (default: ${DEFAULT-VALUE}).")
+    private int maxWarmSeconds;
+
+    @Option(
+            names = "--cold",
+            paramLabel = "SECONDS",
             description =
-                    "Seconds to warm up before the first figure; a third of it later (default: ${DEFAULT-VALUE}).")
-    private int warmSeconds;
+                    "First measure distinct-names and one-lock as with --warm SECONDS, and mark these figures as cold.")
+    private int coldSeconds;
 
     @Option(
             names = "--leases",
@@ -164,7 +183,7 @@ final class CompareCommand implements Callable<Integer> {
             names = "--rate",
             defaultValue = "100",
             description =
-                    "Locks acquired and released per second in fixed-rate, random-arrivals, crowded-ports, cold-start and waiters (default: ${DEFAULT-VALUE}).")
+                    "Locks acquired and released per second in fixed-rate, random-arrivals, crowded-ports, cold-start, quiet-cluster and waiters (default: ${DEFAULT-VALUE}).")
     private int rate;
 
     @Option(
@@ -200,6 +219,11 @@ final class CompareCommand implements Callable<Integer> {
         if (roundTripMillis < 0 || roundTripMillis > MAX_ROUND_TRIP_MILLIS) {
             System.err.println("holdfast-bench: --round-trip is " + roundTripMillis + ", but must be 0 to "
                     + MAX_ROUND_TRIP_MILLIS);
+            return 2;
+        }
+        if (maxWarmSeconds < 1 || coldSeconds < 0) {
+            System.err.println("holdfast-bench: --max-warm is " + maxWarmSeconds + " and --cold is " + coldSeconds
+                    + ", but the first must be at least 1, and the second at least 0");
             return 2;
         }
         List<SystemChoice> present = present();
@@ -249,8 +273,19 @@ final class CompareCommand implements Callable<Integer> {
 
     private MeasureCommand.Plan plan(SystemChoice system) {
         String data = out.resolve("data").toAbsolutePath().toString();
-        Sizes sizes = isQuick ? QUICK : new Sizes(clients, warmSeconds, seconds, leases, growth, kills, samples, rate);
-        return new MeasureCommand.Plan(system.name(), isQuick ? QUICK_WORKLOADS : workloads, sizes, data);
+        Sizes sizes = isQuick
+                ? QUICK
+                : new Sizes(
+                        clients,
+                        warmSeconds == null ? maxWarmSeconds : warmSeconds,
+                        warmSeconds == null,
+                        seconds,
+                        leases,
+                        growth,
+                        kills,
+                        samples,
+                        rate);
+        return new MeasureCommand.Plan(system.name(), isQuick ? QUICK_WORKLOADS : workloads, sizes, coldSeconds, data);
     }
 
     /** Runs one round of one lock service in its own process. If it fails, the results until then are kept. */

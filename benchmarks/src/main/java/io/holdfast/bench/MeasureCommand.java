@@ -7,7 +7,6 @@ import io.holdfast.bench.report.JsonLines;
 import io.holdfast.bench.system.LockSystem;
 import io.holdfast.bench.system.SystemChoice;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -26,9 +25,10 @@ final class MeasureCommand implements Callable<Integer> {
      * @param system the lock service, as the command line names it
      * @param workloads the workloads, in this order
      * @param sizes the sizes of the workloads
+     * @param coldSeconds the warm-up of the figures that are measured first, as cold; 0 for none
      * @param folder the folder for the data of the servers
      */
-    record Plan(String system, List<BenchWorkload> workloads, Sizes sizes, String folder) {}
+    record Plan(String system, List<BenchWorkload> workloads, Sizes sizes, int coldSeconds, String folder) {}
 
     @Parameters(index = "0", description = "The plan, as JSON.")
     private String plan = "";
@@ -36,20 +36,33 @@ final class MeasureCommand implements Callable<Integer> {
     @Override
     public Integer call() throws Exception {
         Plan todo = JsonLines.read(plan, Plan.class);
-        PrintStream results = System.out;
         LockSystem system = SystemChoice.parse(todo.system()).in(Path.of(todo.folder()));
         Runtime.getRuntime().addShutdownHook(new Thread(system::stopOrWarn, "stop"));
         endWithParent();
         system.start();
-        WorkloadRun load = new WorkloadRun(
-                todo.system(), system, todo.sizes(), result -> results.println(JsonLines.write(result)), () -> {});
-        for (BenchWorkload workload : todo.workloads()) {
+        if (todo.coldSeconds() > 0) {
+            run(
+                    todo.system() + ", cold",
+                    system,
+                    todo.sizes().withWarmUp(todo.coldSeconds()),
+                    todo.workloads().stream()
+                            .filter(BenchWorkload::hasColdFigure)
+                            .toList());
+        }
+        run(todo.system(), system, todo.sizes(), todo.workloads());
+        return 0; // threads of client libraries still run: the exit of BenchMain ends them, and the hook stops the
+        // servers
+    }
+
+    private static void run(String name, LockSystem system, Sizes sizes, List<BenchWorkload> workloads)
+            throws Exception {
+        WorkloadRun load =
+                new WorkloadRun(name, system, sizes, result -> System.out.println(JsonLines.write(result)), () -> {});
+        for (BenchWorkload workload : workloads) {
             if (workload.suits(system)) {
                 load.run(workload);
             }
         }
-        return 0; // threads of client libraries still run: the exit of BenchMain ends them, and the hook stops the
-        // servers
     }
 
     /** Ends this process when {@code compare} has ended, which closes stdin. */

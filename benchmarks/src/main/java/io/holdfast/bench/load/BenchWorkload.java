@@ -35,7 +35,9 @@ public enum BenchWorkload {
     /** A fixed rate beside callers that wait for another lock. */
     WAITERS("W13", "fixed rate beside waiting callers", LockSystem.Filling.class),
     /** Requests are sent at random times, as those of independent programs are. */
-    RANDOM_ARRIVALS("W14", "open loop with random arrivals", LockSystem.class);
+    RANDOM_ARRIVALS("W14", "open loop with random arrivals", LockSystem.class),
+    /** Random arrivals as the only load since the start, which can be too little for the compilers. */
+    QUIET_CLUSTER("W15", "a quiet cluster after 1 and 10 minutes", LockSystem.class);
 
     private final String id;
     private final String title;
@@ -70,6 +72,11 @@ public enum BenchWorkload {
     /** {@return the workload in words} */
     public String title() {
         return title;
+    }
+
+    /** {@return whether the workload leaves nothing behind, and its figure is a rate that the compilers change} */
+    public boolean hasColdFigure() {
+        return this == DISTINCT_NAMES || this == ONE_LOCK;
     }
 
     /** {@return whether a lock service has the features that this workload needs} */

@@ -10,12 +10,14 @@ final class CpuMeter {
     private final long began = System.nanoTime();
     private final Duration servers;
     private final Duration own;
+    private final CompilerMeter compilers;
 
     /** Starts the measurement. */
     CpuMeter(LockSystem system) {
         this.system = system;
         this.servers = ofServers();
         this.own = of(ProcessHandle.current());
+        this.compilers = new CompilerMeter(system.servers());
     }
 
     private Duration ofServers() {
@@ -26,10 +28,16 @@ final class CpuMeter {
         return process.info().totalCpuDuration().orElse(Duration.ZERO);
     }
 
-    /** Adds the processor time since the start, in percent of one core: two busy cores are 200. */
+    /**
+     * Adds the processor time since the start, in percent of one core: two busy cores are 200. The time of the
+     * compilers is a part of that of the servers.
+     */
     void addTo(Map<String, Double> figures) {
         long elapsed = System.nanoTime() - began;
         figures.put("serverCpuPercent", percent(ofServers().minus(servers), elapsed));
+        if (CompilerMeter.isAvailable()) {
+            figures.put("compilerCpuPercent", percent(compilers.used(), elapsed));
+        }
         figures.put("clientCpuPercent", percent(of(ProcessHandle.current()).minus(own), elapsed));
     }
 

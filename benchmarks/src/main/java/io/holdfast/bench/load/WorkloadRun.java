@@ -36,12 +36,18 @@ public final class WorkloadRun {
     /** A small number, so that acquiring these locks does not warm up the nodes. */
     private static final int COLD_HOLDERS = 100;
 
+    /** Enough for an open loop to reach its rate, after a closed one has warmed up the code. */
+    private static final int SETTLE_SECONDS = 3;
+
+    private static final int WARM_UP_CLIENTS = 16;
+    private static final List<Integer> QUIET_MINUTES = List.of(1, 10);
+
     private final String name;
     private final LockSystem system;
     private final Sizes sizes;
     private final Consumer<BenchResult> results;
     private final Runnable onMeasure;
-    private boolean isWarm;
+    private final WarmUp warmUp;
 
     /**
      * Prepares the workloads.
@@ -59,6 +65,7 @@ public final class WorkloadRun {
         this.sizes = sizes;
         this.results = results;
         this.onMeasure = onMeasure;
+        this.warmUp = WarmUp.of(system, sizes);
     }
 
     /**
@@ -81,6 +88,7 @@ public final class WorkloadRun {
             case CROWDED_PORTS -> crowdedPorts((LockSystem.Crowded) system);
             case COLD_START -> coldStart((LockSystem.Leases) system);
             case RANDOM_ARRIVALS -> randomArrivals();
+            case QUIET_CLUSTER -> quietCluster();
             case WAITERS -> waitingCallers((LockSystem.Filling) system);
         }
     }
@@ -104,6 +112,7 @@ public final class WorkloadRun {
             warmUp();
             onMeasure.run();
             EntryMeter entries = new EntryMeter(system);
+            CpuMeter cpu = new CpuMeter(system);
             LoadInterval interval = loop.measure(sizes.seconds());
             Map<String, Double> figures = interval.figures("pairsPerSecond");
             double pairsPerSecond = figures.getOrDefault("pairsPerSecond", 0.0);
@@ -111,7 +120,9 @@ public final class WorkloadRun {
                 figures.put("handOffMs", 1_000 / pairsPerSecond);
             }
             figures.put("unfairness", interval.unfairness());
+            cpu.addTo(figures);
             entries.addTo(figures, interval);
+            warmUp.addTo(figures);
             tell(BenchWorkload.ONE_LOCK, HOT_CLIENTS, figures);
         }
     }
@@ -126,6 +137,7 @@ public final class WorkloadRun {
             Map<String, Double> figures = interval.figures("pairsPerSecond");
             cpu.addTo(figures);
             entries.addTo(figures, interval);
+            warmUp.addTo(figures);
             return figures;
         }
     }
@@ -145,10 +157,24 @@ public final class WorkloadRun {
         });
     }
 
-    /** Waits until compilers and caches are warm. This takes longest for a new service. */
+    /** Waits while a closed loop runs. */
     private void warmUp() throws InterruptedException {
-        Thread.sleep(TimeUnit.SECONDS.toMillis(sizes.warmSeconds()) / (isWarm ? 3 : 1));
-        isWarm = true;
+        if (!warmUp.await()) {
+            System.err.println("holdfast-bench: the compilers were not quiet after " + sizes.warmSeconds() + " s with "
+                    + name + ", so its next figure can be too slow; raise --max-warm");
+        }
+    }
+
+    /** {@return the seconds at the start of an open loop that do not count} Its low rate would never be compiled. */
+    private int warmUpForOpenLoop() throws Exception {
+        if (!sizes.warmsUntilQuiet()) {
+            return sizes.warmSeconds();
+        }
+        try (ClosedLoop loop = pairs(WARM_UP_CLIENTS, WorkloadRun::ownName)) {
+            warmUp();
+            var unused = loop.measure(0);
+        }
+        return SETTLE_SECONDS;
     }
 
     private void keptLeases(LockSystem.Leases leases) throws Exception {
@@ -187,28 +213,44 @@ public final class WorkloadRun {
     }
 
     private void openLoop() throws Exception {
-        LoadInterval interval = new OpenLoop(system, sizes.rate()).run(sizes.warmSeconds(), sizes.seconds(), onMeasure);
+        LoadInterval interval = new OpenLoop(system, sizes.rate()).run(warmUpForOpenLoop(), sizes.seconds(), onMeasure);
         Map<String, Double> figures = interval.figures("pairsPerSecond");
         figures.put("p999Ms", interval.millis(99.9));
         tell(BenchWorkload.FIXED_RATE, sizes.rate(), figures);
     }
 
     private void randomArrivals() throws Exception {
-        int warmSeconds = sizes.warmSeconds() / (isWarm ? 3 : 1);
-        isWarm = true;
+        int warmSeconds = sizes.warmsUntilQuiet()
+                ? warmUpForOpenLoop()
+                : (int) warmUp.nextFixedTime().toSeconds();
         LoadInterval interval =
                 new OpenLoop(system, Arrivals.random(sizes.rate())).run(warmSeconds, sizes.seconds(), onMeasure);
         tell(BenchWorkload.RANDOM_ARRIVALS, sizes.rate(), interval.figures("pairsPerSecond"));
     }
 
+    /** Measures a service that has had no other load, after one minute and after ten. */
+    private void quietCluster() throws Exception {
+        Map<String, Double> figures = new LinkedHashMap<>();
+        long began = System.nanoTime();
+        for (int minutes : QUIET_MINUTES) {
+            long left = TimeUnit.MINUTES.toSeconds(minutes) - TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - began);
+            LoadInterval interval = new OpenLoop(system, Arrivals.random(sizes.rate()))
+                    .run((int) Math.max(0, left), sizes.seconds(), () -> {});
+            figures.put("p50Minute" + minutes + "Ms", interval.millis(50));
+            figures.put("p99Minute" + minutes + "Ms", interval.millis(99));
+            figures.merge("errors", (double) interval.errors(), Double::sum);
+        }
+        tell(BenchWorkload.QUIET_CLUSTER, sizes.rate(), figures);
+    }
+
     /** Measures a warm service, and then the first seconds of a new one. The callers' process is warm for both. */
     private void coldStart(LockSystem.Leases leases) throws Exception {
         double warmP99 = new OpenLoop(system, sizes.rate())
-                .run(sizes.warmSeconds(), sizes.seconds(), () -> {})
+                .run(warmUpForOpenLoop(), sizes.seconds(), () -> {})
                 .millis(99);
         system.stop();
         system.start();
-        isWarm = false;
+        warmUp.restart();
         LockSystem.Leases.Lost lost = leases.keep(COLD_HOLDERS, LEASE_TTL_SECONDS);
         Map<String, Double> figures = new OpenLoop(system, sizes.rate())
                 .run(0, sizes.seconds(), onMeasure)
@@ -312,7 +354,7 @@ public final class WorkloadRun {
 
     private Map<String, Double> crowdedPort(LockSystem.CrowdedPort port, LockSystem.Leases.Lost lost) throws Exception {
         double before = new OpenLoop(system, sizes.rate())
-                .run(sizes.warmSeconds(), sizes.seconds(), onMeasure)
+                .run(warmUpForOpenLoop(), sizes.seconds(), onMeasure)
                 .millis(99);
         OptionalLong memory = ProcessMemory.residentBytes(system.servers());
         try (Crowd crowd = Crowd.open(port)) {
@@ -350,7 +392,7 @@ public final class WorkloadRun {
                         .atMost(60, TimeUnit.SECONDS)
                         .until(() -> filling.leases() >= otherLeases + count);
                 Map<String, Double> figures = new OpenLoop(system, sizes.rate())
-                        .run(sizes.warmSeconds(), sizes.seconds(), onMeasure)
+                        .run(warmUpForOpenLoop(), sizes.seconds(), onMeasure)
                         .figures("pairsPerSecond");
                 figures.put("failedWaiters", (double)
                         waiters.stream().filter(Future::isDone).count());

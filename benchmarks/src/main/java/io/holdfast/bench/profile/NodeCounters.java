@@ -1,5 +1,6 @@
 package io.holdfast.bench.profile;
 
+import io.holdfast.bench.load.CompilerMeter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -27,10 +28,6 @@ record NodeCounters(Map<String, Long> cpuNanos, long switches, long calls) {
     /** Copies the map. */
     NodeCounters {
         cpuNanos = Map.copyOf(cpuNanos);
-    }
-
-    static boolean areAvailable() {
-        return Files.isReadable(Path.of("/proc/self/schedstat"));
     }
 
     /** Reads the counters of all nodes, and adds them up. */
@@ -69,7 +66,7 @@ record NodeCounters(Map<String, Long> cpuNanos, long switches, long calls) {
 
     /** Linux knows only the first 15 characters of the name of a thread. */
     private static String group(String thread) {
-        return thread.matches("C[12] Compiler.*")
+        return CompilerMeter.isCompiler(thread)
                 ? COMPILATION
                 : thread.contains("@group") ? "Ratis" : thread.replaceAll("[-# 0-9]+$", "");
     }

@@ -2,6 +2,7 @@ package io.holdfast.bench.profile;
 
 import io.holdfast.bench.load.BenchResult;
 import io.holdfast.bench.load.BenchWorkload;
+import io.holdfast.bench.load.CompilerMeter;
 import io.holdfast.bench.load.Sizes;
 import io.holdfast.bench.load.WorkloadRun;
 import io.holdfast.bench.profile.LoadProfile.Measurement;
@@ -92,7 +93,7 @@ public final class ProfileCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
-        if (!NodeCounters.areAvailable()) {
+        if (!CompilerMeter.isAvailable()) {
             System.err.println("holdfast-bench: 'profile' reads /proc/PID/schedstat, which only Linux has");
             return 2;
         }
@@ -124,7 +125,7 @@ public final class ProfileCommand implements Callable<Integer> {
             recordings.start(system.servers());
             Meter meter = new Meter(system, replicated, loads);
             List<Integer> callers = clients.isEmpty() ? defaults.callers : clients;
-            Sizes sizes = new Sizes(callers, warmSeconds, seconds, 0, List.of(), 0, 0, rate);
+            Sizes sizes = new Sizes(callers, warmSeconds, false, seconds, 0, List.of(), 0, 0, rate);
             WorkloadRun run = new WorkloadRun(choice.name(), system, sizes, meter::end, meter::begin);
             for (BenchWorkload workload : workloads.isEmpty() ? defaults.workloads : workloads) {
                 run.run(workload);

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 @Tag("slow")
 class WorkloadRunTest {
-    private static final Sizes SMALL = new Sizes(List.of(1, 8), 0, 1, 10, List.of(10), 1, 5, 200);
+    private static final Sizes SMALL = new Sizes(List.of(1, 8), 0, false, 1, 10, List.of(10), 1, 5, 200);
 
     private final List<BenchResult> results = new ArrayList<>();
 
