@@ -9,6 +9,8 @@ import io.holdfast.redis.value.RedisReply;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.util.concurrent.MockTicker;
+import io.netty.util.concurrent.Ticker;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -20,7 +22,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which slow and idle clients are disconnected, in virtual time. */
 class InputGuardTest implements CommandSubmitter, ConnectionLimits {
-    private final EmbeddedChannel channel = new EmbeddedChannel(false, false);
+    private final MockTicker time = Ticker.newMockTicker();
+    private final EmbeddedChannel channel =
+            EmbeddedChannel.builder().register(false).ticker(time).build();
     private CompletableFuture<RedisReply> reply = CompletableFuture.completedFuture(RedisReply.OK);
     private boolean isAuthenticated = true;
     private final NodeMemory.Account account = NodeMemory.unlimited();
@@ -54,7 +58,6 @@ class InputGuardTest implements CommandSubmitter, ConnectionLimits {
 
     private void connect() throws Exception {
         RedisConnections.addHandlers(channel, 1_000, this, this, new Subscriptions());
-        channel.freezeTime();
         channel.register();
     }
 
@@ -69,7 +72,7 @@ class InputGuardTest implements CommandSubmitter, ConnectionLimits {
 
     private void pass(int seconds) {
         for (int i = 0; i < seconds; i++) {
-            channel.advanceTimeBy(1, TimeUnit.SECONDS);
+            time.advance(1, TimeUnit.SECONDS);
             channel.runPendingTasks();
         }
     }
