@@ -24,6 +24,8 @@ CONSTANTS
                      \* FALSE: a mistake. It tests its majority only at its start and when a reply arrives.
     DropsOverdue,    \* TRUE: a round that is overdue is dropped, and its read fails.
     MembersReply,    \* TRUE: each member replies some time. FALSE: it can stay silent for ever.
+    AskerCounts,     \* "in its term": a follower that asks for an index counts for the majority, if it names the
+                     \* leader's term. "always": a mistake. "never": the model has no such follower.
     CatchUpBy        \* "question": a node asks the leader what it must apply. "none": the model has no such node.
                      \* "arrival": a mistake. It takes that from the first request that arrives.
 
@@ -42,12 +44,13 @@ VARIABLES
     idle,         \* the leaders whose rounds wait for a reply before they test their majority again
     requests,     \* all heartbeats that were ever sent
     replies,      \* all replies that were ever sent
+    question,     \* the latest question of a follower, as a set: its sender, its term, and the changes before it
     starter       \* a node that has started: the changes before its start, the leader that it has asked, and
                   \* the number of changes with which it will have caught up (-1 while it does not know that)
 
 configs == <<committed, uncommitted, config>>
 cluster == <<term, leads, changes, applied, logged, configs, round, reading, awaits, idle, requests, replies>>
-vars == <<cluster, starter>>
+vars == <<cluster, starter, question>>
 
 (* A configuration is joint while its old members differ from its new      *)
 (* ones. Each decision then needs a majority of both.                      *)
@@ -73,6 +76,7 @@ Init ==
     /\ idle = {}
     /\ requests = {}
     /\ replies = {}
+    /\ question = {}
     /\ starter = [before |-> 0, asked |-> {}, target |-> -1]
 
 (* These nodes learn of the term t. A leader of an earlier term among them *)
@@ -211,13 +215,26 @@ Arrive(n) ==
     /\ \E commit \in 0..logged[n] : starter' = [starter EXCEPT !.target = commit]
     /\ UNCHANGED cluster
 
+(* A read arrives at the follower f, which asks for an index and names its *)
+(* term. The question can reach any node, at any later time.               *)
+AskForIndex(f) ==
+    /\ AskerCounts # "never"
+    /\ question' = {[from |-> f, term |-> term[f], before |-> changes]}
+    /\ UNCHANGED <<cluster, starter>>
+
+(* Whether the leader n may answer the question q without a round. *)
+AnswersAtOnce(n, q) ==
+    /\ n \in leads /\ IsQuorum({n, q.from}, config[n]) /\ applied[n] >= logged[n]
+    /\ AskerCounts = "in its term" => q.term = term[n]
+
 Next ==
     \E n \in Node :
-        \/ Restart \/ Ask(n) \/ Answer(n) \/ Arrive(n)
+        \/ AskForIndex(n)
+        \/ (Restart \/ Ask(n) \/ Answer(n) \/ Arrive(n)) /\ UNCHANGED question
         \/ /\ \/ Elect(n) \/ Change(n) \/ Apply(n) \/ AppendMembers(n) \/ CommitMembers(n)
               \/ StartRead(n) \/ Test(n) \/ Drop(n)
               \/ \E l \in Node : Accept(n, l) \/ Refuse(n, l)
-           /\ UNCHANGED starter
+           /\ UNCHANGED <<starter, question>>
 
 Spec == Init /\ [][Next]_vars
 
@@ -226,12 +243,16 @@ Spec == Init /\ [][Next]_vars
 FairSpec ==
     /\ Spec
     /\ \A l \in Node :
-        /\ WF_vars((Apply(l) \/ Test(l) \/ Drop(l)) /\ UNCHANGED starter)
-        /\ WF_vars(MembersReply /\ UNCHANGED starter /\ \E n \in Members(config[l]) : Accept(n, l) \/ Refuse(n, l))
+        /\ WF_vars((Apply(l) \/ Test(l) \/ Drop(l)) /\ UNCHANGED <<starter, question>>)
+        /\ WF_vars(/\ MembersReply /\ UNCHANGED <<starter, question>>
+                   /\ \E n \in Members(config[l]) : Accept(n, l) \/ Refuse(n, l))
 
 -----------------------------------------------------------------------------
 (* A read shows each change that a client could know of when it arrived. *)
 NoStaleRead == \A n \in Node : IsConfirmed(n) => applied[n] >= reading[n]
+
+(* The same holds for the index that a follower gets without a round. *)
+NoStaleIndex == \A n \in Node, q \in question : AnswersAtOnce(n, q) => applied[n] >= q.before
 
 (* A node that has caught up has each change from before its start. *)
 CaughtUpIsCurrent == starter.target # -1 => starter.target >= starter.before

@@ -205,5 +205,8 @@ public final class FeatureLevel {
     /** From this feature level on, a Redis script sees a TTL that makes its library try again without a message. */
     public static final int LIMITED_REDIS_SLEEPS = 12;
 
+    /** From this feature level on, a follower names its term when it asks for the index of a read. */
+    public static final int READS_WITH_TERM = 12;
+
     private FeatureLevel() {}
 }

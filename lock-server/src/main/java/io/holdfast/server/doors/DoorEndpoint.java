@@ -217,7 +217,9 @@ public final class DoorEndpoint implements BindableService, CommandPath {
                     properties, () -> submitAll(commands, properties.classification(), (command, outcome) -> outcome));
         }
         if (featureLevel() >= FeatureLevel.TYPED_FORWARDING) {
-            return timed(() -> router.forward(typed(commands, properties))).thenApply(TypedCommands::decodeOutcomes);
+            return timed(() -> router.forward(
+                            typed(TypedCommands.encodeCommands(commands, clientOf(properties)), properties)))
+                    .thenApply(TypedCommands::decodeOutcomes);
         }
         ListValue values = list(commands.stream().map(ValueCommands::encode));
         return router.forward(new ForwardedRequest<>(execute, values, properties, /* isOnStream= */ false))
@@ -232,7 +234,12 @@ public final class DoorEndpoint implements BindableService, CommandPath {
      * command.
      */
     CompletionStage<Long> readIndex(RequestProperties properties) {
-        return timed(() -> router.readIndex(typed(List.of(), properties), Repetition.PERSISTENT, DoorEndpoint::atIndex))
+        DoorCommands.Builder question = DoorCommands.newBuilder().setClient(clientOf(properties));
+        if (featureLevel() >= FeatureLevel.READS_WITH_TERM && destination() == Destination.FORWARD) {
+            question.setFollower(router.nodeId()).setTerm(router.term());
+        }
+        ForwardedRequest<DoorCommands, DoorOutcomes> request = typed(question.build(), properties);
+        return timed(() -> router.readIndex(request, Repetition.PERSISTENT, DoorEndpoint::atIndex))
                 .thenApply(DoorOutcomes::getAppliedIndex);
     }
 
@@ -240,13 +247,14 @@ public final class DoorEndpoint implements BindableService, CommandPath {
         return DoorOutcomes.newBuilder().setAppliedIndex(appliedIndex).build();
     }
 
-    private ForwardedRequest<DoorCommands, DoorOutcomes> typed(
-            List<Command.OnKeyspace> commands, RequestProperties properties) {
-        String client = featureLevel() >= FeatureLevel.FORWARDED_CLIENTS
+    private String clientOf(RequestProperties properties) {
+        return featureLevel() >= FeatureLevel.FORWARDED_CLIENTS
                 ? properties.classification().client()
                 : "";
-        return new ForwardedRequest<>(
-                submit, TypedCommands.encodeCommands(commands, client), properties, /* isOnStream= */ true);
+    }
+
+    private ForwardedRequest<DoorCommands, DoorOutcomes> typed(DoorCommands message, RequestProperties properties) {
+        return new ForwardedRequest<>(submit, message, properties, /* isOnStream= */ true);
     }
 
     private <A> CompletionStage<A> timed(Supplier<CompletionStage<A>> call) {
@@ -265,8 +273,7 @@ public final class DoorEndpoint implements BindableService, CommandPath {
                 request,
                 out,
                 properties -> operation(
-                        checked(() ->
-                                TypedCommands.decodeCommands(door.keyspace().id(), request)),
+                        request,
                         request.getClient().isEmpty() ? ofUnnamedClient(properties) : properties.classification()));
     }
 
@@ -276,12 +283,14 @@ public final class DoorEndpoint implements BindableService, CommandPath {
         return new Classification("#" + lastUnnamedClient.incrementAndGet(), ofCall.isRenewal(), ofCall.memory());
     }
 
-    private LeaderRouter.Operation<DoorOutcomes> operation(
-            List<Command.OnKeyspace> commands, Classification classification) {
-        if (commands.isEmpty()) {
-            return LeaderRouter.Operation.read(() ->
-                    store.read(LockTable::appliedIndex, classification).thenApply(index -> atIndex(index.value())));
+    private LeaderRouter.Operation<DoorOutcomes> operation(DoorCommands request, Classification classification) {
+        if (request.getCommandsCount() == 0) {
+            return LeaderRouter.Operation.read(
+                    () -> router.readIndexHere(request.getFollower(), request.getTerm(), classification)
+                            .thenApply(DoorEndpoint::atIndex));
         }
+        List<Command.OnKeyspace> commands =
+                checked(() -> TypedCommands.decodeCommands(door.keyspace().id(), request));
         return LeaderRouter.Operation.write(() -> {
             AtomicLong replyBytes = new AtomicLong();
             return submitAll(

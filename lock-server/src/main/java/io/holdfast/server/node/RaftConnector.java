@@ -157,6 +157,12 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
     }
 
     @Override
+    public OptionalLong readIndexFor(String followerId, long termOfFollower) {
+        RaftNode started = raft;
+        return started == null ? OptionalLong.empty() : started.readIndexFor(followerId, termOfFollower);
+    }
+
+    @Override
     public long roundTripNanos() {
         RaftNode started = raft;
         return started == null ? 0 : started.roundTripNanos();

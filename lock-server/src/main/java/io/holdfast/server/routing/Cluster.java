@@ -2,6 +2,7 @@ package io.holdfast.server.routing;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /** The cluster from the point of view of this node. Methods return immediately. */
 public interface Cluster {
@@ -19,6 +20,16 @@ public interface Cluster {
     /** {@return how long a command is in the network after it has reached this node, in ns; 0 if that is not known} */
     default long forwardTripNanos() {
         return 0;
+    }
+
+    /**
+     * Confirms a read without heartbeats, if this node leads the term of a follower and the two are a majority.
+     *
+     * @param termOfFollower the term that the follower had after its read had arrived
+     * @return the commit index; empty if the read needs a round of heartbeats
+     */
+    default OptionalLong readIndexFor(String followerId, long termOfFollower) {
+        return OptionalLong.empty();
     }
 
     /** Reports that the client address of a member leads to another node. */

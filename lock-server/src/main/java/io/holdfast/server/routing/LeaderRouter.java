@@ -26,6 +26,7 @@ import io.holdfast.v1.ErrorReason;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ScheduledExecutorService;
@@ -206,6 +207,29 @@ public final class LeaderRouter {
         Response<A> response = new Response<>();
         attempt(new RoutedCall<>(request, read, retries, Context.ROOT, response));
         return response.value;
+    }
+
+    public String nodeId() {
+        return nodeId;
+    }
+
+    /** {@return the term of this node; 0 while it does not take part in the cluster} */
+    public long term() {
+        return cluster.view().term();
+    }
+
+    /**
+     * {@return the applied index for the read of a follower} Only for an {@link Operation}.
+     *
+     * @param termOfFollower see {@link Cluster#readIndexFor}; 0 if it is not known
+     */
+    public CompletionStage<Long> readIndexHere(String followerId, long termOfFollower, Classification classification) {
+        OptionalLong committed = cluster.readIndexFor(followerId, termOfFollower);
+        // The commit index can be that of an entry of Raft itself, for which a follower cannot wait.
+        long applied = store.featureLevel().appliedIndex();
+        return committed.isPresent() && applied >= committed.getAsLong()
+                ? CompletableFuture.completedFuture(applied)
+                : store.read(LockTable::appliedIndex, classification).thenApply(Answer::value);
     }
 
     /** {@return where the next attempt of a request goes} */

@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -148,6 +149,45 @@ class DoorEndpointTest {
                         .join())
                 .isEqualTo(leader.store.readStale(LockTable::appliedIndex).value());
         assertThat(leader.store.commandCount()).isEqualTo(commands);
+    }
+
+    /** {@return whether the leader's store has confirmed a read of the follower, if Raft names this commit index} */
+    private boolean needsRound(long commitsBeyondApplied) {
+        long applied = leader.store.readStale(LockTable::appliedIndex).value();
+        leader.cluster.readIndexes.put("n2@" + follower.cluster.view().term(), applied + commitsBeyondApplied);
+        AtomicBoolean hasAskedStore = new AtomicBoolean();
+        leader.store.failNext(new NoAnswerException(NoAnswerException.Why.OUTCOME_UNKNOWN, "test"));
+        leader.store.beforeFailure = () -> hasAskedStore.set(true);
+
+        assertThat(follower.doorEndpoints.getFirst().readIndex(RequestProperties.OF_NODE))
+                .succeedsWithin(Duration.ofSeconds(30))
+                .isEqualTo(applied);
+        return hasAskedStore.get();
+    }
+
+    @Test
+    void a_follower_that_is_a_majority_with_the_leader_reads_without_a_round() {
+        raiseToNewest();
+
+        assertThat(needsRound(0)).isFalse();
+    }
+
+    @Test
+    void a_leader_that_has_not_applied_its_commits_takes_no_shortcut_for_a_read() {
+        raiseToNewest();
+
+        assertThat(needsRound(1)).isTrue();
+    }
+
+    @Test
+    void a_follower_does_not_name_its_term_while_the_leader_can_be_older() {
+        Stream.of(leader, follower)
+                .forEach(node -> node.store
+                        .submit(new Command.RaiseFeatureLevel(FeatureLevel.READS_WITH_TERM - 1))
+                        .toCompletableFuture()
+                        .join());
+
+        assertThat(needsRound(0)).isTrue();
     }
 
     @Test

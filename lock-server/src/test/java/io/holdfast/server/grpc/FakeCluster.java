@@ -4,7 +4,10 @@ import io.holdfast.server.routing.Cluster;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /** A node's view of the cluster, controlled by the test. Thread safe. */
@@ -17,6 +20,9 @@ public final class FakeCluster implements Cluster {
     private volatile String clusterId = "";
 
     public final List<String> wrongPeers = new CopyOnWriteArrayList<>();
+
+    /** The commit index for a follower, by its id and term, such as {@code n2@1}. */
+    public final Map<String, Long> readIndexes = new ConcurrentHashMap<>();
 
     FakeCluster(String nodeId) {
         this.nodeId = nodeId;
@@ -46,6 +52,12 @@ public final class FakeCluster implements Cluster {
     @Override
     public void reportWrongPeer(String reason) {
         wrongPeers.add(reason);
+    }
+
+    @Override
+    public OptionalLong readIndexFor(String followerId, long termOfFollower) {
+        Long index = readIndexes.get(followerId + "@" + termOfFollower);
+        return index == null ? OptionalLong.empty() : OptionalLong.of(index);
     }
 
     synchronized void waitsFor(String what) {

@@ -43,6 +43,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -57,6 +58,7 @@ import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.rpc.CallId;
 import org.apache.ratis.server.DivisionInfo;
@@ -348,6 +350,23 @@ public final class RaftNode implements AutoCloseable {
         } catch (IOException e) {
             LOG.debug("Raft is closed", e);
             return CompletableFuture.completedFuture(false);
+        }
+    }
+
+    /** {@return see {@link HeartbeatRounds#readIndexFor}} It never waits. */
+    public OptionalLong readIndexFor(String followerId, long termOfFollower) {
+        try {
+            RaftServer.Division node = server.getDivision(groupId);
+            // Ratis keeps each id that it creates, so only a member gets one.
+            return node.getRaftConf().getCurrentPeers().stream()
+                    .map(RaftPeer::getId)
+                    .filter(id -> id.toString().equals(followerId))
+                    .findFirst()
+                    .map(id -> HeartbeatRounds.readIndexFor(node, id, termOfFollower))
+                    .orElse(OptionalLong.empty());
+        } catch (IOException e) {
+            LOG.debug("Raft is closed", e);
+            return OptionalLong.empty();
         }
     }
 

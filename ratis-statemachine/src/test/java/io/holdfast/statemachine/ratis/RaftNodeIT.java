@@ -93,6 +93,34 @@ class RaftNodeIT {
     }
 
     @Test
+    void only_another_member_in_the_term_of_the_leader_confirms_a_read_with_it() throws Exception {
+        replicas.commit(acquire("a", "x"));
+        replicas.agreement();
+        // An election in between starts the check again.
+        await().atMost(Replicas.PATIENCE).untilAsserted(() -> {
+            RaftNode leader = replicas.leader().node();
+            RaftStatus status = leader.status();
+            String leaderId = status.leaderId().orElse("");
+            String followerId = status.members().stream()
+                    .map(it -> it.nodeId())
+                    .filter(id -> !id.equals(leaderId))
+                    .findFirst()
+                    .orElseThrow();
+
+            assertThat(leader.readIndexFor(followerId, status.term())).hasValue(status.commitIndex());
+            assertThat(leader.readIndexFor(followerId, status.term() + 1)).isEmpty();
+            assertThat(leader.readIndexFor(followerId, status.term() - 1)).isEmpty();
+            assertThat(leader.readIndexFor(leaderId, status.term())).isEmpty();
+            assertThat(leader.readIndexFor("stranger", status.term())).isEmpty();
+            assertThat(replicas.all())
+                    .filteredOn(it ->
+                            it.node().readIndexFor(leaderId, status.term()).isPresent())
+                    .isEmpty();
+            assertThat(leader.status().term()).isEqualTo(status.term());
+        });
+    }
+
+    @Test
     void after_a_leader_change_tokens_continue_to_grow() throws IOException {
         Replica first = replicas.leader();
         replicas.commit(acquire("a", "x"));

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -58,9 +59,7 @@ public final class HeartbeatRounds {
             Set<RaftPeerId> accepted,
             CompletableFuture<Boolean> result) {
         boolean hasMajority() {
-            RaftConfiguration members = node.getRaftConf();
-            return isMajority(accepted, members.getCurrentPeers())
-                    && (members.getPreviousPeers().isEmpty() || isMajority(accepted, members.getPreviousPeers()));
+            return isQuorum(accepted, node.getRaftConf());
         }
 
         /** This node counts for the majority too, so its own term must not have changed either. */
@@ -68,6 +67,11 @@ public final class HeartbeatRounds {
             DivisionInfo info = node.getInfo();
             result.complete(info.isLeader() && info.getCurrentTerm() == term);
         }
+    }
+
+    private static boolean isQuorum(Set<RaftPeerId> nodes, RaftConfiguration members) {
+        return isMajority(nodes, members.getCurrentPeers())
+                && (members.getPreviousPeers().isEmpty() || isMajority(nodes, members.getPreviousPeers()));
     }
 
     private static boolean isMajority(Set<RaftPeerId> nodes, Collection<RaftPeer> members) {
@@ -119,6 +123,23 @@ public final class HeartbeatRounds {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("the request was interrupted");
         }
+    }
+
+    /**
+     * Returns a read index without a round, if the follower that asks and this node are a majority. The follower has
+     * looked at its term after its read had arrived, which proves as much as its reply to a heartbeat.
+     *
+     * @return a log index that contains each entry that was committed before that read; empty if a round is needed
+     */
+    public static OptionalLong readIndexFor(RaftServer.Division node, RaftPeerId follower, long termOfFollower) {
+        DivisionInfo info = node.getInfo();
+        if (info.getCurrentTerm() != termOfFollower || !info.isLeaderReady()) {
+            return OptionalLong.empty();
+        }
+        boolean isQuorum = isQuorum(new HashSet<>(List.of(node.getId(), follower)), node.getRaftConf());
+        long committed = node.getRaftLog().getLastCommittedIndex();
+        // The role, the members and the index must all be those of that term.
+        return isQuorum && info.getCurrentTerm() == termOfFollower ? OptionalLong.of(committed) : OptionalLong.empty();
     }
 
     /** {@return the number of the latest round} A sender reads it before it sends a request. */
