@@ -84,6 +84,9 @@ final class KeyspaceReads {
         List<Waiter> due = new ArrayList<>();
         synchronized (this) {
             appliedIndex = Math.max(appliedIndex, index);
+            if (byIndex.isEmpty()) {
+                return;
+            }
             SortedMap<Long, List<Waiter>> reached = byIndex.headMap(index, true);
             reached.values().forEach(due::addAll);
             reached.clear();

@@ -65,22 +65,22 @@ final class NodeMeters {
                 "holdfast.store.bytes",
                 "Memory that sessions, locks, waiters and keys need",
                 cluster,
-                it -> it.memory().bytes());
+                it -> it.read(StoreMemory::of).bytes());
         metrics.gauge(
                 "holdfast.store.limit.bytes",
                 "The limit store-mib, in bytes",
                 cluster,
-                it -> it.memory().limitBytes());
+                it -> it.read(StoreMemory::of).limitBytes());
         metrics.gauge(
                 "holdfast.store.data.ratio",
                 "The used part of the limit store-percent-for-data",
                 cluster,
-                it -> it.memory().usedPartOf(Limit.STORE_PERCENT_FOR_DATA));
+                it -> it.read(StoreMemory::of).usedPartOf(Limit.STORE_PERCENT_FOR_DATA));
         metrics.gauge(
                 "holdfast.store.principal.ratio",
                 "The part of the limit store-percent-per-principal that the fullest principal uses",
                 cluster,
-                it -> it.memory().usedPartOf(Limit.STORE_PERCENT_PER_PRINCIPAL));
+                it -> it.read(StoreMemory::of).usedPartOf(Limit.STORE_PERCENT_PER_PRINCIPAL));
     }
 
     void watchOperation(Path dataFolder, RaftNode raft, NodeOperations operations) {

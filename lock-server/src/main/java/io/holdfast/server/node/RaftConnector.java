@@ -121,13 +121,15 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
         isStopping = true;
     }
 
-    /** {@return the memory of the store after the last applied entry} */
+    /** {@return the memory of the store; the last known one while the table is in use} */
     StoreMemory memory() {
+        stateMachine.readUnlessBusy(StoreMemory::of).ifPresent(now -> memory = now);
         return memory;
     }
 
-    /** {@return the locks with two holders after the last applied entry} */
+    /** {@return the locks with two holders; the last known ones while the table is in use} */
     List<LockName> conflicts() {
+        stateMachine.readUnlessBusy(LockConflicts::of).ifPresent(now -> conflicts = now);
         return conflicts;
     }
 
@@ -252,8 +254,6 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
             access.update(table);
         }
         metrics.replica().count(applied, table);
-        memory = StoreMemory.of(table);
-        conflicts = LockConflicts.of(table);
     }
 
     @Override
@@ -264,8 +264,6 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
     @Override
     public void onReplaced(LockTable table) {
         Objects.requireNonNull(proposer).onReplaced(table);
-        memory = StoreMemory.of(table);
-        conflicts = LockConflicts.of(table);
         metrics.replica().update(table);
         watchers.onReplaced(table);
         doors.forEach(door -> door.onReplaced(table.appliedIndex()));

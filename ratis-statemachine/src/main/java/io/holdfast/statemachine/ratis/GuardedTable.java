@@ -70,6 +70,18 @@ final class GuardedTable {
         }
     }
 
+    /** {@return the result of a query; empty if another thread uses the table, or there is none} */
+    <T> Optional<T> readUnlessBusy(Function<LockTable, T> query) {
+        if (!lock.tryLock()) {
+            return Optional.empty();
+        }
+        try {
+            return Optional.ofNullable(loaded).map(it -> query.apply(it.table()));
+        } finally {
+            lock.unlock();
+        }
+    }
+
     void use(Consumer<LockTable> action) {
         lock.lock();
         try {

@@ -142,6 +142,11 @@ public final class LockStateMachine extends BaseStateMachine {
         return table.read(query);
     }
 
+    /** {@return the same as {@link #read}; empty if that would have to wait, such as for a snapshot to load} */
+    public <T> Optional<T> readUnlessBusy(Function<LockTable, T> query) {
+        return table.readUnlessBusy(query);
+    }
+
     /** {@return why the last snapshot failed; empty if it succeeded or there was none} */
     Optional<String> snapshotFailure() {
         Snapshotter taker = snapshotter;

@@ -128,9 +128,6 @@ final class DormantKeys {
 
     /** {@return the locks that another protocol holds beside a key} */
     List<LockName> conflicts(int max) {
-        if (state.keysInConflict().isEmpty()) {
-            return List.of(); // the node asks after each log entry
-        }
         return state.keysInConflict().stream()
                 .limit(MAX_CHECKED_CONFLICTS)
                 .map(key -> LockKeyNames.lockName(key, roleOf(key)))

@@ -1,5 +1,6 @@
 package io.holdfast.statemachine.ratis.flow;
 
+import java.util.Arrays;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
@@ -179,13 +180,17 @@ public final class HeartbeatRounds {
 
     /** {@return the round trip to a majority, in ns; 0 if it is not known, or this node is a majority} */
     public long roundTripNanos() {
-        int needed = (senders.size() + 1) / 2;
-        long[] known = senders.stream()
-                .mapToLong(it -> it.meter.nanos())
-                .filter(nanos -> nanos > 0)
-                .sorted()
-                .toArray();
-        return needed == 0 || known.length < needed ? 0 : known[needed - 1];
+        // Each step of the proposer asks, so this uses no stream.
+        Sender[] all = senders.toArray(new Sender[0]);
+        long[] nanos = new long[all.length];
+        int known = 0;
+        for (Sender sender : all) {
+            nanos[known] = sender.meter.nanos();
+            known += nanos[known] > 0 ? 1 : 0;
+        }
+        Arrays.sort(nanos, 0, known);
+        int needed = (all.length + 1) / 2;
+        return needed == 0 || known < needed ? 0 : nanos[needed - 1];
     }
 
     public void addSender(Sender sender) {

@@ -1,7 +1,5 @@
 package io.holdfast.statemachine.ratis.flow;
 
-import java.util.Arrays;
-
 /**
  * The shortest of the last 16 times. For the heartbeats to a node, it contains almost no work, and is the round trip.
  * One thread at a time can change it, and any thread can read it.
@@ -14,7 +12,11 @@ public final class RecentMinimum {
     /** Records a time, and forgets the oldest one. */
     public void add(long tookNanos) {
         recentNanos[(int) (count++ % recentNanos.length)] = tookNanos;
-        shortestNanos = Arrays.stream(recentNanos).limit(count).min().orElseThrow();
+        long shortest = tookNanos;
+        for (int i = 0; i < Math.min(count, recentNanos.length); i++) {
+            shortest = Math.min(shortest, recentNanos[i]);
+        }
+        shortestNanos = shortest;
     }
 
     /** Forgets all times. */

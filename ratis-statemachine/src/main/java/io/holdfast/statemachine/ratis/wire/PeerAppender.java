@@ -383,11 +383,13 @@ final class PeerAppender extends LogAppenderBase {
         if (request.getEntriesCount() < available) {
             pause(PAUSE); // nothing wakes the sender when the other members have stored the rest
         }
+        // Ratis adds the address and commit index of each member, which can be larger than the entries. A follower
+        // would use them only to decide which log files to delete, and ours decide that by their snapshots.
+        AppendEntriesRequestProto.Builder lean = request.toBuilder().clearCommitInfos();
         if (request.getEntriesCount() == 0) {
-            request = request.toBuilder()
-                    .setUnknownFields(PeerHeader.forwardTrip(roundTrip.nanos() + rounds.roundTripNanos()))
-                    .build();
+            lean.setUnknownFields(PeerHeader.forwardTrip(roundTrip.nanos() + rounds.roundTripNanos()));
         }
+        request = lean.build();
         Outgoing created = new Outgoing(request, nextIndex, commitIndex);
         if (created.isHeartbeat()) {
             sequence.beginHeartbeat(created);
