@@ -51,10 +51,18 @@ final class NodeClassRecorder {
                     Stream.of("http"), Doors.ALL.stream().map(FrontDoor::name))
             .toList();
 
-    /** The callers at each of these ports on each node, and the names that the callers of a protocol share. */
-    private static final int CALLERS_PER_PORT = 2;
+    /** The callers at each of these ports on each node. */
+    private static final int CALLERS_PER_PORT = 4;
 
-    private static final int NAMES_PER_PROTOCOL = 8;
+    /** The ports that follow each phase of {@link #CALLERS}, and how many locks the callers of a protocol share. */
+    private record PortPhase(List<String> protocols, int names) {}
+
+    /** The ports of etcd and ZooKeeper have the most code, and other paths for a lock with waiters. */
+    private static final List<PortPhase> PORT_PHASES = List.of(
+            new PortPhase(PROTOCOLS, 64),
+            new PortPhase(List.of("zookeeper"), 1),
+            new PortPhase(List.of("etcd"), 1),
+            new PortPhase(List.of("etcd", "zookeeper"), 64));
 
     private record OtherPort(String node, String protocol, HostPort address) {}
 
@@ -114,28 +122,30 @@ final class NodeClassRecorder {
         try (HoldfastClient client = HoldfastClient.connect(endpoints);
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             lockUntil(client, System.nanoTime());
-            for (int callers : CALLERS) {
+            for (int i = 0; i < CALLERS.size(); i++) {
                 long endNanos = System.nanoTime() + phase.toNanos();
                 Callable<Boolean> caller = () -> lockUntil(client, endNanos);
-                for (Future<Boolean> done : threads.invokeAll(Collections.nCopies(callers, caller))) {
+                for (Future<Boolean> done : threads.invokeAll(Collections.nCopies(CALLERS.get(i), caller))) {
                     var unused = done.get();
                 }
-                if (callers == 1) {
-                    useOtherPorts(ports, phase.multipliedBy(2), threads);
-                }
+                PortPhase other = PORT_PHASES.get(i);
+                useOtherPorts(ports, other, phase, threads);
                 var unused = client.admin().transferLeadership(Optional.empty());
             }
         }
     }
 
     /** A caller ends at its first failure, which a busy machine can cause. One caller of each protocol must succeed. */
-    private static void useOtherPorts(List<OtherPort> ports, Duration time, ExecutorService threads)
+    private static void useOtherPorts(List<OtherPort> ports, PortPhase phase, Duration time, ExecutorService threads)
             throws InterruptedException {
         long endNanos = System.nanoTime() + time.toNanos();
-        Set<String> missing = new ConcurrentSkipListSet<>(PROTOCOLS);
+        Set<String> missing = new ConcurrentSkipListSet<>(phase.protocols());
         List<Callable<Boolean>> callers = new ArrayList<>();
         for (OtherPort port : ports) {
-            callers.addAll(Collections.nCopies(CALLERS_PER_PORT, () -> lockUntil(port, endNanos, missing)));
+            if (phase.protocols().contains(port.protocol())) {
+                callers.addAll(
+                        Collections.nCopies(CALLERS_PER_PORT, () -> lockUntil(port, phase.names(), endNanos, missing)));
+            }
         }
         List<Future<Boolean>> results = threads.invokeAll(callers);
         if (!missing.isEmpty()) {
@@ -147,12 +157,12 @@ final class NodeClassRecorder {
         }
     }
 
-    private static boolean lockUntil(OtherPort port, long endNanos, Set<String> missing) throws IOException {
+    private static boolean lockUntil(OtherPort port, int names, long endNanos, Set<String> missing) throws IOException {
         try (TrainingClient client =
                 TrainingClient.connect(port.protocol(), port.address().port())) {
             do {
                 client.lockAndUnlock(
-                        port.protocol() + "-" + ThreadLocalRandom.current().nextInt(NAMES_PER_PROTOCOL));
+                        port.protocol() + "-" + ThreadLocalRandom.current().nextInt(names));
                 missing.remove(port.protocol());
             } while (System.nanoTime() - endNanos < 0);
         }

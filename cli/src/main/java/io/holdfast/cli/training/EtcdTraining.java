@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Uses the Lock service of etcd, and sends the requests of the Go client's mutex. The numbers are those of the fields
- * in etcd's messages. The requests are so small that flow control does not apply.
+ * Uses the Lock service of etcd as jetcd does, and sometimes sends the requests of the Go client's mutex. The numbers
+ * are those of the fields in etcd's messages. The requests are so small that flow control does not apply.
  */
 final class EtcdTraining extends TrainingClient {
     private static final int DATA = 0;
@@ -19,9 +19,12 @@ final class EtcdTraining extends TrainingClient {
     private static final int END_HEADERS = 4;
     private static final int WINDOW_BYTES = 1 << 30;
     private static final int TTL_SECONDS = 30;
+    private static final int LOCKS_PER_MUTEX = 8;
 
     private final long lease = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
+    private final String own = "mutex-" + Long.toHexString(lease);
     private int lastStream = -1;
+    private long locks;
 
     EtcdTraining(int port) throws IOException {
         super(port);
@@ -29,17 +32,22 @@ final class EtcdTraining extends TrainingClient {
 
     @Override
     public void lockAndUnlock(String name) throws IOException {
-        String key = name + "/" + Long.toHexString(lease);
         if (lastStream < 0) {
             send("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
                     + frame(SETTINGS, 0, 0, "\0\4" + int32(WINDOW_BYTES))
                     + frame(WINDOW_UPDATE, 0, 0, int32(WINDOW_BYTES)));
             call("/etcdserverpb.Lease/LeaseGrant", number(1, TTL_SECONDS) + number(2, lease));
-            start("/etcdserverpb.Watch/Watch", bytes(1, bytes(1, name + "/") + bytes(2, name + "0")), 0);
+            start("/etcdserverpb.Watch/Watch", bytes(1, bytes(1, own + "/") + bytes(2, own + "0")), 0);
         }
         call("/v3lockpb.Lock/Lock", bytes(1, name) + number(2, lease));
-        call("/v3lockpb.Lock/Unlock", bytes(1, key));
+        call("/v3lockpb.Lock/Unlock", bytes(1, name + "/" + Long.toHexString(lease)));
+        if (locks++ % LOCKS_PER_MUTEX == 0) {
+            useMutex(own);
+        }
+    }
 
+    private void useMutex(String name) throws IOException {
+        String key = name + "/" + Long.toHexString(lease);
         String oldest = bytes(1, name + "/") + bytes(2, name + "0") + number(3, 1) + number(5, 1) + number(6, 2);
         String isAbsent = number(2, 1) + bytes(3, key) + number(5, 0);
         String put = bytes(1, key) + number(3, lease);

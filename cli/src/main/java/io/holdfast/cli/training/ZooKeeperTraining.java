@@ -1,9 +1,14 @@
 package io.holdfast.cli.training;
 
 import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 
-/** Sends the requests of Curator's mutex: creates a sequential node, lists its siblings, watches and deletes. */
+/** Locks as Curator's mutex does: creates a sequential node, waits for the one before it, and deletes its own. */
 final class ZooKeeperTraining extends TrainingClient {
     private static final int DELETE = 2;
     private static final int GET_DATA = 4;
@@ -15,11 +20,20 @@ final class ZooKeeperTraining extends TrainingClient {
     private static final int EPHEMERAL_SEQUENTIAL = 3;
     private static final int CONTAINER = 4;
     private static final int NODE_EXISTS = -110;
+    private static final int NO_NODE = -101;
+    private static final int NOTIFICATION_XID = -1;
     private static final int PING_XID = -2;
     private static final int SESSION_MILLIS = 30_000;
     private static final String OPEN_ACL = int32(1) + int32(31) + sized("world") + sized("anyone");
+    private static final int SEQUENCE_DIGITS = 10;
+    private static final Duration PING_INTERVAL = Duration.ofSeconds(1);
+
+    /** A reply begins with its xid, a zxid and an error. */
+    private static final int HEADER_BYTES = 16;
 
     private int lastXid;
+    private boolean isNotified;
+    private long pingedNanos = System.nanoTime() - PING_INTERVAL.toNanos();
 
     ZooKeeperTraining(int port) throws IOException {
         super(port);
@@ -33,33 +47,74 @@ final class ZooKeeperTraining extends TrainingClient {
             read(input.readInt());
         }
         String parent = "/" + name;
-        call(CREATE_CONTAINER, sized(parent) + sized("") + OPEN_ACL + int32(CONTAINER));
-        String prefix = parent + "/_c_" + UUID.randomUUID() + "-lock-";
-        String created = call(CREATE, sized(prefix) + sized("host") + OPEN_ACL + int32(EPHEMERAL_SEQUENTIAL));
-        String node = created.substring(0, sized(prefix).length() + 10); // the sequence number has ten digits
-        call(GET_CHILDREN, sized(parent) + "\0");
-        call(GET_DATA, node + "\1");
-        call(DELETE, node + int32(-1));
-        call(PING, "");
-    }
-
-    /** {@return the reply without its header} Skips notifications. */
-    private String call(int opcode, String request) throws IOException {
-        int xid = opcode == PING ? PING_XID : ++lastXid;
-        send(sized(int32(xid) + int32(opcode) + request));
-        while (true) {
-            int length = input.readInt();
-            int answered = input.readInt();
-            input.skipNBytes(Long.BYTES); // the zxid
-            int error = input.readInt();
-            String reply = read(length - 2 * Integer.BYTES - Long.BYTES);
-            if (error != 0 && error != NODE_EXISTS) {
-                throw new IOException("operation " + opcode + " failed with error " + error);
-            }
-            if (answered == xid) {
-                return reply;
+        String create = sized(parent + "/_c_" + UUID.randomUUID() + "-lock-")
+                + sized("host")
+                + OPEN_ACL
+                + int32(EPHEMERAL_SEQUENTIAL);
+        String created = call(CREATE, create);
+        while (created.isEmpty()) {
+            call(CREATE_CONTAINER, sized(parent) + sized("") + OPEN_ACL + int32(CONTAINER));
+            created = call(CREATE, create);
+        }
+        String own = textAt(created, 0);
+        for (Optional<String> before = nodeBefore(parent, own); before.isPresent(); before = nodeBefore(parent, own)) {
+            isNotified = false;
+            boolean exists =
+                    !call(GET_DATA, sized(parent + "/" + before.get()) + "\1").isEmpty();
+            while (exists && !isNotified) {
+                var unused = receive();
             }
         }
+        call(DELETE, sized(own) + int32(-1));
+        if (System.nanoTime() - pingedNanos > PING_INTERVAL.toNanos()) {
+            pingedNanos = System.nanoTime();
+            send(sized(int32(PING_XID) + int32(PING))); // its reply waits for a batch of renewals
+        }
+    }
+
+    private Optional<String> nodeBefore(String parent, String own) throws IOException {
+        String children = call(GET_CHILDREN, sized(parent) + "\0");
+        List<String> names = new ArrayList<>();
+        for (int at = Integer.BYTES;
+                names.size() < int32At(children, 0);
+                at += sized(names.getLast()).length()) {
+            names.add(textAt(children, at));
+        }
+        return names.stream()
+                .filter(it -> sequenceOf(it).compareTo(sequenceOf(own)) < 0)
+                .max(Comparator.comparing(ZooKeeperTraining::sequenceOf));
+    }
+
+    private static String sequenceOf(String node) {
+        return node.substring(node.length() - SEQUENCE_DIGITS);
+    }
+
+    /** {@return the reply without its header; empty if the node is missing, or exists already} */
+    private String call(int opcode, String request) throws IOException {
+        send(sized(int32(++lastXid) + int32(opcode) + request));
+        String frame = receive();
+        while (int32At(frame, 0) != lastXid) {
+            frame = receive();
+        }
+        int error = int32At(frame, HEADER_BYTES - Integer.BYTES);
+        if (error != 0 && error != NODE_EXISTS && error != NO_NODE) {
+            throw new IOException("operation " + opcode + " failed with error " + error);
+        }
+        return frame.substring(HEADER_BYTES);
+    }
+
+    private String receive() throws IOException {
+        String frame = read(input.readInt());
+        isNotified |= int32At(frame, 0) == NOTIFICATION_XID;
+        return frame;
+    }
+
+    private static int int32At(String bytes, int at) {
+        return bytes.charAt(at) << 24 | bytes.charAt(at + 1) << 16 | bytes.charAt(at + 2) << 8 | bytes.charAt(at + 3);
+    }
+
+    private static String textAt(String bytes, int at) {
+        return bytes.substring(at + Integer.BYTES, at + Integer.BYTES + int32At(bytes, at));
     }
 
     private static String sized(String bytes) {

@@ -1,9 +1,9 @@
 package io.holdfast.statemachine.ratis.flow;
 
-import java.util.Arrays;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
