@@ -1,18 +1,21 @@
 package io.holdfast.cli.setup;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.config.MemberConfig;
 import io.holdfast.server.config.ServerConfig;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import java.util.zip.CRC32;
 
 /** Writes the configuration of a node, and changes one without losing the other edits of the operator. */
 final class ConfigurationText {
@@ -27,7 +30,7 @@ final class ConfigurationText {
     private static final Pattern MEMBERS = Pattern.compile("(?m)^members:.*\n(?:(?:[ \t]*(?:#.*)?\n)*+[ \t-].*\n)*+");
 
     /** It is a comment, because only {@code setup} reads it. */
-    private static final String ORIGINAL = "# Keep this line for 'holdfast setup'. The original members: ";
+    private static final String FIRST_HOSTS = "# Keep this line for 'holdfast setup'. A checksum of the first hosts: ";
 
     private ConfigurationText() {}
 
@@ -103,17 +106,28 @@ final class ConfigurationText {
                 .replaceFirst(Matcher.quoteReplacement(list(members)));
     }
 
-    /** {@return the ids of the members before the first host was added; empty if none was added} */
-    static Optional<List<String>> originalMembers(String text) {
+    /** {@return whether a configuration still has the hosts that {@code init} first saw; true if it does not say} */
+    static boolean hasFirstHosts(String text, List<MemberConfig> members) {
         return text.lines()
-                .filter(it -> it.startsWith(ORIGINAL))
-                .map(it -> List.of(it.substring(ORIGINAL.length()).strip().split(" +", -1)))
-                .findFirst();
+                .filter(it -> it.startsWith(FIRST_HOSTS))
+                .allMatch(it -> it.substring(FIRST_HOSTS.length()).strip().equals(checksumOf(members)));
     }
 
-    /** {@return a configuration that names its original members} The text must end with a line break. */
-    static String withOriginalMembers(String text, List<String> ids) {
-        return originalMembers(text).isPresent() ? text : text + ORIGINAL + String.join(" ", ids) + "\n";
+    /** {@return a configuration that remembers these hosts as its first ones, unless it remembers others} */
+    static String withFirstHosts(String text, List<MemberConfig> members) {
+        return text.lines().anyMatch(it -> it.startsWith(FIRST_HOSTS))
+                ? text
+                : text + (text.endsWith("\n") ? "" : "\n") + FIRST_HOSTS + checksumOf(members) + "\n";
+    }
+
+    /** An operator who replaces a name in the whole file would also replace it in a list of names. */
+    private static String checksumOf(List<MemberConfig> members) {
+        CRC32 checksum = new CRC32();
+        members.stream()
+                .map(it -> it.client().host() + " ")
+                .sorted()
+                .forEach(it -> checksum.update(it.getBytes(UTF_8)));
+        return HexFormat.of().toHexDigits((int) checksum.getValue());
     }
 
     /** {@return the configuration of one member, changed for another one} The caller must check the result. */

@@ -52,12 +52,14 @@ final class HostSetup {
     private final Optional<SystemService> service;
     private final Path folder;
     private final boolean isBehindNat;
+    private final boolean isNewCluster;
 
     /** Prepares a setup: as a service of the system, unless the user has named a folder. */
-    HostSetup(Optional<Path> ownFolder, boolean isBehindNat) {
+    HostSetup(Optional<Path> ownFolder, boolean isBehindNat, boolean isNewCluster) {
         this.service = ownFolder.isPresent() ? Optional.empty() : Optional.of(new SystemService());
         this.folder = ownFolder.map(it -> it.toAbsolutePath().normalize()).orElse(SystemService.CONFIGURATION_FOLDER);
         this.isBehindNat = isBehindNat;
+        this.isNewCluster = isNewCluster;
     }
 
     NodeReport run(Path file, boolean isOnlyInstalling, Duration maxWait) throws InterruptedException {
@@ -139,6 +141,10 @@ final class HostSetup {
                                 withRealData(config), StartCheck.encryptionProblems(config), Optional.empty()),
                         draft.path());
                 requireNoSecondCluster(config, title, isOnlyInstalling);
+                if (tokens.filter(TokenHistory::isEmpty).isPresent()) {
+                    requireAcceptedTokens(config, title);
+                }
+                before.ifPresent(it -> warnIfOpened(it, config, title));
                 return tokens;
             } catch (ConfigException | StartException e) {
                 throw refusal(title + " is not valid:\n"
@@ -227,26 +233,51 @@ final class HostSetup {
         }
     }
 
+    /** A new machine does not know which tokens were removed, so it asks the other hosts. */
+    private static void requireAcceptedTokens(ServerConfig draft, String title)
+            throws IOException, InterruptedException {
+        List<String> tokens =
+                OperatorFolder.tokensIn(draft.get(ConfigKeys.ACCESS_TOKENS).orElseThrow());
+        RunningMembers others = new RunningMembers(draft);
+        for (int i = 0; i < tokens.size() && others.anyListens(); i++) {
+            Optional<String> denying = others.thatDenies(tokens.get(i));
+            if (denying.isPresent()) {
+                throw refusal(
+                        "the node at " + denying.get() + " does not accept access token " + (i + 1) + " of " + title
+                                + ". If that token was removed, remove it from access-tokens in the folder of 'holdfast init', run"
+                                + " that command, and use its new file. If it is new, first run 'holdfast setup' on the other hosts");
+            }
+        }
+    }
+
+    private static void warnIfOpened(ServerConfig before, ServerConfig after, String title) {
+        if (before.get(ConfigKeys.ACCESS_TOKENS).isPresent()
+                && after.get(ConfigKeys.ACCESS_TOKENS).isEmpty()) {
+            Printer.note(
+                    "warning: " + title + " has no access.tokens. After its restart, the node serves clients without"
+                            + " credentials, unless you have run 'holdfast auth enable'");
+        }
+    }
+
     /**
-     * Nodes begin a new cluster if none of their configured members has data. An original member prevents that, but
-     * {@code init} cannot know whether the added ones have joined before the last original one was removed.
+     * Nodes begin a new cluster if none of their configured members has data. With the first hosts, that cannot be a
+     * second cluster. After any change, the data can be on hosts that the file does not list.
      */
     private void requireNoSecondCluster(ServerConfig draft, String title, boolean isOnlyInstalling)
             throws IOException, InterruptedException {
-        boolean hasOriginalMember = ConfigurationText.originalMembers(Files.readString(draft.file()))
-                .map(ids -> draft.members().stream().anyMatch(it -> ids.contains(it.id())))
-                .orElse(true);
-        if (hasOriginalMember
+        if (isNewCluster
+                || ConfigurationText.hasFirstHosts(Files.readString(draft.file()), draft.members())
                 || SavedMembership.read(withRealData(draft).data()).isPresent()
-                || new StartWatch(draft).findsCluster()) {
+                || new RunningMembers(draft).anyServes()) {
             return;
         }
-        String problem = "this host has no data, " + title + " lists only hosts that were added later, and none of them"
-                + " serves. The node could begin a second, empty cluster";
+        String problem = "this host has no data, " + title + " lists other hosts than at the first 'holdfast init', and"
+                + " none of them serves. The node could begin a second, empty cluster";
         if (!isOnlyInstalling) {
             throw refusal(
                     problem + ". If the listed hosts have the data, start them first. If removed hosts have it, see"
-                            + " 'Replace a host' in docs/operators/addresses.md. Before a restore, add --no-start");
+                            + " 'Replace a host' in docs/operators/addresses.md. Before a restore, add --no-start."
+                            + " If the cluster has never served, add --new-cluster");
         }
         Printer.note("warning: " + problem + ". Start it only after a restore, or when its cluster serves");
     }

@@ -163,7 +163,7 @@ final class OperatorFolder {
 
     private static Map<String, String> ofNewCluster(List<MemberConfig> members, ClusterOptions options)
             throws IOException {
-        String first = ConfigurationText.create(members, options);
+        String first = ConfigurationText.withFirstHosts(ConfigurationText.create(members, options), members);
         ServerConfig model = checked(Map.of("n1.yaml", first)).getFirst();
         Map<String, String> texts = new LinkedHashMap<>();
         members.forEach(it -> texts.put(it.id() + ".yaml", copyFor(it, first, model, members)));
@@ -245,11 +245,7 @@ final class OperatorFolder {
                         member.id() + ".yaml", copyFor(member, Files.readString(model.file()), model, members));
             }
         }
-        if (!added.isEmpty()) {
-            List<String> original = ConfigurationText.originalMembers(Files.readString(model.file()))
-                    .orElse(present.stream().map(ServerConfig::node).toList());
-            texts.replaceAll((name, text) -> ConfigurationText.withOriginalMembers(text, original));
-        }
+        texts.replaceAll((name, text) -> ConfigurationText.withFirstHosts(text, model.members()));
         if (!checked(texts).getFirst().members().equals(members)) {
             throw CommandFailure.usage(
                     "config",

@@ -39,6 +39,11 @@ public final class SetupCommand implements Callable<ExitCode> {
     @Option(names = "--no-start", description = "Only install, as before a restore.")
     private boolean isOnlyInstalling;
 
+    @Option(
+            names = "--new-cluster",
+            description = "The cluster has never served. Needed only if its hosts have changed since the first 'init'.")
+    private boolean isNewCluster;
+
     @Option(names = "--behind-nat", description = "Accept that no interface of this machine has the host's address.")
     private boolean isBehindNat;
 
@@ -62,7 +67,7 @@ public final class SetupCommand implements Callable<ExitCode> {
 
     @Override
     public ExitCode call() throws InterruptedException {
-        HostSetup setup = new HostSetup(Optional.ofNullable(folder), isBehindNat);
+        HostSetup setup = new HostSetup(Optional.ofNullable(folder), isBehindNat, isNewCluster);
         NodeReport report = setup.run(file, isOnlyInstalling, maxWait);
         output.print(
                 new JsonObject()

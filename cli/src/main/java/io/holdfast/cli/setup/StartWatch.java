@@ -1,18 +1,16 @@
 package io.holdfast.cli.setup;
 
+import static io.holdfast.cli.setup.RunningMembers.nodeOf;
+
 import io.holdfast.cli.output.Durations;
 import io.holdfast.cli.output.Printer;
-import io.holdfast.client.ClientBuilder;
-import io.holdfast.client.ClientTls;
 import io.holdfast.client.ClusterStatus;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.client.MemberInfo;
-import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.MemberConfig;
 import io.holdfast.server.config.ServerConfig;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -20,7 +18,6 @@ import java.util.Optional;
 /** Waits until a running node serves or depends on other hosts, and adds a new node to its cluster. */
 final class StartWatch {
     private static final Duration PAUSE = Duration.ofMillis(500);
-    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration CATCH_UP = Duration.ofMinutes(5);
 
     /** A node that has just started needs a moment to find the leader. */
@@ -42,10 +39,10 @@ final class StartWatch {
         int checksWithoutLeader = 0;
         do {
             // A client remembers the nodes that have failed, and here they are expected to appear.
-            try (HoldfastClient client = client()) {
+            try (HoldfastClient client = new RunningMembers(config).client()) {
                 ClusterStatus status = client.clusterStatus(false);
                 if (nodeOf(status, config.self())
-                        .filter(StartWatch::deniesAccess)
+                        .filter(RunningMembers::deniesAccess)
                         .isPresent()) {
                     return withoutAccess();
                 }
@@ -93,53 +90,12 @@ final class StartWatch {
                         + "\nRun 'holdfast doctor' on your own machine.");
     }
 
-    /** {@return whether one of the configured members serves, or at least runs with other credentials} */
-    boolean findsCluster() throws IOException, InterruptedException {
-        try (HoldfastClient client = client()) {
-            ClusterStatus status = client.clusterStatus(false);
-            return config.members().stream()
-                    .flatMap(it -> nodeOf(status, it).stream())
-                    .anyMatch(it -> it.isReachable() && it.health().isServing());
-        } catch (HoldfastException e) {
-            return e instanceof HoldfastException.Denied;
-        }
-    }
-
-    /** The node's own credentials are enough, so the host's file needs no others. */
-    private HoldfastClient client() throws IOException {
-        ClientBuilder client = HoldfastClient.builder()
-                .endpoints(config.members().stream()
-                        .map(it -> it.client().toString())
-                        .toList())
-                .timeout(CALL_TIMEOUT);
-        config.get(ConfigKeys.TLS_CA)
-                .ifPresent(authority -> client.tls(new ClientTls(
-                        Optional.of(authority),
-                        config.get(ConfigKeys.TLS_CERTIFICATE),
-                        config.get(ConfigKeys.TLS_KEY))));
-        Optional<Path> tokens = config.get(ConfigKeys.ACCESS_TOKENS);
-        if (tokens.isPresent()) {
-            OperatorFolder.tokensIn(tokens.get()).stream().findFirst().ifPresent(client::accessToken);
-        }
-        return client.build();
-    }
-
     /** A cluster that was set up by hand can have its tokens only in the store. */
     private NodeReport withoutAccess() {
         return report(
                 NodeReport.State.WAITING,
                 config.node()
                         + " runs, but setup has no access token to check or add it. Run 'holdfast doctor' as an administrator.");
-    }
-
-    private static boolean deniesAccess(ClusterStatus.Node node) {
-        return node.health().troubles().stream().anyMatch(it -> it.kind().equals("ACCESS_DENIED"));
-    }
-
-    private static Optional<ClusterStatus.Node> nodeOf(ClusterStatus status, MemberConfig member) {
-        return status.nodes().stream()
-                .filter(it -> it.endpoint().equals(member.client().toString()))
-                .findFirst();
     }
 
     /** {@return the other hosts that do not answer} */

@@ -26,6 +26,11 @@ final class TokenHistory {
         this.history = tokens.resolveSibling(tokens.getFileName() + ".history");
     }
 
+    /** {@return whether this host has never had tokens} */
+    boolean isEmpty() {
+        return Files.notExists(tokens) && Files.notExists(history);
+    }
+
     /** {@return which change on this host another file of tokens would undo; empty if it can be installed} */
     Optional<String> conflictWith(Path offeredFile) throws IOException {
         if (Files.notExists(tokens) || Files.notExists(history)) {

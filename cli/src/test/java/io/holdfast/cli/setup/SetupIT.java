@@ -212,19 +212,62 @@ class SetupIT {
     @Test
     void setup_does_not_let_added_hosts_begin_a_second_cluster() throws Exception {
         succeeds(init(operator(), "--remove", NET + 1, "--add", NET + 4));
-        succeeds(init(operator(), "--remove", NET + 2, "--add", NET + 5));
-        succeeds(setup(fileOf(4), 4));
-        succeeds(init(operator(), "--remove", NET + 3, "--add", NET + 6));
 
-        assertRefused(() -> setup(fileOf(6), 6), "a second, empty cluster");
+        assertRefused(() -> setup(fileOf(4), 4), "a second, empty cluster");
         assertThat(succeeds(setup(fileOf(4), 4, "--no-start")).err()).contains("a second, empty cluster");
+        assertThat(succeeds(setup(fileOf(2), 2, "--new-cluster")).err()).doesNotContain("a second, empty cluster");
+    }
+
+    @Test
+    void setup_does_not_let_the_rest_of_the_first_hosts_begin_a_second_cluster() throws Exception {
+        succeeds(init(operator(), "--remove", NET + 2, NET + 3));
+
+        assertRefused(() -> setup(fileOf(1), 1), "a second, empty cluster");
+    }
+
+    @Test
+    void setup_does_not_let_renamed_hosts_begin_a_second_cluster() throws Exception {
+        for (int node = 1; node <= 3; node++) {
+            Files.writeString(
+                    operator().resolve("n" + node + ".yaml"),
+                    configuration(node).replace(NET, NET + 1));
+        }
+        succeeds(init(operator()));
+
+        assertRefused(() -> setup(fileOf(11), 11), "a second, empty cluster");
+    }
+
+    @Test
+    void setup_warns_of_a_file_that_can_open_the_cluster() throws Exception {
+        assertThat(succeeds(setup(fileOf(1), 1)).err()).doesNotContain("auth enable");
+        Files.writeString(
+                operator().resolve("n1.yaml"), configuration(1).replace("access:\n  tokens: access-tokens\n", ""));
+        succeeds(init(operator()));
+
+        assertThat(succeeds(setup(fileOf(1), 1)).err()).contains("holdfast auth enable");
+    }
+
+    @Test
+    @Tag("extended") // starts nodes
+    void a_new_machine_does_not_bring_a_removed_token_back() throws Exception {
+        start(1);
+        start(2);
+        start(3);
+        Objects.requireNonNull(nodes.get(3)).destroyForcibly().waitFor();
+        succeeds(setup(fileOf(3), 4));
+        Path outdated = changed(3, "access-tokens", Files.readString(operator().resolve("access-tokens")) + NEW_TOKEN);
+
+        CommandLineRun run = setup(outdated, 5);
+
+        assertThat(run.err()).contains("does not accept access token 3");
+        assertThat(host(5)).doesNotExist();
     }
 
     @Test
     @Tag("extended") // starts nodes
     void a_cluster_outlives_its_first_hosts() throws Exception {
         succeeds(init(operator(), "--remove", NET + 2, "--remove", NET + 3));
-        start(1);
+        start(1, "--new-cluster");
         Path token = operator().resolve("ops-token");
         succeeds(as(token, "acquire", "kept", "--ttl", "1h"));
         succeeds(init(operator(), "--add", NET + 2));
@@ -307,7 +350,7 @@ class SetupIT {
         start(1);
         succeeds(init(operator(), "--remove", NET + 3, "--add", NET + 4));
 
-        assertThat(succeeds(setup(fileOf(1), 1)).out()).contains(NET + "3:" + PORT, "restart");
+        assertThat(succeeds(setup(fileOf(1), 1, "--new-cluster")).out()).contains(NET + "3:" + PORT, "restart");
     }
 
     @Test
@@ -381,8 +424,8 @@ class SetupIT {
     }
 
     /** Starts a node as {@code setup} says, and returns what the next {@code setup} reports. */
-    private CommandLineRun start(int host) throws IOException {
-        succeeds(setup(fileOf(host), host));
+    private CommandLineRun start(int host, String... options) throws IOException {
+        succeeds(setup(fileOf(host), host, options));
         nodes.put(
                 host,
                 CommandLineRun.start(
@@ -392,7 +435,7 @@ class SetupIT {
                 return socket.isConnected();
             }
         });
-        return setup(fileOf(host), host);
+        return setup(fileOf(host), host, options);
     }
 
     private CommandLineRun as(Path token, String... words) {
