@@ -41,7 +41,7 @@
 
   <properties>
     <!-- The version of Holdfast. Files that cannot refer to it have a copy: see docs/contributors/releasing.md. -->
-    <revision>0.6.0-SNAPSHOT</revision>
+    <revision>1.0.0-SNAPSHOT</revision>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2025-01-01T00:00:00Z</project.build.outputTimestamp>
 

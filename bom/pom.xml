@@ -5,7 +5,7 @@
   <!-- No parent: an application that imports this file must not get our versions of other libraries. -->
   <groupId>io.holdfast</groupId>
   <artifactId>holdfast-bom</artifactId>
-  <version>0.6.0-SNAPSHOT</version>
+  <version>1.0.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>Holdfast: BOM</name>
   <description>The versions of the Holdfast libraries for applications.</description>

@@ -1,6 +1,6 @@
 # Three nodes in containers on one machine, for a trial:
 #
-#   docker load --input holdfast-0.6.0-SNAPSHOT-image.tar
+#   docker load --input holdfast-1.0.0-SNAPSHOT-image.tar
 #   docker compose up --detach --wait
 #   docker compose exec n1 holdfast acquire my-lock --ttl 30s
 #
@@ -8,7 +8,7 @@
 name: holdfast
 
 x-node: &node
-  image: holdfast:0.6.0-SNAPSHOT
+  image: holdfast:1.0.0-SNAPSHOT
   networks: [locks]
   read_only: true
   cap_drop: [ALL]

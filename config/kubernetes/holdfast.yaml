@@ -221,7 +221,7 @@ spec:
       containers:
         - name: holdfast
           args: ["server", "--config", "/etc/holdfast/config/$(POD_NAME).yaml"]
-          image: "holdfast:0.6.0-SNAPSHOT"
+          image: "holdfast:1.0.0-SNAPSHOT"
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

@@ -2,6 +2,6 @@ apiVersion: v2
 name: holdfast
 description: A replicated lock store with fencing tokens
 type: application
-version: 0.6.0-SNAPSHOT
-appVersion: 0.6.0-SNAPSHOT
+version: 1.0.0-SNAPSHOT
+appVersion: 1.0.0-SNAPSHOT
 kubeVersion: ">=1.27.0-0"

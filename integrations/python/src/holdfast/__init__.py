@@ -15,7 +15,7 @@ from ._errors import (
 from ._held import Held
 from ._leases import Notice
 
-__version__ = "0.6.0.dev0"
+__version__ = "1.0.0.dev0"
 
 __all__ = [
     "Client",
