@@ -181,6 +181,22 @@ class KeeperReadsTest {
         assertThat(local.buffers.bytes()).isZero();
     }
 
+    @Test
+    void a_waiting_read_is_freed_only_once_if_its_connection_closes_while_it_is_copied() {
+        client.create("/first", PERSISTENT);
+        node.isStopped = true;
+        client.send(OpCode.create, WireClient.creation("/a", PERSISTENT));
+        client.send(OpCode.exists, new ExistsRequest("/a", false));
+
+        node.onSubmit = client::disconnect;
+        client.send(OpCode.delete, new DeleteRequest("/a", -1));
+        assertThat(node.log).as("the two writes, and a copy of the read").hasSize(3);
+        node.isStopped = false;
+        node.settle();
+
+        assertThat(node.buffers.bytes()).isZero();
+    }
+
     private static MemoryNode localNode() {
         return new MemoryNode(FeatureLevel.NEWEST, new KeeperSettings(1_024, TIMEOUT, TIMEOUT, true));
     }

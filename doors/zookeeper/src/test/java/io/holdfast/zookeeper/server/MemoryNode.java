@@ -68,6 +68,9 @@ final class MemoryNode extends FakeNode<KeyspaceTable> {
 
     int commands;
 
+    /** Runs inside the call with which a connection submits a command. */
+    Runnable onSubmit = () -> {};
+
     /** The linearizable reads that wait for the leader. */
     final Deque<Runnable> reads = new ArrayDeque<>();
 
@@ -238,6 +241,7 @@ final class MemoryNode extends FakeNode<KeyspaceTable> {
         public void submit(
                 Function<DoorCaller, Bytes> command, RequestClass requestClass, CompletableFuture<Bytes> reply) {
             log.add(new Submitted(command.apply(caller().orElseThrow()), reply));
+            onSubmit.run();
         }
 
         @Override
