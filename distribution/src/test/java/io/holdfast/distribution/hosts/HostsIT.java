@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.holdfast.jepsen.process.LastRelease;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.DirectoryStream;
@@ -34,17 +35,13 @@ import org.junit.jupiter.api.io.TempDir;
  * only what the manual says in words, and causes the faults.
  *
  * <p>The cluster is installed once. Each test boots a copy of its disks, so each can run alone.
- * {@code -Dholdfast.released.deb=FILE} names the package from which the upgrade starts; without it, the test builds
- * one.
  */
 @Tag("nightly")
 @Tag("hosts")
 @Timeout(1_800)
 @TestMethodOrder(MethodOrderer.MethodName.class)
 class HostsIT {
-    private static final String LAST_RELEASE = "3b8c5cdb";
-
-    /** Keeps the system and the released package for later runs. */
+    /** Keeps the system for later runs. */
     private static final Path CACHE = Path.of("target/hosts").toAbsolutePath();
 
     private static final Path DEBIAN = CACHE.resolve("debian");
@@ -494,7 +491,8 @@ class HostsIT {
         bed.type("mkdir old; mv holdfast_*.deb old/");
         bed.admin().receive(builtPackage(), "holdfast_next_amd64.deb");
 
-        bed.type("echo 'upgrade: { max-feature-level: 10 }' >>n1.yaml; sh configure.sh n1.yaml");
+        bed.type("echo 'upgrade: { max-feature-level: " + LastRelease.featureLevel()
+                + " }' >>n1.yaml; sh configure.sh n1.yaml");
         follow(bed, Procedure.UPGRADE);
         assertHealthy(3);
         assertThat(bed.type("holdfast doctor")).contains("n1 runs version").doesNotContain("n2 runs version");
@@ -508,7 +506,9 @@ class HostsIT {
                 () -> assertThat(bed.type("holdfast doctor")).doesNotContain("feature level", "permissions are off"));
 
         String next = bed.type("holdfast --version");
-        assertThat(released).contains(LAST_RELEASE.substring(0, 7)).isNotEqualTo(next);
+        assertThat(released)
+                .contains(LastRelease.commit().orElseThrow().substring(0, 7))
+                .isNotEqualTo(next);
         bed.hosts().forEach(host -> assertThat(host.run("holdfast --version")).isEqualTo(next));
         bed.type("holdfast init && . ./ops.env");
         follow(bed, Procedure.CHANGE_CONFIGURATION);
@@ -629,18 +629,17 @@ class HostsIT {
     }
 
     private static Path built(String pattern) throws IOException {
-        try (DirectoryStream<Path> packages = Files.newDirectoryStream(Path.of("target"), pattern)) {
+        return find(Path.of("target"), pattern);
+    }
+
+    private static Path find(Path folder, String pattern) throws IOException {
+        try (DirectoryStream<Path> packages = Files.newDirectoryStream(folder, pattern)) {
             return packages.iterator().next();
         }
     }
 
-    private static Path releasedPackage() throws IOException, InterruptedException {
-        String given = System.getProperty("holdfast.released.deb", "");
-        Path file = given.isEmpty() ? CACHE.resolve(LAST_RELEASE + ".deb") : Path.of(given);
-        if (given.isEmpty() && Files.notExists(file)) {
-            script("build-release", LAST_RELEASE, file.toString());
-        }
-        return file;
+    private static Path releasedPackage() throws IOException {
+        return find(LastRelease.withPackages().resolve("distribution/target"), "holdfast_*.deb");
     }
 
     private static void script(String name, String... arguments) throws IOException, InterruptedException {

@@ -29,8 +29,8 @@ public final class NodeProcess extends ManagedProcess {
     private final Site site;
     private final Extras extras;
     private final Path folder;
-    private final List<String> command;
     private final WireConnection wire;
+    private volatile List<String> command;
 
     /** Whether a status of the present process has named a leader. */
     private volatile boolean hasSeenLeader;
@@ -150,6 +150,11 @@ public final class NodeProcess extends ManagedProcess {
         } catch (IOException e) {
             throw new UncheckedIOException("cannot change the configuration of " + id(), e);
         }
+    }
+
+    /** Installs another program, which runs from the next start. */
+    public void install(JavaCommand java) {
+        command = java.running(RealCluster.MAIN, "server", "--config", config().toString());
     }
 
     private String settings() {

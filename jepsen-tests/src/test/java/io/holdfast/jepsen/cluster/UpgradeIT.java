@@ -2,6 +2,7 @@ package io.holdfast.jepsen.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.core.model.FeatureLevel;
@@ -12,6 +13,7 @@ import io.holdfast.jepsen.load.ClientLoadRun;
 import io.holdfast.jepsen.load.ServiceProbe;
 import io.holdfast.jepsen.process.ClassArchive;
 import io.holdfast.jepsen.process.JavaCommand;
+import io.holdfast.jepsen.process.LastRelease;
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RealCluster;
 import io.holdfast.jepsen.process.Shell;
@@ -37,9 +39,8 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Nodes that know only an earlier log format are replaced, one by one, by nodes that know the newest. */
+/** Nodes of an earlier version or feature level are replaced, one by one, by nodes of the present code. */
 @Tag("faults")
-@Tag("extended") // CI has ReleasedDataIT, UpgradeCheckTest and the upgrade in EtcdPortIT
 class UpgradeIT {
     private static final int CLIENTS = 8;
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -51,20 +52,22 @@ class UpgradeIT {
             .toAbsolutePath();
 
     @Test
+    void nodes_of_the_last_release_are_upgraded_one_by_one_under_load() throws IOException {
+        assumeTrue(LastRelease.commit().isPresent(), "the history of this checkout lacks the last release");
+        JavaCommand released = JavaCommand.likeThisJvm().ofCheckout(LastRelease.withJars());
+
+        upgrade(RealCluster.start(folder, 3, released), LastRelease.featureLevel());
+    }
+
+    @Test
+    @Tag("extended") // CI has the upgrade from the last release
     void nodes_are_upgraded_one_by_one_under_load() throws IOException {
-        try (RealCluster cluster = RealCluster.start(folder, 3, java, NodeProcess.OLD_VERSION)) {
-            try {
-                upgrade(cluster);
-            } catch (IOException | RuntimeException | AssertionError e) {
-                System.err.println(cluster.report());
-                cluster.keepFolder();
-                throw e;
-            }
-        }
+        upgrade(RealCluster.start(folder, 3, java, NodeProcess.OLD_VERSION), 1);
     }
 
     /** The counters that Redisson's fenced lock leaves behind need more than the usual {@code store-mib}. */
     @Test
+    @Tag("extended") // CI has UpgradeCheckTest
     void doctor_announces_the_limits_of_a_large_store_and_it_grants_locks_after_the_upgrade() throws IOException {
         String heldBack = "upgrade:\n  max-feature-level: " + FeatureLevel.KEYSPACES + "\n";
         String count = "for i = 1, 1000 do redis.call('incr', 'redisson_lock_token:{orders/' .. (ARGV[1] + i) .. '}')"
@@ -112,7 +115,21 @@ class UpgradeIT {
                 node.listens().doorAddress("redis"), List.of(List.of("AUTH", HarnessToken.VALUE), command));
     }
 
-    private void upgrade(RealCluster cluster) throws IOException {
+    /** Upgrades a cluster, and closes it. */
+    private void upgrade(RealCluster cluster, int oldLevel) throws IOException {
+        try (cluster) {
+            try {
+                upgradeUnderLoad(cluster, oldLevel);
+            } catch (IOException | RuntimeException | AssertionError e) {
+                System.err.println(cluster.report());
+                cluster.keepFolder();
+                throw e;
+            }
+        }
+    }
+
+    /** An old leader first has new followers, and then follows a new leader. */
+    private void upgradeUnderLoad(RealCluster cluster, int oldLevel) throws IOException {
         var client = new WireClient(() -> cluster.leader().wire());
         String lock = Names.fresh("upgrade");
         WireGrant held = client.mustAcquire(client.request(lock, LASTING, Duration.ZERO));
@@ -123,7 +140,12 @@ class UpgradeIT {
             for (NodeProcess node : leaderLast(cluster)) {
                 assertThat(levels(cluster))
                         .as("feature levels before " + node.id())
-                        .containsOnly(1);
+                        .containsOnly(oldLevel);
+                if (cluster.leader() == node) {
+                    var unused = shell.run("cluster", "transfer-leader", "--endpoints", cluster.endpoints())
+                            .orFail();
+                    moreGrants(load);
+                }
                 restartAsNew(cluster, node);
                 moreGrants(load);
             }
@@ -141,13 +163,9 @@ class UpgradeIT {
                 .satisfies(hold -> assertThat(hold.getToken()).isEqualTo(held.token()));
     }
 
-    private void restartAsNew(RealCluster cluster, NodeProcess node) throws IOException {
-        if (cluster.leader() == node) {
-            var unused = shell.run("cluster", "transfer-leader", "--endpoints", cluster.endpoints())
-                    .orFail();
-        }
+    private void restartAsNew(RealCluster cluster, NodeProcess node) {
         assertThat(node.terminate(PATIENCE)).isZero();
-        assertThat(node.hasOldVersion()).isTrue();
+        node.install(java);
         node.upgrade();
         cluster.heal();
     }

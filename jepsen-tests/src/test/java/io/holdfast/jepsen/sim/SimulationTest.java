@@ -84,7 +84,6 @@ class SimulationTest {
     @ParameterizedTest
     @EnumSource
     @Tag("slow")
-    @Tag("extended") // CI has the simulation without planted faults
     void a_planted_fault_is_found(PlantedFault fault) {
         assertThat(found(fault, 1, false)).isNotEmpty();
     }
