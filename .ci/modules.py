@@ -20,13 +20,14 @@ class Modules:
         folders = [it.text or "" for it in ElementTree.parse(root / "pom.xml").iterfind(".//module", POM)]
         poms = {folder: ElementTree.parse(root / folder / "pom.xml") for folder in folders}
         folder_of = {pom.findtext("artifactId", "", POM): folder for folder, pom in poms.items()}
+        group = ElementTree.parse(root / "pom.xml").findtext("groupId", "", POM)
         self._uses: dict[str, set[str]] = {}
         self._ships: dict[str, set[str]] = {}
         for folder, pom in poms.items():
             edges = [
                 (folder_of[it.findtext("artifactId", "", POM)], it.findtext("scope", "", POM))
                 for it in pom.findall("parent", POM) + pom.findall("dependencies/dependency", POM)
-                if it.findtext("groupId", "", POM) == "io.holdfast" and it.findtext("artifactId", "", POM) in folder_of
+                if it.findtext("groupId", "", POM) == group and it.findtext("artifactId", "", POM) in folder_of
             ]
             self._uses[folder] = {used for used, _ in edges}
             self._ships[folder] = {used for used, scope in edges if scope != "test"}

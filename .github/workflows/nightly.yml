@@ -25,16 +25,16 @@ jobs:
           - regions
           - long-run
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           fetch-depth: 0 # the tests of upgrades build the last release
-      - uses: actions/setup-java@v4
+      - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
         with:
           distribution: temurin
           java-version: 25
-      - uses: mamba-org/setup-micromamba@v2
-      # A part whose inputs have not changed keeps its result from an earlier night.
-      - uses: actions/cache/restore@v4
+      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
+      # A part whose inputs have not changed keeps its result from an earlier night, unless it tries random seeds.
+      - uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
         with:
           path: target/nightly/results
           key: nightly/${{ matrix.parts }}/${{ github.run_id }}-${{ github.run_attempt }}
@@ -46,12 +46,12 @@ jobs:
           sudo chown -R "$USER" .
           cat target/nightly/results.md >>"$GITHUB_STEP_SUMMARY"
       - if: always()
-        uses: actions/cache/save@v4
+        uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
         with:
           path: target/nightly/results
           key: nightly/${{ matrix.parts }}/${{ github.run_id }}-${{ github.run_attempt }}
       - if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
           name: results-of-${{ matrix.parts }}
           path: |

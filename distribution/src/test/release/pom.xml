@@ -2,7 +2,7 @@
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
   xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
-  <!-- It has no parent, like an application. The script check passes the repository and the versions. -->
+  <!-- It has no parent, like an application. The script check passes the repository, the group and the versions. -->
   <groupId>com.example</groupId>
   <artifactId>take-locks</artifactId>
   <version>0</version>
@@ -17,7 +17,7 @@
   <dependencyManagement>
     <dependencies>
       <dependency>
-        <groupId>io.holdfast</groupId>
+        <groupId>${holdfast.group}</groupId>
         <artifactId>holdfast-bom</artifactId>
         <version>${holdfast.version}</version>
         <type>pom</type>
@@ -28,19 +28,19 @@
 
   <dependencies>
     <dependency>
-      <groupId>io.holdfast</groupId>
+      <groupId>${holdfast.group}</groupId>
       <artifactId>lock-client</artifactId>
     </dependency>
     <dependency>
-      <groupId>io.holdfast</groupId>
+      <groupId>${holdfast.group}</groupId>
       <artifactId>lock-testing</artifactId>
     </dependency>
     <dependency>
-      <groupId>io.holdfast</groupId>
+      <groupId>${holdfast.group}</groupId>
       <artifactId>holdfast-shedlock</artifactId>
     </dependency>
     <dependency>
-      <groupId>io.holdfast</groupId>
+      <groupId>${holdfast.group}</groupId>
       <artifactId>holdfast-spring-boot-starter</artifactId>
     </dependency>
     <dependency>

@@ -138,7 +138,7 @@ final class LinuxPackages {
     }
 
     private void buildDebianPackage(String architecture) throws IOException, InterruptedException {
-        String debianVersion = version.replace("-SNAPSHOT", "~SNAPSHOT"); // ~ sorts before the release
+        String debianVersion = version.replace('-', '~'); // so a snapshot or candidate sorts before its release
         Path control = root.resolve("DEBIAN/control");
         long kibibytes;
         try (Stream<Path> files = Files.walk(root)) {
@@ -152,7 +152,8 @@ final class LinuxPackages {
                 .replace("ARCHITECTURE", architecture);
         Files.delete(control); // it is a link to the source
         Files.writeString(control, fields);
-        String name = "holdfast_" + debianVersion + "_" + architecture + ".deb";
+        // The download commands of the manual use the same version for all files.
+        String name = "holdfast_" + version + "_" + architecture + ".deb";
         run(
                 "dpkg-deb",
                 "--root-owner-group",

@@ -20,8 +20,10 @@ class VersionTest {
             "integrations/node/package.json", "\"version\": \"(.*)\"",
             "integrations/node/package-lock.json", "\"name\": \"holdfast\",\\s+\"version\": \"(.*)\"",
             "config/helm/holdfast/Chart.yaml", "(?m)^(?:version|appVersion): (.*)",
-            "config/compose/compose.yaml", "holdfast[:-](\\d[\\d.]+(?:-SNAPSHOT)?)",
-            "config/kubernetes/holdfast.yaml", "image: \"holdfast:(.*)\"",
+            "config/compose/compose.yaml", "holdfast[:-](\\d[\\d.]+(?:-SNAPSHOT|-rc\\d)?)",
+            "config/kubernetes/holdfast.yaml", "image: \"holdfast:(.*)\"");
+
+    private static final Map<String, String> RECIPES = Map.of(
             "docs/developers/getting-started.md", "lock-client(?::|</artifactId>\\s+<version>)([^<']+)",
             "docs/developers/spring.md", "holdfast-spring-boot-starter</artifactId>\\s+<version>(.*)<");
 
@@ -32,9 +34,18 @@ class VersionTest {
     }
 
     @Test
+    void the_recipes_name_the_release_of_the_readme_or_this_version_if_none_is_published() {
+        String expected =
+                find("README.md", "(?m)^VERSION=(\\d\\S*)").stream().findFirst().orElse(VERSION);
+
+        RECIPES.forEach(
+                (file, pattern) -> assertThat(find(file, pattern)).as(file).containsOnly(expected));
+    }
+
+    @Test
     void the_python_package_has_the_version_in_its_own_notation() {
         assertThat(find("integrations/python/src/holdfast/__init__.py", "__version__ = \"(.*)\""))
-                .containsExactly(VERSION.replace("-SNAPSHOT", ".dev0"));
+                .containsExactly(VERSION.replace("-SNAPSHOT", ".dev0").replace("-rc", "rc"));
     }
 
     private static List<String> find(String file, String pattern) {
