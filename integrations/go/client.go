@@ -12,6 +12,7 @@ type Client struct {
 	nodes        *nodes
 	holds        holds
 	tasks        tasks
+	lateRequests chan struct{}   // has an element for each one that is being sent
 	life         context.Context // ends with ErrClosed
 	endLife      context.CancelCauseFunc
 	closing      sync.Once
@@ -32,7 +33,7 @@ func New(config Config) (*Client, error) {
 }
 
 func newClient(s settings, transport transportMaker) *Client {
-	c := &Client{}
+	c := &Client{lateRequests: make(chan struct{}, maxLateRequests)}
 	c.nodes = newNodes(c, s, transport)
 	c.holds = holds{client: c, transport: transport, all: map[*Held]*renewer{}, renewers: map[int]*renewer{}}
 	c.life, c.endLife = context.WithCancelCause(context.Background())

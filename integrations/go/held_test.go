@@ -208,6 +208,20 @@ func TestTheContextEndsBeforeTheReleaseIsSent(t *testing.T) {
 	})
 }
 
+func TestAnUnansweredReleaseIsRepeatedForALimitedTime(t *testing.T) {
+	for outage, holders := range map[time.Duration]int{lateRequestTime / 2: 0, 2 * lateRequestTime: 1} {
+		inBed(t, func(b *bed) {
+			held := b.lock("a", TTL(time.Hour))
+			b.inject(hang)
+			expect(b, held.Release(), nil, "")
+			time.Sleep(outage)
+			b.inject(nil)
+			time.Sleep(5 * time.Second)
+			b.wantCount("a", holders, 0)
+		})
+	}
+}
+
 func TestAnUnansweredReleaseOnlyWarns(t *testing.T) {
 	inBed(t, func(b *bed) {
 		held := b.lock("a")

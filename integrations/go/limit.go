@@ -16,6 +16,7 @@ const (
 	maxPolls        = 32
 	maxOpenFirsts   = 32 // first requests that may stay open; further ones ask for an answer at once
 	maxCalls        = 32
+	maxLateRequests = 8  // releases that are repeated in the background
 	maxUrgentCalls  = 8  // in addition, so that a release waits for no crowd
 	maxWaitsPerLock = 16 // in the queue of the cluster; further calls wait in this process
 )

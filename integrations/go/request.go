@@ -73,7 +73,8 @@ func (r *request) abandon(tag *wire.Tag) bool {
 	return err == nil
 }
 
-// end sends a request that ends a hold or a wait. No context cancels it. If it fails, the lease ends a little later.
+// end sends a request that ends a hold or a wait. No context cancels it. If no node answers, it continues in
+// the background.
 func (r *request) end(verb string, body *wire.Request) (*answer, *Error) {
 	if body.Owner = r.owner; len(r.names) == 1 {
 		body.Name = r.names[0]
@@ -81,14 +82,36 @@ func (r *request) end(verb string, body *wire.Request) (*answer, *Error) {
 		body.Names = r.names
 	}
 	c := r.client
-	timeout := min(c.nodes.config.Timeout, max(r.ttl, time.Second)) // after the TTL, the lease has expired anyway
+	timeout := min(c.nodes.config.Timeout, max(r.ttl, time.Second))
 	t := turn{timeout: timeout, maxWait: r.ttl, isUrgent: true}
 	result, err := c.nodes.sendInTurn(context.Background(), r.path(verb), body, t)
 	if err != nil {
 		c.warn("lock can stay taken until its lease expires", "lock", r.title, "error", err)
+		if err.Err == ErrUnavailable {
+			c.tasks.start(func() { r.endLate(verb, body) })
+		}
 	}
 	if c.life.Err() != nil {
 		c.nodes.calls.closeIdleConnections() // work can return after Close
 	}
 	return result, err
+}
+
+// endLate repeats a request until the client is closed, or for lateRequestTime. A short timeout can end during an
+// election, and the next leader would then keep the lock for a whole TTL.
+func (r *request) endLate(verb string, body *wire.Request) {
+	c := r.client
+	ctx, cancel := context.WithTimeout(c.life, lateRequestTime)
+	defer cancel()
+	select {
+	case c.lateRequests <- struct{}{}:
+		defer func() { <-c.lateRequests }()
+	case <-ctx.Done():
+		return
+	}
+	attempt := c.nodes.allowForDistance(firstUrgentAttempt)
+	result, err := c.nodes.send(ctx, call{path: r.path(verb), body: body, timeout: lateRequestTime, attempt: attempt})
+	if err == nil && result.Granted != nil {
+		r.release(result.Granted.Token)
+	}
 }

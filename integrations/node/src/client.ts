@@ -162,6 +162,7 @@ export class Client implements AsyncDisposable {
     const calls = this.#calls.cancel();
     this.#leases.open.forEach((it) => it.close());
     await Promise.allSettled([...calls, ...this.#leases.releases]);
+    this.#nodes.late.close();
     this.#nodes.route.close();
   }
 

@@ -8,6 +8,7 @@ import { CallLimit, type Waiting } from "./call-limit.js";
 import { AccessToken, TlsFiles } from "./credentials.js";
 import { Denied, HoldfastError, InvalidArgument, Unavailable, checkKeys, millis, warn } from "./errors.js";
 import { Failures } from "./failures.js";
+import { LateRequests } from "./late-requests.js";
 import { MAX_OPEN_WAITS } from "./open-waits.js";
 import * as timing from "./timing.js";
 import { TlsAgent, type TlsRequestOptions } from "./tls-agent.js";
@@ -97,6 +98,7 @@ export interface Transport {
   /** All requests need a permit of this limit, except renewals and those of a call that is in a queue. */
   readonly calls: CallLimit;
   readonly failures: Failures;
+  readonly late: LateRequests;
   readonly clusterId: string;
   /** The shortest time in which a node has responded. */
   readonly roundTripMs?: number;
@@ -192,6 +194,7 @@ export class Nodes implements Transport {
   readonly maxQueueMs: number;
   readonly failures = new Failures();
   readonly calls = new CallLimit(MAX_CALLS, this.failures);
+  readonly late = new LateRequests();
   clusterId = "";
   roundTripMs?: number;
   /** One caller at a time asks for the lease time, and the others use its result. */

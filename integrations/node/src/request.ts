@@ -1,6 +1,6 @@
 // The request for one lock or several, and how to end it.
 import { randomBytes } from "node:crypto";
-import { warn } from "./errors.js";
+import { Unavailable, warn } from "./errors.js";
 import { callWithPermit, type Body, type Transport } from "./nodes.js";
 import * as timing from "./timing.js";
 import { urgentAdmission } from "./turns.js";
@@ -58,14 +58,21 @@ export class Request {
   }
 }
 
-/** Sends a request that ends a hold or a wait. If it fails, the lease ends it a little later. */
+/** Sends a request that ends a hold or a wait. If no node answers, it continues in the background. */
 async function tryCall(nodes: Transport, verb: string, request: Request, fields: object): Promise<Body> {
   const timeoutMs = timing.releaseTime(request.ttlMs, nodes.settings.timeoutMs);
+  const [path, body] = [`${request.path}/${verb}`, { ...request.subject, ...fields }];
   try {
-    const body = { ...request.subject, ...fields };
-    return (await callWithPermit(nodes, `${request.path}/${verb}`, body, { timeoutMs, isUrgent: true })).body;
+    return (await callWithPermit(nodes, path, body, { timeoutMs, isUrgent: true })).body;
   } catch (error) {
     warn(`${request.title} can stay taken until its lease expires: ${(error as Error).message}`);
+    if (error instanceof Unavailable) {
+      nodes.late.add(async (signal) => {
+        const attemptMs = timing.allowForDistance(timing.FIRST_URGENT_ATTEMPT_MS, nodes.roundTripMs);
+        const { granted } = (await nodes.call(path, body, { timeoutMs: 0, attemptMs, signal })).body;
+        if (granted) await release(nodes, request, granted.token);
+      });
+    }
     return {};
   }
 }

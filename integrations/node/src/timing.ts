@@ -12,6 +12,7 @@ export const FIRST_LONG_POLL_MS = 250; // only an answer names the holder, and t
 export const FIRST_URGENT_ATTEMPT_MS = 1000; // of a request that other callers wait for; doubles up to MAX_ATTEMPT_MS
 export const MAX_SILENCE_MS = 1000; // for which callers wait in vain at one node, in sum, before the client leaves it
 export const MAX_LATE_RETURN_MS = 1000; // how long a cancelled call waits until it has left the queue
+export const LATE_REQUEST_MS = 30_000; // how long an unanswered release is repeated in the background
 export const ENDLESS_WAIT_MS = 1e12; // a longer wait is sent as one without a limit
 export const MIN_ATTEMPT_MS = 500; // so that a busy node can answer, however short the TTL is
 
@@ -67,7 +68,7 @@ export function renewalTime(ttlMs: number): number {
   return Math.min(ttlMs / 5, MAX_ATTEMPT_MS);
 }
 
-/** How long a release is repeated. After the TTL, the lease has expired anyway. */
+/** How long a caller waits for its release, which then continues in the background. */
 export function releaseTime(ttlMs: number, timeoutMs: number): number {
   return Math.min(timeoutMs, Math.max(ttlMs, MIN_RELEASE_MS));
 }

@@ -74,6 +74,23 @@ test("a signal frees no lock, nor does an exit while a child process or a thread
   }
 });
 
+test("an unanswered release is repeated, but does not keep the program from ending", async () => {
+  let releases = 0;
+  const endpoint = await scripted(({ url }) => (url!.endsWith("/release") ? (releases++, [503, {}]) : [200, GRANT]));
+  const program = `import { connect } from "holdfast";
+    await connect("${endpoint}", { timeoutMs: 1000 }).withLock("a", () => {});
+    setTimeout(() => process.exit(1), 20_000).unref();
+    console.log("returned");
+    process.stdin.resume();`;
+  const child = spawn(process.execPath, ["--input-type=module", "-e", program]);
+  const exit = once(child, "exit");
+  await once(child.stdout, "data");
+  const before = releases;
+  await until(() => releases > before + 2);
+  child.stdin.end();
+  assert.deepEqual(await exit, [0, null]);
+});
+
 test("an exit that leaves its locks says so", async () => {
   const code = `console.warn = console.log; (await import("node:child_process")).spawn("cat"); process.exit()`;
   assert.match(await holder(code), /stay until they expire/);

@@ -5,6 +5,7 @@ import { CallLimit } from "../call-limit.js";
 import { Client } from "../client.js";
 import { millis } from "../errors.js";
 import { Failures } from "../failures.js";
+import { LateRequests } from "../late-requests.js";
 import type { Lease } from "../lease.js";
 import { Leases } from "../leases.js";
 import { MAX_CALLS, readClocks, type Answer, type Body, type Limits, type Transport } from "../nodes.js";
@@ -58,6 +59,7 @@ class MemoryTransport implements Transport {
   readonly maxQueueMs = Infinity;
   readonly failures = new Failures();
   readonly calls = new CallLimit(MAX_CALLS, this.failures);
+  readonly late = new LateRequests();
   readonly clusterId = "in-memory";
   readonly route = { close() {} };
 

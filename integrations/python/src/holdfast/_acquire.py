@@ -78,7 +78,6 @@ class Process(Leases):
 
     def __init__(self, client: object, nodes: Nodes, timeout: float | None) -> None:
         super().__init__(client, nodes, timeout)
-        self.is_closed = False
         self.queues: dict[str, OrderedDict[Acquire, None]] = {}
         self.holders: dict[str, str] = {}
         """For each of these queues, the label of the holder that the cluster has last reported."""

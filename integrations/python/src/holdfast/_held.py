@@ -114,8 +114,9 @@ class Held(HeldState):
         self._at_loss(lambda loss: self._lease.leases.report(functools.partial(callback, loss)))
 
     def release(self) -> None:
-        """Releases the lock, and raises `LockLost` if it was lost before. If no node answers, the lease expires.
+        """Releases the lock, and raises `LockLost` if it was lost before.
 
+        If no node answers within the timeout, this logs a warning, and the release continues in the background.
         A lock with `until` stays held until its transaction has ended.
         """
         self._hold.begin_release()()

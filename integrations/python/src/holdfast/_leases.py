@@ -32,6 +32,7 @@ _MAX_ADMISSION_DELAY, _ADMISSION_POLL = 2, 0.1  # a release can wait for the con
 _AGE_WHEN_BEHIND = 0.6  # of the TTL
 _SCAN_PAUSE_PER_LEASE = 2e-5  # so that looking for deadlines takes a small part of the time
 _MAX_BACKGROUND_RELEASES = 16
+_MAX_LATE_REQUESTS = 8
 _WORKER_POLL = 0.25
 
 
@@ -257,12 +258,14 @@ class Leases:
         """How long a call can wait behind others that are being answered, if that is longer than the timeout."""
         self.lock = threading.RLock()
         """Guards short steps of callers. Under gevent it can be a native lock, so its holder must never wait."""
+        self.is_closed = False
         self.open: set[Lease] = set()
         self.groups: dict[float, RenewalGroup] = {}
         self.releases = Pool("holdfast-release", _MAX_BACKGROUND_RELEASES)
         """For releases that no thread of the program sends."""
         self.workers = Poller("holdfast-workers", _WORKER_POLL, _WORKER_POLL)
         """Notices that the thread or task of a holder has ended."""
+        self._late_requests = Pool("holdfast-late", _MAX_LATE_REQUESTS)
         self._reports, self._log_lines = Pool("holdfast-reports", 1), Pool("holdfast-log", 1)
 
     def renew(self, lease: Lease) -> None:
@@ -314,18 +317,33 @@ class Leases:
 
     def abandon(self, request: Request) -> None:
         """Leaves the queue, and releases the lock if it was granted."""
-        granted = request.tag and self._try_call("give-up", request, {"tag": request.tag}).get("granted")
-        if granted:
-            self.release(request, int(granted["token"]))
+        if request.tag:
+            self._release_if_granted(request, self._try_call("give-up", request, {"tag": request.tag}))
+
+    def _release_if_granted(self, request: Request, answer: Json) -> None:
+        if "granted" in answer:
+            self.release(request, int(answer["granted"]["token"]))
 
     def _try_call(self, verb: str, request: Request, fields: Json) -> Json:
-        """Sends a request that ends a hold or a wait. If it fails, the lease ends it a little later."""
-        timeout = timing.release_time(request.ttl, self.timeout)
+        """Sends a request that ends a hold or a wait. If no node answers, it continues in the background."""
+        path, body = f"{request.path}/{verb}", {**request.subject, **fields}
         try:
-            return self.call(f"{request.path}/{verb}", {**request.subject, **fields}, timeout, is_urgent=True)
+            return self.call(path, body, timing.release_time(request.ttl, self.timeout), is_urgent=True)
         except HoldfastError as e:
             log.warning("%s can stay taken until its lease expires: %s", request.title, e)
+            if isinstance(e, Unavailable) and not self.is_closed and not sys.is_finalizing():
+                end = now() + timing.LATE_REQUEST_TIME
+                with suppress(RuntimeError):  # it stays in the queue until the next one
+                    self._late_requests.submit(partial(self._repeat_late, request, path, body, end))
             return {}
+
+    def _repeat_late(self, request: Request, path: str, body: Json, end: float) -> None:
+        """A short timeout can end during an election. The next leader would then keep the lock for a whole TTL."""
+        if now() < end and not self.is_closed:
+            attempt = timing.allow_for_distance(timing.FIRST_URGENT_ATTEMPT, self.nodes.round_trip)
+            with suppress(HoldfastError):  # the warning has been logged
+                answer = self.nodes.call(self.route, path, body, end - now(), attempt, lambda: self.is_closed)
+                self._release_if_granted(request, answer.body)
 
 
 class RenewalGroup:

@@ -19,6 +19,7 @@ FIRST_LONG_POLL = 0.25  # only an answer names the holder, and the caller can le
 FIRST_URGENT_ATTEMPT = 1  # of a request that other callers wait for; doubles up to MAX_ATTEMPT
 MAX_SILENCE = 1  # for which callers wait in vain at one node, in sum, before the client leaves it
 MAX_LATE_RETURN = 1  # how long a cancelled call waits until it has left the queue
+LATE_REQUEST_TIME = 30  # how long an unanswered release is repeated in the background; outlasts an election
 ENDLESS_WAIT = 1e9  # a longer wait is sent as one without a limit
 
 _ROUND_TRIPS_PER_ATTEMPT = 7  # a new connection with TLS needs up to three, and a request through a follower three more
@@ -84,7 +85,7 @@ def renewal_time(ttl: float) -> float:
 
 
 def release_time(ttl: float, timeout: float) -> float:
-    """Returns how long a release is repeated. After the TTL, the lease has expired anyway."""
+    """Returns how long a caller waits for its release, which then continues in the background."""
     return min(timeout, max(ttl, _MIN_RELEASE))
 
 

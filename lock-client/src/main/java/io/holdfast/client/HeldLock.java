@@ -164,8 +164,8 @@ public final class HeldLock implements AutoCloseable, FencingHold {
      * application now, but the client renews it until that transaction ends. If it is a transaction of plain JDBC or
      * JPA, the client releases the lock and logs a warning.
      *
-     * <p>If no node answers, the client logs a warning, and the lock becomes free when its lease expires. That is not
-     * an error, because the work is done.
+     * <p>If no node answers, the client logs a warning, and repeats the release in the background. That is not an
+     * error, because the work is done, and the lock becomes free at the latest when its lease expires.
      *
      * @throws HoldfastException.LeaseLost if the lock was lost before, but only if it comes from {@link Locks}. A lock
      *     from {@link HoldfastClient#tryLock(String, Duration)} does not throw here: call {@link #check} at the end of

@@ -30,12 +30,14 @@ import io.holdfast.v1.ReleaseRequest;
 import io.holdfast.v1.ReleaseResponse;
 import io.holdfast.v1.RenewRequest;
 import io.holdfast.v1.RenewResponse;
+import io.holdfast.v1.RequestTag;
 import io.holdfast.v1.RevokeRequest;
 import io.holdfast.v1.RevokeResponse;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Function;
 
 /** Operations on locks that are held. Thread safe; calls block. */
 public final class Holds {
@@ -350,26 +352,36 @@ public final class Holds {
 
     /**
      * Releases one lock or a set. After an interrupt it repeats the same request, because a new one would be told that
-     * the lock is not held.
+     * the lock is not held. If no node answers, it fails, and the release continues in the background.
      */
     ReleaseResult releaseUninterruptibly(List<Grant> grants) throws InterruptedException {
         List<String> names = grants.stream().map(Grant::name).toList();
         Owner owner = grants.get(0).owner();
-        OptionalLong token = OptionalLong.of(grants.get(0).token());
+        long token = grants.get(0).token();
         io.holdfast.v1.Owner field = RequestFields.owner(owner);
-        return release(
-                names,
-                owner,
-                token,
-                tag -> Uninterruptibly.run(() -> names.size() == 1
-                        ? sendRelease(releaseRequest(names.get(0), token, 0)
-                                .setOwner(field)
-                                .setTag(tag)
-                                .build())
-                        : sendRelease(releaseRequest(names, token)
-                                .setOwner(field)
-                                .setTag(tag)
-                                .build())));
+        Function<RequestTag, ReleaseRequest> one = tag -> releaseRequest(names.get(0), OptionalLong.of(token), 0)
+                .setOwner(field)
+                .setTag(tag)
+                .build();
+        Function<RequestTag, ReleaseAllRequest> set = tag -> releaseRequest(names, OptionalLong.of(token))
+                .setOwner(field)
+                .setTag(tag)
+                .build();
+        try {
+            return release(
+                    names,
+                    owner,
+                    OptionalLong.of(token),
+                    tag -> Uninterruptibly.run(
+                            () -> names.size() == 1 ? sendRelease(one.apply(tag)) : sendRelease(set.apply(tag))));
+        } catch (HoldfastException.Unavailable e) {
+            calls.releaseLater(owner, names, token, (tag, timeout) -> {
+                var unused = names.size() == 1
+                        ? router.call(LockServiceGrpc.getReleaseMethod(), one.apply(tag), 0, timeout)
+                        : router.call(LockServiceGrpc.getReleaseAllMethod(), set.apply(tag), 0, timeout);
+            });
+            throw e;
+        }
     }
 
     private ReleaseResult release(

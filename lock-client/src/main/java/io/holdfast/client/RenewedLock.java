@@ -131,7 +131,7 @@ final class RenewedLock {
                     name,
                     first().remaining().toMillis());
         } catch (HoldfastException e) {
-            LOG.warn("{} is not released: it stays locked until its lease expires. {}", name, e.getMessage());
+            LOG.warn("{} is not released yet: it can stay locked until its lease expires. {}", name, e.getMessage());
         }
         return wasHeld;
     }

@@ -50,6 +50,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class ClientDeadlinesIT {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final String HOLDER = "worker-7";
+    private static final int SHORT_TIMEOUT_SECONDS = 2;
 
     /** The most connections that a client has for calls, with some to spare for renewals. */
     private static final int MAX_CONNECTIONS = 1_200;
@@ -255,6 +256,46 @@ class ClientDeadlinesIT {
 
             await("an empty queue", PATIENCE, () -> waiters(name) == 0);
         });
+    }
+
+    @Test
+    void a_release_continues_after_an_outage_that_outlasts_the_timeout() {
+        withEachClient(kind -> {
+            String name = "deadlines/released-" + kind;
+            CountingProxy proxy = proxy(cluster.leader(), kind);
+            Driver driver = driver(kind, proxy.address(), proxy.address(), SHORT_TIMEOUT_SECONDS);
+            awaitAnswer(driver, "lock " + name + " ttl=600", "\\d+");
+
+            proxy.goDown(Duration.ofHours(1));
+            assertThat(driver.call("release " + name)).isEqualTo("ok");
+
+            awaitFreeAfterOutage(proxy, name);
+        });
+    }
+
+    @Test
+    void a_grant_to_a_caller_that_has_left_is_returned_after_an_outage_that_outlasts_the_timeout() {
+        withEachClient(kind -> {
+            String name = "deadlines/unseen-" + kind;
+            Grant grant = occupy(name);
+            CountingProxy proxy = proxy(cluster.leader(), kind);
+            Driver driver = driver(kind, proxy.address(), proxy.address(), SHORT_TIMEOUT_SECONDS);
+            awaitAnswer(driver, "within deadlines/warm* 10000", "ok");
+            driver.send("within " + name + " 4000 ttl=600");
+            await("a waiter", PATIENCE, () -> waiters(name) == 1);
+
+            proxy.goDown(Duration.ofHours(1));
+            var unused = other.release(grant);
+            assertThat(driver.answer()).isNotEqualTo("ok");
+
+            awaitFreeAfterOutage(proxy, name);
+        });
+    }
+
+    /** Ends the outage when each request that began before now has exceeded the short timeout. */
+    private void awaitFreeAfterOutage(CountingProxy proxy, String name) throws IOException {
+        proxy.goDown(Duration.ofSeconds(SHORT_TIMEOUT_SECONDS + 1));
+        await(name + " is free", PATIENCE, () -> other.get(name, false).isEmpty());
     }
 
     @Test

@@ -51,7 +51,7 @@ final class CountingProxy implements AutoCloseable {
             try {
                 while (true) {
                     Socket client = server.accept();
-                    if (downUntilNanos - System.nanoTime() > 0) {
+                    if (isDown()) {
                         client.close();
                         continue;
                     }
@@ -76,7 +76,8 @@ final class CountingProxy implements AutoCloseable {
             to.setTcpNoDelay(true);
             InputStream in = from.getInputStream();
             byte[] bytes = new byte[16 << 10];
-            for (int count = in.read(bytes); count > 0; count = in.read(bytes)) {
+            // A read that began before its socket was closed can still return bytes.
+            for (int count = in.read(bytes); count > 0 && !isDown(); count = in.read(bytes)) {
                 String text = new String(bytes, 0, count, ISO_8859_1);
                 if (text.startsWith("GET /v1/node ")) {
                     statusRequests.incrementAndGet();
@@ -128,6 +129,10 @@ final class CountingProxy implements AutoCloseable {
     void goDown(Duration time) throws IOException {
         downUntilNanos = System.nanoTime() + time.toNanos();
         closeClients();
+    }
+
+    private boolean isDown() {
+        return downUntilNanos - System.nanoTime() > 0;
     }
 
     private void closeClients() throws IOException {

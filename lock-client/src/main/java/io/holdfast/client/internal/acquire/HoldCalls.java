@@ -11,7 +11,9 @@ import io.holdfast.v1.LockServiceGrpc;
 import io.holdfast.v1.RequestTag;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Consumer;
 
 /**
  * Sends the calls that create or end holds, so that the {@link HoldRegistry} knows them at every moment. Thread safe.
@@ -20,11 +22,13 @@ public final class HoldCalls {
     private final Router router;
     private final RequestTags tags;
     private final HoldRegistry registry;
+    private final LateRequests late;
 
     public HoldCalls(Router router, RequestTags tags, HoldRegistry registry) {
         this.router = router;
         this.tags = tags;
         this.registry = registry;
+        this.late = new LateRequests(router.clock(), router.timeout());
     }
 
     public HoldRegistry registry() {
@@ -83,6 +87,43 @@ public final class HoldCalls {
             HoldRegistry.Giving call = registry.giving(owner, names, token, tag, why);
             return send(call, () -> request.send(tag, call));
         });
+    }
+
+    /** A request that releases the holds with one token. */
+    public interface Release {
+        void send(RequestTag tag, Duration timeout) throws InterruptedException;
+    }
+
+    /** Releases holds that the application does not have, unless another call of this client has obtained them. */
+    void undo(Owner owner, List<String> names, long token, Duration timeout, Release release)
+            throws InterruptedException {
+        var unused = tags.with(Optional.empty(), timeout, tag -> {
+            Optional<HoldRegistry.Giving> call = registry.undoing(owner, names, token, tag);
+            return call.isPresent()
+                    && send(call.get(), () -> {
+                        release.send(tag, timeout);
+                        call.get().endedUpTo(token);
+                        return true;
+                    });
+        });
+    }
+
+    /** Repeats in the background a release that no node has answered. */
+    public void releaseLater(Owner owner, List<String> names, long token, Release release) {
+        later(timeout -> {
+            try {
+                undo(owner, names, token, timeout, release);
+            } catch (HoldfastException e) {
+                // The locks become free when their lease expires, as the warning of the first attempt says.
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        });
+    }
+
+    /** Runs a request in the background, and passes it its timeout. */
+    void later(Consumer<Duration> request) {
+        late.add(request);
     }
 
     /** Sends an announced request, and tells the call the result unless the request has done so. */

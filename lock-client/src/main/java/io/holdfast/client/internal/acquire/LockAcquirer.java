@@ -50,7 +50,6 @@ public final class LockAcquirer {
     private final ClientClock clock;
     private final double drift;
     private final ClientObserver observer;
-    private final LateGiveUps lateGiveUps;
     private final AtomicInteger running = new AtomicInteger();
 
     // The open first requests that a node may keep until their lock is granted.
@@ -69,7 +68,6 @@ public final class LockAcquirer {
         this.clock = clock;
         this.drift = drift;
         this.observer = observer;
-        this.lateGiveUps = new LateGiveUps(clock, router.timeout());
     }
 
     /** The result of an acquire. */
@@ -223,6 +221,9 @@ public final class LockAcquirer {
 
         // Whether a lock of the set had already ended when its grant was received.
         private boolean isIncomplete;
+
+        // Whether the client continues in the background if no node answers that it gives up.
+        private boolean givesUpLater;
         private Optional<Holder> lastHolder = Optional.empty();
 
         Attempt(
@@ -253,6 +254,7 @@ public final class LockAcquirer {
         }
 
         Result run(Consumer<Holder> onWaiting, boolean givesUpLater) throws InterruptedException {
+            this.givesUpLater = givesUpLater;
             try {
                 Result result;
                 try (HoldRegistry.Obtaining call = calls.obtaining(owner, names, search)) {
@@ -266,13 +268,13 @@ public final class LockAcquirer {
                 if (abandon(GIVE_UP_TIMEOUT)) {
                     reportHolder();
                 } else if (givesUpLater) {
-                    lateGiveUps.add(this::abandon);
+                    calls.later(this::abandon);
                 }
                 throw e;
             } catch (HoldfastException.Unavailable e) {
                 // No node would receive now that the client gives up, so the lock can still be granted.
                 if (givesUpLater && (isQueued || e.mayHaveTakenEffect())) {
-                    lateGiveUps.add(this::abandon);
+                    calls.later(this::abandon);
                 }
                 throw isQueued && !e.mayHaveTakenEffect()
                         ? new HoldfastException.Unavailable(true, String.valueOf(e.getMessage()))
@@ -423,7 +425,9 @@ public final class LockAcquirer {
         }
 
         private void abandon() {
-            var unused = abandon(GIVE_UP_TIMEOUT);
+            if (!abandon(GIVE_UP_TIMEOUT) && givesUpLater) {
+                calls.later(this::abandon);
+            }
         }
 
         /**
@@ -437,7 +441,8 @@ public final class LockAcquirer {
                 Uninterruptibly.run(() -> {
                     Optional<AcquireCalls.Held> late = request.giveUp(timeout);
                     if (late.isPresent() && !late.get().isShared()) {
-                        undo(late.get().token());
+                        long token = late.get().token();
+                        calls.undo(owner, names, token, timeout, (tag, limit) -> request.release(token, tag, limit));
                     }
                     return late;
                 });
@@ -445,18 +450,6 @@ public final class LockAcquirer {
             } catch (HoldfastException e) {
                 return false; // the place or the locks become free when the lease expires
             }
-        }
-
-        private void undo(long token) throws InterruptedException {
-            var unused = tags.with(tag -> {
-                Optional<HoldRegistry.Giving> call = calls.registry().undoing(owner, names, token, tag);
-                return call.isPresent()
-                        && HoldCalls.send(call.get(), () -> {
-                            request.release(token, tag, GIVE_UP_TIMEOUT);
-                            call.get().endedUpTo(token);
-                            return true;
-                        });
-            });
         }
     }
 }

@@ -8,30 +8,33 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Gives up the requests whose callers have left during an outage. Otherwise the next leader would grant the lock to one
- * of them, and it would stay unused for a TTL. Thread safe.
+ * Repeats the releases and give-ups that no node has answered in time. Otherwise the next leader would keep the lock,
+ * or grant it to a caller that has left, and it would stay unused for a TTL. Thread safe.
  */
-final class LateGiveUps {
+final class LateRequests {
     private static final int THREADS = 8;
+
+    /** Outlasts an election, however short the timeout of the client is. */
+    private static final Duration MIN_TIMEOUT = Duration.ofSeconds(30);
 
     private final ClientClock clock;
     private final Duration timeout;
     private final ThreadPoolExecutor threads =
             new ThreadPoolExecutor(THREADS, THREADS, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
-                Thread thread = new Thread(task, "holdfast-give-ups");
+                Thread thread = new Thread(task, "holdfast-late-requests");
                 thread.setDaemon(true);
                 return thread;
             });
 
-    LateGiveUps(ClientClock clock, Duration timeout) {
+    LateRequests(ClientClock clock, Duration timeout) {
         this.clock = clock;
-        this.timeout = timeout;
+        this.timeout = timeout.compareTo(MIN_TIMEOUT) > 0 ? timeout : MIN_TIMEOUT;
         threads.allowCoreThreadTimeOut(true);
     }
 
     /** Runs a task in the background, and passes it what is left of the timeout. */
     @SuppressWarnings("ReferenceEquality")
-    void add(Consumer<Duration> giveUp) {
+    void add(Consumer<Duration> request) {
         if (clock != ClientClock.SYSTEM) {
             return; // the pauses of a hidden thread would move the clock of a test
         }
@@ -39,7 +42,7 @@ final class LateGiveUps {
         threads.execute(() -> {
             Duration left = timeout.minusNanos(clock.nanoTime() - start);
             if (!left.isNegative()) {
-                giveUp.accept(left);
+                request.accept(left);
             }
         });
     }
