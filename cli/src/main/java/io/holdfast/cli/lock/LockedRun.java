@@ -55,13 +55,13 @@ final class LockedRun {
             Supervisor.OnLost onLost,
             Duration grace,
             Optional<Duration> maxTime,
-            Duration linger,
+            Supervisor.Linger linger,
             Optional<OncePerPeriod> period,
             boolean recordsFailure,
             boolean isQuiet) {
 
         /** {@return the rules for a command that runs for as long as it has the lock} */
-        static Rules usual(Duration ttl, Duration linger) {
+        static Rules usual(Duration ttl, Supervisor.Linger linger) {
             return new Rules(
                     Supervisor.OnLost.KILL,
                     Supervisor.usualGrace(ttl),

@@ -9,6 +9,7 @@ import io.holdfast.cli.process.Supervisor.OnLost;
 import io.holdfast.cli.process.Supervisor.Outcome;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
@@ -36,8 +37,13 @@ final class CommandWatch implements AutoCloseable {
     /** Programs that run their command as another user. */
     private static final Set<String> USER_SWITCHES = Set.of("sudo", "su", "doas", "pkexec");
 
-    /** The exit codes of a command that {@code timeout}, SIGABRT, SIGKILL, SIGSEGV or SIGTERM has ended. */
-    private static final Set<Integer> CUT_OFF_EXIT_CODES = Set.of(124, 134, 137, 139, 143);
+    /** The exit code with which {@code timeout} reports that it has ended its command. */
+    private static final int TIMEOUT_EXIT_CODE = 124;
+
+    /** How long the processes that su or sudo has left behind keep the lock after a successful command. */
+    private static final Duration DETACHED_WAIT = Duration.ofSeconds(2);
+
+    private static final int MAX_NAMED_PROCESSES = 5;
 
     private final Job job;
     private final Supervisor.Lease lease;
@@ -61,6 +67,9 @@ final class CommandWatch implements AutoCloseable {
     private boolean hasEnded;
     private boolean isLingering;
     private boolean hasSurvivors;
+
+    // The processes that su or sudo has left behind, as of the last search.
+    private List<String> detached = List.of();
 
     private enum Phase {
         RUNNING,
@@ -113,18 +122,24 @@ final class CommandWatch implements AutoCloseable {
             exitCode = ExitCode.INTERNAL.code();
         }
         // Before its own signals, the warden has searched for the processes.
-        if (CUT_OFF_EXIT_CODES.contains(exitCode) && stopSignal == null && !isStopping()) {
-            warden.noticeCutOff(exitCode);
+        if (exitCode == TIMEOUT_EXIT_CODE && stopSignal == null && !isStopping()) {
+            warden.noticeTimeout();
         }
         boolean wasSignalled = stopSignal != null;
         if (exitCode == 0) {
             stopSignal = null; // the command has handled it, as an interactive program handles Ctrl-C
         }
-        if (isStopping() || !awaitLeftovers(events, wasSignalled) || isStopping()) {
+        // After a failure, what su or sudo has left is likely to be unfinished work.
+        Duration detachedWait = exitCode == 0 ? DETACHED_WAIT : order.linger().time();
+        if (isStopping() || !awaitLeftovers(events, detachedWait, wasSignalled) || isStopping()) {
             stopLeftovers(events);
+            detached = ask(Warden::findLeftovers).detached();
             if (exitCode == 0 && stopSignal != null) {
                 exitCode = Signals.exitCode(stopSignal); // the signal has cut off a part of the work
             }
+        }
+        if (!detached.isEmpty() && (exitCode != 0 || isStopping() || !order.isQuiet())) {
+            reportDetached();
         }
         warden.dismiss();
         return new Outcome(exitCode, Optional.ofNullable(lost), isOverTime);
@@ -135,33 +150,45 @@ final class CommandWatch implements AutoCloseable {
     }
 
     /**
-     * {@return whether all processes that the command has left have ended by themselves in their time}
+     * {@return whether all processes that still belong to the command have ended by themselves in their time}
      *
+     * @param detachedWait how long to wait also for the processes that su or sudo has left behind
      * @param wasSignalled whether somebody has asked for the end, and must be told the reason for a long wait
      */
-    private boolean awaitLeftovers(BlockingQueue<Event> events, boolean wasSignalled)
+    private boolean awaitLeftovers(BlockingQueue<Event> events, Duration detachedWait, boolean wasSignalled)
             throws InterruptedException, IOException {
-        long end = Math.min(overTimeAt, clock.now() + order.linger().toNanos());
+        long end = Math.min(overTimeAt, clock.now() + order.linger().time().toNanos());
+        long detachedEnd = Math.min(end, clock.now() + detachedWait.toNanos());
         boolean mustExplain = wasSignalled;
         isLingering = true;
         try {
-            for (long pause = FIRST_LINGER_PAUSE_NANOS;
-                    ask(Warden::countLeftovers) > 0;
-                    pause = Math.min(2 * pause, CHECK_NANOS)) {
-                if (stopSignal != null || isStopping() || clock.now() >= end) {
-                    return false;
+            for (long pause = FIRST_LINGER_PAUSE_NANOS; ; pause = Math.min(2 * pause, CHECK_NANOS)) {
+                Warden.Leftovers left = ask(Warden::findLeftovers);
+                detached = left.detached();
+                boolean hasMembers = left.members() > 0;
+                long until = hasMembers ? end : detachedEnd;
+                if ((!hasMembers && detached.isEmpty()) || stopSignal != null || isStopping() || clock.now() >= until) {
+                    return !hasMembers;
                 }
-                if (mustExplain && pause == CHECK_NANOS) {
+                if (mustExplain && hasMembers && pause == CHECK_NANOS) {
                     mustExplain = false;
-                    messages.accept("waiting at most " + Durations.text(order.linger())
-                            + " for processes that the command has left; to stop them now, repeat the signal");
+                    messages.accept(
+                            "waiting at most " + Durations.text(order.linger().time())
+                                    + " for processes that the command has left; to stop them now, repeat the signal");
                 }
-                var unused = handleNext(events, Math.min(pause, end - clock.now()));
+                var unused = handleNext(events, Math.min(pause, until - clock.now()));
             }
-            return true;
         } finally {
             isLingering = false;
         }
+    }
+
+    private void reportDetached() {
+        int named = Math.min(detached.size(), MAX_NAMED_PROCESSES);
+        messages.accept("processes that su or sudo has left continue without the lock: "
+                + String.join(", ", detached.subList(0, named))
+                + (named < detached.size() ? " and " + (detached.size() - named) + " more" : "")
+                + "; if they need the lock, add --linger-all; if they are servers, start them with 'setsid -f'");
     }
 
     private void stopLeftovers(BlockingQueue<Event> events) throws InterruptedException, IOException {
@@ -237,6 +264,9 @@ final class CommandWatch implements AutoCloseable {
         }
         if (order.isQuiet()) {
             warden.beQuiet();
+        }
+        if (order.linger().coversAll()) {
+            warden.keepAll();
         }
         lease.forStandby().ifPresent(warden::allowStandby);
         if (USER_SWITCHES.contains(program())) {

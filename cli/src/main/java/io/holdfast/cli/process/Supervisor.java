@@ -51,6 +51,14 @@ public final class Supervisor implements AutoCloseable {
     }
 
     /**
+     * How the processes that a command leaves behind are treated.
+     *
+     * @param time how long they may continue under the lock
+     * @param coversAll whether those that su or sudo has left are always awaited and stopped too
+     */
+    public record Linger(Duration time, boolean coversAll) {}
+
+    /**
      * What to run, and how.
      *
      * @param command the program and its arguments
@@ -67,7 +75,7 @@ public final class Supervisor implements AutoCloseable {
             OnLost onLost,
             Duration grace,
             Optional<Duration> maxTime,
-            Duration linger,
+            Linger linger,
             boolean isQuiet) {
         /** Copies the collections. */
         public Order {
@@ -77,7 +85,7 @@ public final class Supervisor implements AutoCloseable {
 
         /** Creates an order without a time limit, whose leftover processes are stopped at once. */
         public Order(List<String> command, Map<String, String> environment, OnLost onLost, Duration grace) {
-            this(command, environment, onLost, grace, Optional.empty(), Duration.ZERO, false);
+            this(command, environment, onLost, grace, Optional.empty(), new Linger(Duration.ZERO, false), false);
         }
     }
 

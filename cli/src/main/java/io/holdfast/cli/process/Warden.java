@@ -43,6 +43,14 @@ final class Warden implements AutoCloseable {
      */
     record Swept(int found, int survivors) {}
 
+    /**
+     * What an ended command has left running.
+     *
+     * @param members the number of processes that still belong to it
+     * @param detached the pid and name of each process whose su or sudo has ended; the warden does not stop these
+     */
+    record Leftovers(int members, List<String> detached) {}
+
     private Warden(Process process, Path startPipe) {
         this.process = process;
         this.startPipe = startPipe;
@@ -150,15 +158,28 @@ final class Warden implements AutoCloseable {
         order("noticed");
     }
 
-    /** Tells the warden an exit code which can mean that the command was ended before its work. */
-    void noticeCutOff(int exitCode) {
-        order("cut-off " + exitCode);
+    /** Makes the processes that su or sudo leaves behind belong to the command. */
+    void keepAll() {
+        order("keep-all");
     }
 
-    /** {@return the number of processes that the ended command has left; empty if the warden was killed} */
-    Optional<Integer> countLeftovers() throws InterruptedException {
+    /** Tells the warden that the command has ended with the exit code of {@code timeout}. */
+    void noticeTimeout() {
+        order("timed-out");
+    }
+
+    /** {@return the processes that the ended command has left; empty if the warden was killed} */
+    Optional<Leftovers> findLeftovers() throws InterruptedException {
         order("count");
-        return await("left ", START_TIMEOUT).map(answer -> Integer.valueOf(answer.substring(5)));
+        return await("left ", START_TIMEOUT).map(answer -> {
+            List<String> words = List.of(answer.split(" ", -1));
+            return new Leftovers(
+                    Integer.parseInt(words.get(1)),
+                    words.stream()
+                            .skip(2)
+                            .map(it -> it.replaceFirst(":", " (") + ")")
+                            .toList());
+        });
     }
 
     void terminate() {

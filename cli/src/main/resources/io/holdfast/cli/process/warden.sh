@@ -5,8 +5,9 @@
 #   bash warden.sh PIPE LOCK       (started by Warden.java; only bash can watch the clock, any other sh does the rest)
 #
 # The processes of the command are those in its session. What a launcher such as su or sudo starts for one of them belongs
-# to the command while that launcher works, and is a daemon afterwards. Any other new session is a daemon too. So each
-# search decides by what it sees now. Only a signal makes a result last, because it can end a launcher before its work.
+# to the command while that launcher works. Afterwards it is detached: it can be a server or work, so the warden reports it
+# and does not stop it. Any other new session is a daemon, which the warden ignores. So each search decides by what it sees
+# now. Only a signal makes a result last, because it can end a launcher before its work.
 # That signal can also come from the command itself, as from `timeout`, or from the kernel.
 # When the lock is lost, each living descendant belongs to the command.
 # A subreaper would get each orphan without a search, but neither bash nor Java 21 can become one.
@@ -22,8 +23,9 @@
 #   ignore-lease       ignore the lease: stop nothing because of the clock, or because the input has ended
 #   signal NAME        send it to the process group of the command, or to the command alone if it shares a session
 #   noticed            the terminal has sent a signal that can end the command
-#   cut-off CODE       this exit code can mean that the command was ended before its work, which then is no daemon
-#   count              the command has ended; answer "left COUNT" with the number of processes that it has left
+#   keep-all           what a launcher leaves behind is never detached
+#   timed-out          the command has ended with the exit code of `timeout`
+#   count              the command has ended; answer "left COUNT PID:NAME…": the number of its processes, and the detached ones
 #   terminate          SIGTERM to all processes
 #   kill               SIGKILL to all processes
 #   sweep N            stop what is left: SIGTERM, after N hundredths SIGKILL; answer "swept FOUND SURVIVORS"
@@ -37,6 +39,7 @@ exec 4>&2
 start_pipe=$1 lock=$2
 child='' child_name='' mark='' shared_session='' sessions=' ' members='' strays='' foreign='' searched=0
 kept_sessions='' kept_launcher='' has_launcher='' spared='' shared_group='' launched='' earlier_sessions=''
+seen_sessions=' ' detached='' keeps_all=''
 term_at='' kill_at='' obeys_lease=yes termed='' killed='' is_lost='' stops_all='' partial=''
 told_expiry='' told_risk='' told_survivors=''
 follow_at=0 follow_pause=5 last_pid='' idle_searches=0
@@ -73,8 +76,9 @@ look_at() {
 
 # Sets $table to a word PID:PARENT:SESSION for each process, $launchers, and $in_group to the process group of the command.
 # $leaders has PID:PARENT for the leaders of sessions, also for zombies: su keeps one for 2 s after a signal.
+# $related has PID:SESSION for the processes that come from the command, whether or not they still belong to it.
 read_processes() {
-  table='' leaders='' launchers=' ' in_group=' ' searched=0
+  table='' related='' leaders='' launchers=' ' in_group=' ' searched=0
   for pid in /proc/[0-9]*; do
     pid=${pid#/proc/} searched=$((searched + 1)) session=''
     if ! look_at "$pid"; then
@@ -83,6 +87,11 @@ read_processes() {
     fi
     [ "$session" != 0 ] || [ "$shared_session" = 0 ] || continue # threads of the kernel
     table="$table $pid:$parent:$session"
+    if [ "$session" = "$shared_session" ]; then
+      case "$known$detached " in *" $pid "* | *" $parent "*) related="$related $pid:$session" ;; esac
+    else
+      case $seen_sessions$sessions in *" $session "*) related="$related $pid:$session" ;; esac
+    fi
     [ "$pid" != "$child" ] || child_name=$name
     [ "$session" != "$pid" ] || leaders="$leaders $pid:$parent"
     [ "$group" != "$child" ] && [ "$group" != "$shared_group" ] || in_group="$in_group$pid "
@@ -92,6 +101,7 @@ read_processes() {
 
 # Forgets the sessions whose launcher has done its work. If the launcher was killed, the leader of its session still lives.
 forget_finished_sessions() {
+  [ -z "$keeps_all" ] || return
   unfinished=' ' earlier_sessions=$sessions
   for session in $sessions; do
     case " $child $kept_sessions $leaders" in *" $session"[\ :]*) unfinished="$unfinished$session " ;; esac
@@ -114,20 +124,24 @@ is_foreign() {
 }
 
 # Whether a sudo inside the command has started this process. Without a terminal, sudo starts no session.
+# A process that sets its title overwrites its environment. Then only its user shows where it comes from.
 is_from_sudo() {
+  has_token=''
   # shellcheck disable=SC3045 # with another shell than bash, the process counts as one of the command
   while LC_ALL=C IFS= read -r -d '' variable; do
-    case $variable in SUDO_COMMAND=*)
-      [ "${variable#*=}" != "${SUDO_COMMAND-}" ]
-      return
-      ;;
+    case $variable in
+      SUDO_COMMAND=*)
+        [ "${variable#*=}" != "${SUDO_COMMAND-}" ]
+        return
+        ;;
+      HOLDFAST_TOKEN=*) has_token=yes ;;
     esac
   done <"/proc/$1/environ"
-  return 1
+  [ -n "$BASH_VERSION" ] && [ -z "$has_token" ] && [ ! -O "/proc/$1" ]
 }
 
 # Whether $pid, which has lost its parent, is unfinished work although sudo has ended. If it is the child of sudo itself,
-# sudo was killed. In another process group, `timeout` can have ended its parent, so there only `nohup` makes a daemon.
+# sudo was killed. In another process group, `timeout` can have ended its parent, so there only `nohup` detaches it.
 is_cut_off() {
   case "$was_launched " in *" $pid "*) return 0 ;; esac
   case $in_group in *" $pid "*) return 1 ;; esac
@@ -189,6 +203,22 @@ find_in_proc() {
   done
   ! has_group || [ ! -e "/proc/$child" ] || used="$used$child "
   sessions=$used
+  find_detached
+}
+
+# Sets $detached to the related processes that are no members, and remembers their sessions until these are empty.
+find_detached() {
+  detached='' used=$sessions
+  for process in $related; do
+    pid=${process%:*} session=${process#*:}
+    case $found in *" $pid "*) continue ;; esac
+    detached="$detached $pid"
+    case "$used$shared_session " in *" $session "*) ;; *) used="$used$session " ;; esac
+  done
+  for session in $seen_sessions; do
+    case $used in *" $session "*) ;; *) ! kill -s 0 -- "-$session" || used="$used$session " ;; esac
+  done
+  seen_sessions=$used
 }
 
 # Whether the id of the command still names its own process group.
@@ -383,8 +413,14 @@ orphaned() {
 count_leftovers() {
   # A search misses the child of a process that has just ended.
   find_members || ! has_group || ! kill -s 0 -- "-$child" || find_members
+  list=''
+  for pid in $detached; do
+    look_at "$pid" || continue
+    name=${name#'('}
+    list="$list $pid:${name%')'}"
+  done
   set -- $members
-  echo "left $#"
+  echo "left $#$list"
 } 2>/dev/null
 
 sweep() {
@@ -405,9 +441,9 @@ find_and_keep_members() {
   find_members && keep_members
 }
 
-# keep_cut_off_work CODE. A script can have the exit code of `timeout` from any step, such as the check of a new server.
-keep_cut_off_work() {
-  [ "$1" != 124 ] || [ "$child_name" = '(timeout)' ] || return
+# Keeps all processes if the command is `timeout`. A script can have its exit code from any step, such as a check of a server.
+keep_timed_out_work() {
+  [ "$child_name" = '(timeout)' ] || return
   # The last search can have come between the end of a launcher and this order.
   sessions="$earlier_sessions$sessions"
   kept_sessions=$sessions kept_launcher=yes
@@ -439,7 +475,8 @@ obey() {
     ignore-lease) term_at='' kill_at='' obeys_lease='' ;;
     signal) pass_on "$2" ;;
     noticed) find_and_keep_members ;;
-    cut-off) keep_cut_off_work "$2" ;;
+    keep-all) keeps_all=yes kept_launcher=yes ;;
+    timed-out) keep_timed_out_work ;;
     count) count_leftovers ;;
     terminate)
       told_expiry=yes stops_all=yes
@@ -484,7 +521,7 @@ follow() {
   done
 } 2>/dev/null
 
-# If su gets SIGTERM, as from `timeout`, it ends only the leader of its session. The rest is unfinished work, and no daemon.
+# If su gets SIGTERM, as from `timeout`, it ends only the leader of its session. The rest is unfinished work.
 # su then sleeps for 2 s instead of waiting for that leader. Where the kernel does not show that, the leader can be a zombie
 # whose last field, the status for wait(2), is signal 15 or exit code 143.
 keep_cut_off_sessions() {

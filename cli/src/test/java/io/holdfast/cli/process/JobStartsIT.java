@@ -25,6 +25,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -165,16 +166,79 @@ final class JobStartsIT {
         String underBash = "sh -c 'timeout 3 su nobody -s /bin/bash -c \"$6\"; sleep 3' script";
         // Only sudo gets SIGKILL, as from subprocess.run(timeout=3) in Python.
         String killsSudo = "sh -c '\"$@\" & sleep 3; kill -KILL $!; sleep 1' script";
-        String isKilled = START_SCRIPT.replace("nohup ", "") + "sleep 2; kill -KILL $$\n";
 
         checkCutOffWork(
                 new CutOff(JobStart.PLAIN_SUDO, TIMEOUT_IN_SCRIPT, JOB.replace("TERM HUP", "TERM"), 0),
                 new CutOff(JobStart.ROOT_SUDO, TIMEOUT_IN_SCRIPT, JOB.replace("TERM HUP", "TERM"), 0),
                 new CutOff(JobStart.ROOT_SU, underBash, cleansUp, 0),
                 new CutOff(JobStart.PLAIN_SUDO, killsSudo, JOB, 0),
-                new CutOff(JobStart.ROOT_SUDO, killsSudo, JOB, 0),
-                new CutOff(JobStart.ROOT_SU, "", isKilled, 137),
-                new CutOff(JobStart.ROOT_SUDO, "", isKilled, 137));
+                new CutOff(JobStart.ROOT_SUDO, killsSudo, JOB, 0));
+    }
+
+    @Test
+    void after_a_failure_the_work_that_su_or_sudo_leaves_finishes_under_the_lock() throws Exception {
+        Map<Path, Process> started = new LinkedHashMap<>();
+        try {
+            Map<JobStart, String> ends = Map.of(
+                    JobStart.ROOT_SU, "exit 124",
+                    JobStart.ROOT_SUDO, "kill -KILL $$",
+                    JobStart.ROOT_SUDO_AT_TERMINAL, "exit 130",
+                    JobStart.PLAIN_SUDO, "exit 1");
+            for (Map.Entry<JobStart, String> end : ends.entrySet()) {
+                Path files = folderWith(end.getKey(), START_SCRIPT + "sleep 2; touch ended; " + end.getValue());
+                String options = "--ttl 1m --timeout 1m --linger 1h -q";
+                started.put(files, end.getKey().start(launcher, nodes.endpoints(), files, options));
+            }
+            await().atMost(PATIENCE)
+                    .until(() -> started.keySet().stream().allMatch(it -> Files.exists(it.resolve("ended"))));
+
+            // Longer than the wait after a success.
+            await().during(Duration.ofSeconds(4))
+                    .atMost(Duration.ofSeconds(20))
+                    .untilAsserted(() -> assertThat(started.keySet())
+                            .allSatisfy(files -> assertThat(nodes.client()
+                                            .get(files.getFileName().toString(), false))
+                                    .isPresent()));
+        } finally {
+            for (Path files : started.keySet()) {
+                Files.delete(files.resolve("go"));
+            }
+        }
+        for (Map.Entry<Path, Process> run : started.entrySet()) {
+            assertThat(run.getValue().waitFor()).isNotZero();
+            assertThat(run.getKey().resolve("log")).content().doesNotContain("holdfast:");
+        }
+    }
+
+    @Test
+    void run_names_the_processes_that_continue_without_the_lock() throws Exception {
+        checkServers(
+                EnumSet.of(JobStart.ROOT_SU, JobStart.ROOT_SUDO_AT_TERMINAL, JobStart.PLAIN_SUDO),
+                "",
+                START_SCRIPT + "sleep 2",
+                "",
+                0);
+    }
+
+    @Test
+    void with_linger_all_no_process_of_su_or_sudo_continues_without_the_lock() throws Exception {
+        String script = START_SCRIPT + "sleep 2";
+        checkCutOffWork(
+                "--linger 0 --linger-all",
+                new CutOff(JobStart.ROOT_SU, "", script, 0),
+                new CutOff(JobStart.ROOT_SUDO, "", script, 0),
+                new CutOff(JobStart.ROOT_SUDO_AT_TERMINAL, "", script, 0),
+                new CutOff(JobStart.PLAIN_SUDO, TIMEOUT_IN_SCRIPT, JOB, 0));
+    }
+
+    @Test
+    @Tag("extended") // takes some seconds
+    void a_server_that_overwrites_its_environment_with_a_title_survives_under_sudo() throws Exception {
+        String script = START_SCRIPT.replaceFirst(
+                "sh -c '.*'",
+                Matcher.quoteReplacement(
+                        "perl -e '$0 = q(server); system qq(echo $$ >step.pid); sleep 1 while -e q(go)'"));
+        checkServers(EnumSet.of(JobStart.ROOT_SUDO), "", script, "-q", 0);
     }
 
     @Test
@@ -201,11 +265,15 @@ final class JobStartsIT {
     private record CutOff(JobStart start, String wrapper, String script, int exitCode) {}
 
     private void checkCutOffWork(CutOff... jobs) throws Exception {
+        checkCutOffWork("--linger 0", jobs);
+    }
+
+    private void checkCutOffWork(String linger, CutOff... jobs) throws Exception {
         Map<Path, Process> started = new LinkedHashMap<>();
         try {
             for (CutOff job : jobs) {
                 Path files = folderWith(job.start(), job.script());
-                String options = "--ttl 1m --timeout 1m --linger 0";
+                String options = "--ttl 1m --timeout 1m " + linger;
                 started.put(files, job.start().startUnder(job.wrapper(), launcher, nodes.endpoints(), files, options));
             }
             for (Path files : started.keySet()) {
@@ -235,22 +303,32 @@ final class JobStartsIT {
     }
 
     private void checkServers(Set<JobStart> starts, String wrapper, String seconds, int exitCode) throws Exception {
+        checkServers(starts, wrapper, START_SCRIPT + "sleep " + seconds + "\n", "-q", exitCode);
+    }
+
+    private void checkServers(Set<JobStart> starts, String wrapper, String script, String quiet, int exitCode)
+            throws Exception {
         Map<Path, Process> started = new LinkedHashMap<>();
         try {
             for (JobStart start : starts) {
-                Path files = folderWith(start, START_SCRIPT + "sleep " + seconds + "\n");
-                String options = "--ttl 1m --timeout 1m --linger 5s -q";
+                Path files = folderWith(start, script);
+                String options = "--ttl 1m --timeout 1m --linger 5s " + quiet;
                 started.put(files, start.startUnder(wrapper, launcher, nodes.endpoints(), files, options));
             }
             for (Path files : started.keySet()) {
                 Process process = Objects.requireNonNull(started.get(files));
                 String name = files.getFileName().toString();
                 assertThat(process.waitFor(1, TimeUnit.MINUTES)).as(name).isTrue();
-                assertThat(files.resolve("log")).as(name).content().doesNotContain("holdfast:");
                 assertThat(process.exitValue()).as(name).isEqualTo(exitCode);
                 long server = Long.parseLong(
                         Files.readString(files.resolve("step.pid")).strip());
                 assertThat(Proc.isAlive(server)).as(name).isTrue();
+                String log = Files.readString(files.resolve("log"));
+                if (exitCode == 0 && !quiet.isEmpty()) {
+                    assertThat(log).as(name).doesNotContain("holdfast:");
+                } else {
+                    assertThat(log).as(name).contains("continue without the lock: ", server + " (sh)", "--linger-all");
+                }
                 assertThat(nodes.client().get(name, false)).isEmpty();
             }
         } finally {
