@@ -32,9 +32,8 @@ import picocli.CommandLine.Parameters;
         footer = {
             "",
             "All words from CMD on belong to CMD. It inherits environment, files, terminal and signals, and sees"
-                    + " $HOLDFAST_NAME, $HOLDFAST_TOKEN and $HOLDFAST_OWNER. Processes that it leaves behind are"
-                    + " stopped after --linger; setsid prevents that. Those that su or sudo leaves are named and continue"
-                    + " without the lock, unless you add --linger-all.",
+                    + " $HOLDFAST_NAME, $HOLDFAST_TOKEN and $HOLDFAST_OWNER. Its leftovers are stopped after --linger,"
+                    + " unless setsid, su or sudo began them.",
             "Exit code: that of CMD (128 + n after signal n, 126 or 127 if it cannot start), -E not obtained, 0 another"
                     + " run has this period, 2 bad input, 3 no leader, 4 lease lost, 70 internal error, 124 --max-time"
                     + " is over.",
