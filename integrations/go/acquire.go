@@ -153,6 +153,8 @@ func (a *acquisition) ask(ctx context.Context) (result *answer, wasOpen bool, er
 		open = min(a.ttl/3, maxOpen) // the next request renews the place in the queue in time
 		if !a.hasWaited {
 			open = max(min(open, firstOpen, a.left()/2), time.Millisecond)
+		} else if left := a.left(); left < open {
+			open = min(open, left+openAfterWait)
 		}
 	} else {
 		t := turn{timeout: timeout, maxWait: time.Until(a.end), isPoll: a.hasWaited && a.left() > 0}

@@ -20,6 +20,7 @@ const (
 
 	firstUrgentAttempt = time.Second            // doubles up to maxAttempt
 	firstOpen          = 250 * time.Millisecond // only an answer names the holder, and the caller can leave at any time
+	openAfterWait      = 250 * time.Millisecond // for the cluster to end a wait; a frozen node must not keep the caller
 	maxLateReturn      = time.Second            // how long a call waits for the cluster after its context has ended
 	lateRequestTime    = 30 * time.Second       // how long an unanswered release is repeated in the background
 	maxWorkReserve     = 100 * time.Millisecond

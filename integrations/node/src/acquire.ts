@@ -304,8 +304,10 @@ export class Acquire {
       this.#body.waitMs = this.#leftMs > timing.ENDLESS_WAIT_MS ? -1 : Math.ceil(this.#leftMs);
       request.tag = { id: newId(), issuedAt };
     }
-    const firstWithinMs = this.#hasWaited ? Infinity : Math.min(timing.FIRST_LONG_POLL_MS, this.#leftMs / 2);
-    const blockMs = isOpen ? timing.longPollTime(request.ttlMs, firstWithinMs) : timing.ANSWER_AT_ONCE_MS;
+    const withinMs = this.#hasWaited
+      ? this.#leftMs + timing.OPEN_AFTER_WAIT_MS
+      : Math.min(timing.FIRST_LONG_POLL_MS, this.#leftMs / 2);
+    const blockMs = isOpen ? timing.longPollTime(request.ttlMs, withinMs) : timing.ANSWER_AT_ONCE_MS;
     const limitMs = timing.answerTime(request.ttlMs, nodes.settings.timeoutMs);
     const answerMs = timing.allowForDistance(limitMs, nodes.roundTripMs);
     const body = { ...this.#body, tag: request.tag, blockMs, transactionId: this.transaction?.id };

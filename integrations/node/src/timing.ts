@@ -9,6 +9,7 @@ export const MAX_RETRY_PAUSE_MS = 200;
 export const PAUSE_AFTER_ERROR_MS = 50;
 export const ANSWER_AT_ONCE_MS = 1; // asks a node to answer at once; with 0, it would choose the time itself
 export const FIRST_LONG_POLL_MS = 250; // only an answer names the holder, and the caller can leave at any time
+export const OPEN_AFTER_WAIT_MS = 250; // for the cluster to end a wait; a frozen node must not keep the caller longer
 export const FIRST_URGENT_ATTEMPT_MS = 1000; // of a request that other callers wait for; doubles up to MAX_ATTEMPT_MS
 export const MAX_SILENCE_MS = 1000; // for which callers wait in vain at one node, in sum, before the client leaves it
 export const MAX_LATE_RETURN_MS = 1000; // how long a cancelled call waits until it has left the queue
@@ -44,8 +45,8 @@ export function allowForDistance(limitMs: number, roundTripMs = 0): number {
 }
 
 /** How long a node can wait for the grant before it answers an acquire. The next one renews the place in the queue in time. */
-export function longPollTime(ttlMs: number, firstAnswerWithinMs: number): number {
-  return Math.max(Math.floor(Math.min(ttlMs / 3, MAX_LONG_POLL_MS, firstAnswerWithinMs)), ANSWER_AT_ONCE_MS);
+export function longPollTime(ttlMs: number, answerWithinMs: number): number {
+  return Math.max(Math.floor(Math.min(ttlMs / 3, MAX_LONG_POLL_MS, answerWithinMs)), ANSWER_AT_ONCE_MS);
 }
 
 /** How much of the long poll is added to the timeout. It does not lengthen a call beyond its wait. */

@@ -361,8 +361,9 @@ class Acquire:
             lease_time = nodes.lease_time(route, timeout, self._is_over)
             self._body["waitMs"] = -1 if self._left() > timing.ENDLESS_WAIT else math.ceil(self._left() * 1000)
             request.tag = {"id": new_id(), "issuedAt": lease_time}
-        first_within = math.inf if self.has_waited else min(timing.FIRST_LONG_POLL, self._left() / 2)
-        open_for = timing.long_poll_time(request.ttl, first_within) if self._is_open else timing.ANSWER_AT_ONCE
+        left = self._left()
+        within = left + timing.OPEN_AFTER_WAIT if self.has_waited else min(timing.FIRST_LONG_POLL, left / 2)
+        open_for = timing.long_poll_time(request.ttl, within) if self._is_open else timing.ANSWER_AT_ONCE
         answer_within = timing.allow_for_distance(timing.answer_time(request.ttl, process.timeout), nodes.round_trip)
         body = {**self._body, "tag": request.tag, "blockMs": round(open_for * 1000)}
         extension = timing.timeout_extension(open_for, self._left(), timeout)

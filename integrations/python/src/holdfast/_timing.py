@@ -16,6 +16,7 @@ MAX_RETRY_PAUSE = 0.2
 PAUSE_AFTER_ERROR = 0.05
 ANSWER_AT_ONCE = 0.001  # asks a node to answer at once; with 0, it would choose the time itself
 FIRST_LONG_POLL = 0.25  # only an answer names the holder, and the caller can leave at any time
+OPEN_AFTER_WAIT = 0.25  # for the cluster to end a wait; a frozen node must not keep the caller much longer
 FIRST_URGENT_ATTEMPT = 1  # of a request that other callers wait for; doubles up to MAX_ATTEMPT
 MAX_SILENCE = 1  # for which callers wait in vain at one node, in sum, before the client leaves it
 MAX_LATE_RETURN = 1  # how long a cancelled call waits until it has left the queue
@@ -59,9 +60,9 @@ def allow_for_distance(limit: float, round_trip: float | None) -> float:
     return max(limit, min(_ROUND_TRIPS_PER_ATTEMPT * (round_trip or 0), 2 * limit, MAX_ATTEMPT))
 
 
-def long_poll_time(ttl: float, first_answer_within: float) -> float:
+def long_poll_time(ttl: float, answer_within: float) -> float:
     """Returns how long a node can keep an acquire open. The next one renews the place in the queue in time."""
-    return max(min(ttl / 3, _MAX_LONG_POLL, first_answer_within), ANSWER_AT_ONCE)
+    return max(min(ttl / 3, _MAX_LONG_POLL, answer_within), ANSWER_AT_ONCE)
 
 
 def timeout_extension(open_for: float, wait_left: float, timeout: float) -> float:

@@ -298,6 +298,20 @@ class ClientDeadlinesIT {
         await(name + " is free", PATIENCE, () -> other.get(name, false).isEmpty());
     }
 
+    /** A frozen node would keep the caller for that time, and a grant to it unused. The proxy cannot read gRPC. */
+    @Test
+    void no_request_stays_open_long_after_the_end_of_its_wait() {
+        withEachClient(kind -> {
+            String name = "deadlines/short-" + kind;
+            occupy(name);
+            CountingProxy proxy = proxy(cluster.leader(), kind);
+
+            awaitAnswer(driver(kind, proxy), "within " + name + " 60000 ttl=600 wait=2", "NotAcquired.*");
+
+            assertThat(proxy.longestBlockMillis()).isBetween(kind == Kind.JAVA ? 0 : 1, 2_500);
+        });
+    }
+
     @Test
     void waiters_for_many_names_do_not_poll() {
         int count = 100;

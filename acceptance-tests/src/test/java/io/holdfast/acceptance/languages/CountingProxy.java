@@ -19,10 +19,14 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Pattern;
 
 /** A proxy for a port of a node that counts the connections, and the HTTP requests for its status and for locks. */
 final class CountingProxy implements AutoCloseable {
+    private static final Pattern BLOCK = Pattern.compile("\"blockMs\": ?\"?(\\d+)");
+
     private final ServerSocket server;
+    private final AtomicInteger longestBlockMillis = new AtomicInteger();
     private final AtomicInteger connections = new AtomicInteger();
     private final AtomicInteger statusRequests = new AtomicInteger();
     private final AtomicInteger acquires = new AtomicInteger();
@@ -84,6 +88,9 @@ final class CountingProxy implements AutoCloseable {
                 } else if (text.startsWith("POST /v1/lock/acquire ")) {
                     acquires.incrementAndGet();
                 }
+                BLOCK.matcher(text)
+                        .results()
+                        .forEach(it -> longestBlockMillis.accumulateAndGet(Integer.parseInt(it.group(1)), Math::max));
                 send(to, Arrays.copyOf(bytes, count));
             }
         } catch (IOException | RejectedExecutionException e) {
@@ -147,6 +154,11 @@ final class CountingProxy implements AutoCloseable {
 
     int httpStatusRequests() {
         return statusRequests.get();
+    }
+
+    /** {@return the longest time for which an HTTP request has allowed the node to keep it open} */
+    int longestBlockMillis() {
+        return longestBlockMillis.get();
     }
 
     int httpAcquires() {
