@@ -6,8 +6,8 @@
 # missing, of the wrong type or out of its range, and lists all such errors with their lines.
 #
 # Durations: 250ms, 10s, 15m, 2h. Sizes: 512B, 256KiB, 1MiB, 2GiB. "node", "data", "bind", "snapshot", "disk", "upgrade",
-# "grpc", "reads", "tls", "http" and the groups of the other protocols can differ from node to node. All other values
-# should be the same everywhere.
+# "grpc", "requests", "reads", "tls", "http" and the groups of the other protocols can differ from node to node. All
+# other values should be the same everywhere.
 
 # Name of the cluster. Nodes of clusters with different names do not talk to each other. Allowed: 1 to 64 letters,
 # digits, dots, hyphens or underscores, beginning with a letter or digit.
@@ -141,16 +141,16 @@ disk:
   # Default: 64MiB. Allowed: 0B to 1024GiB.
   reserve: 64MiB
 
-upgrade:
+# This group is a comment, because the number in a copy of this file would hold back the next upgrade.
+#upgrade:
   # The highest feature level that this node permits. When all members know and permit a higher level, the leader raises
   # it, and older versions can no longer read the log. To be able to go back after an upgrade, set this to the present
-  # level ('holdfast cluster status -o json' shows it) on at least one node before the upgrade. Remove it later. If you
-  # copy this file, leave this key out: in a later version the number would hold the cluster back.
+  # level ('holdfast cluster status -o json' shows it) on at least one node before the upgrade. Remove it later.
   # Default: 12. Allowed: 1 to 12.
-  max-feature-level: 12
+#  max-feature-level: 12
 
 grpc:
-  # Maximum size of a request; a larger one is refused with REQUEST_TOO_LARGE.
+  # Maximum size of a request over gRPC or HTTP; a larger one is refused with REQUEST_TOO_LARGE.
   # Default: 1MiB. Allowed: 16KiB to 2MiB.
   max-request-bytes: 1MiB
   # Maximum number of connections; more are closed at once.
@@ -159,14 +159,19 @@ grpc:
   # Maximum number of simultaneous calls on one connection; more wait at the client. Each waiting acquire is one call.
   # Default: 10000. Allowed: 1 to 1000000.
   max-calls-per-connection: 10000
+
+# Time limits for the requests of all ports. This group is a comment, because version 0.6.0 and older ones refuse it.
+# All versions read the old names, grpc.leader-wait and grpc.forward-timeout. If a file has both names of a key, their
+# values must be equal.
+#requests:
   # How long a request waits for the election of a leader before it is refused with NO_LEADER. Its own deadline can be
   # shorter.
   # Default: 2s. Allowed: 0s to 30s.
-  leader-wait: 2s
+#  leader-wait: 2s
   # How long a request that was forwarded to the leader can get no byte of its answer, in addition to its wait time,
   # before it is answered with OUTCOME_UNKNOWN. Its own deadline can be shorter.
   # Default: 10s. Allowed: 100ms to 30s.
-  forward-timeout: 10s
+#  forward-timeout: 10s
 
 reads:
   # Maximum number of locks in one answer of ListLocks, and of sessions in one of ListSessions.

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -140,13 +141,32 @@ public final class ConfigFile {
         refuseBlankProtection();
         List<String> known = new ArrayList<>();
         keys.forEach(key -> known.add(key.name()));
+        known.addAll(new TreeSet<>(ConfigKeys.OLD_NAMES.values()));
         known.add(ConfigKeys.MEMBERS);
         top.refuseUnknownKeys(known);
         return members;
     }
 
     private <T> void readValue(ConfigKey<T> key) {
-        top.read(key).or(key::defaultValue).ifPresent(value -> values.put(key.name(), resolve(key, value)));
+        readWithEitherName(key).or(key::defaultValue).ifPresent(value -> values.put(key.name(), resolve(key, value)));
+    }
+
+    /** Reads a key that can also have an old name. If the file has both names, their values must be equal. */
+    private <T> Optional<T> readWithEitherName(ConfigKey<T> key) {
+        Optional<T> value = top.read(key);
+        String oldName = ConfigKeys.OLD_NAMES.get(key);
+        if (oldName == null) {
+            return value;
+        }
+        Optional<T> oldValue = top.read(key.withName(oldName));
+        if (value.isPresent() && oldValue.isPresent() && !value.equals(oldValue)) {
+            top.report(
+                    top.lineOf(key.name()),
+                    key.name(),
+                    "is " + top.find(key.name()).orElseThrow().kind() + ", but its old name " + oldName + " is "
+                            + top.find(oldName).orElseThrow().kind() + "; remove one of the two");
+        }
+        return value.or(() -> oldValue);
     }
 
     /** Makes paths absolute, and checks that the node can read the files that are set. */

@@ -143,12 +143,11 @@ public final class ConfigKeys {
             The highest feature level that this node permits. When all members know and permit a higher level, the
             leader raises it, and older versions can no longer read the log. To be able to go back after an upgrade, set
             this to the present level ('holdfast cluster status -o json' shows it) on at least one node before the
-            upgrade. Remove it later. If you copy this file, leave this key out: in a later version the number would
-            hold the cluster back."""));
+            upgrade. Remove it later."""));
 
     public static final ConfigKey<Long> MAX_REQUEST_BYTES =
             add(size("grpc.max-request-bytes", "1MiB", "16KiB", "2MiB", """
-            Maximum size of a request; a larger one is refused with REQUEST_TOO_LARGE."""));
+            Maximum size of a request over gRPC or HTTP; a larger one is refused with REQUEST_TOO_LARGE."""));
 
     public static final ConfigKey<Integer> MAX_CONNECTIONS =
             add(count("grpc.max-connections", "10000", 1, 1_000_000, """
@@ -159,14 +158,18 @@ public final class ConfigKeys {
             Maximum number of simultaneous calls on one connection; more wait at the client. Each waiting acquire is one
             call."""));
 
-    public static final ConfigKey<Duration> LEADER_WAIT = add(duration("grpc.leader-wait", "2s", "0s", "30s", """
+    public static final ConfigKey<Duration> LEADER_WAIT = add(duration("requests.leader-wait", "2s", "0s", "30s", """
             How long a request waits for the election of a leader before it is refused with NO_LEADER. Its own deadline
             can be shorter."""));
 
     public static final ConfigKey<Duration> FORWARD_TIMEOUT =
-            add(duration("grpc.forward-timeout", "10s", "100ms", "30s", """
+            add(duration("requests.forward-timeout", "10s", "100ms", "30s", """
             How long a request that was forwarded to the leader can get no byte of its answer, in addition to its wait
             time, before it is answered with OUTCOME_UNKNOWN. Its own deadline can be shorter."""));
+
+    /** The earlier names of renamed keys. A file can use either name. */
+    static final Map<ConfigKey<?>, String> OLD_NAMES =
+            Map.of(LEADER_WAIT, "grpc.leader-wait", FORWARD_TIMEOUT, "grpc.forward-timeout");
 
     public static final ConfigKey<Integer> MAX_PAGE_SIZE = add(count("reads.max-page-size", "1000", 1, 10_000, """
             Maximum number of locks in one answer of ListLocks, and of sessions in one of ListSessions."""));

@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
 final class PermissionKnowledge implements BooleanSupplier {
     private static final Logger LOG = LoggerFactory.getLogger(PermissionKnowledge.class);
 
-    /** A leader contacts a restarted node much sooner. Shorter than the default of {@code grpc.leader-wait}. */
+    /** A leader contacts a restarted node much sooner. Shorter than the default of {@code requests.leader-wait}. */
     private static final long ALONE_NANOS = Duration.ofMillis(1_500).toNanos();
 
     private static final long NONE = -1;

@@ -10,8 +10,8 @@ import java.util.function.LongSupplier;
 /**
  * Decides whether a request of any port gets another attempt, and starts that attempt after a pause. Thread safe.
  *
- * <p>While there is no leader, each request is tried again for {@code grpc.leader-wait}. What happens after an unknown
- * outcome depends on the {@link Repetition} of the request.
+ * <p>While there is no leader, each request is tried again for {@code requests.leader-wait}. What happens after an
+ * unknown outcome depends on the {@link Repetition} of the request.
  */
 public final class Retries {
     /** Time between two attempts. An election takes some hundred milliseconds. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -13,18 +14,38 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The files in {@code config/} at the project's root. */
 class ReadyConfigurationsTest {
     /** Explanations that belong to a whole group of keys, or to the list of members. */
-    private static final Map<String, String> GROUPS =
-            Map.of("clients", """
-            Limits for each client.""", ConfigKeys.MEMBERS, """
+    private static final Map<String, String> GROUPS = Map.of(
+            "clients",
+            """
+            Limits for each client.""",
+            ConfigKeys.MEMBERS,
+            """
             The members of the cluster, 1 to 9. Three survive the loss of one, five the loss of two. A new cluster
             starts when all of them run, so the list must be the same on every node. Later the cluster stores its
             members itself (see 'holdfast cluster members'), but a node that has lost its data asks the nodes in this
-            list. Update it on all nodes after members were added or removed.""", "bind", """
+            list. Update it on all nodes after members were added or removed.""",
+            "bind",
+            """
             The addresses on which this node listens, if they differ from those above: behind a NAT, in a container, or
-            to listen on all addresses of the machine (0.0.0.0:7401).""", "tls", """
+            to listen on all addresses of the machine (0.0.0.0:7401).""",
+            "tls",
+            """
             Encryption of all ports except bind.metrics. 'holdfast certs' makes the files. Their names are relative to
-            the folder of this file. When they change, the node uses them for new connections within seconds.""", "http", """
-            Settings of the port for HTTP clients (bind.http).""");
+            the folder of this file. When they change, the node uses them for new connections within seconds.""",
+            "http",
+            """
+            Settings of the port for HTTP clients (bind.http).""",
+            "upgrade",
+            """
+            This group is a comment, because the number in a copy of this file would hold back the next upgrade.""",
+            "requests",
+            """
+            Time limits for the requests of all ports. This group is a comment, because version 0.6.0 and older ones
+            refuse it. All versions read the old names, grpc.leader-wait and grpc.forward-timeout. If a file has both
+            names of a key, their values must be equal.""");
+
+    /** The groups that a copy of the reference must not set. */
+    private static final Set<String> COMMENTED = Set.of("upgrade", "requests");
 
     private static final Path CONFIG = Path.of("..", "config");
 
@@ -37,8 +58,8 @@ class ReadyConfigurationsTest {
         # missing, of the wrong type or out of its range, and lists all such errors with their lines.
         #
         # Durations: 250ms, 10s, 15m, 2h. Sizes: 512B, 256KiB, 1MiB, 2GiB. "node", "data", "bind", "snapshot", "disk", "upgrade",
-        # "grpc", "reads", "tls", "http" and the groups of the other protocols can differ from node to node. All other values
-        # should be the same everywhere.
+        # "grpc", "requests", "reads", "tls", "http" and the groups of the other protocols can differ from node to node. All
+        # other values should be the same everywhere.
         """;
 
     /** Values of keys that have no default, or a default in words. */
@@ -63,6 +84,26 @@ class ReadyConfigurationsTest {
         Files.writeString(minimal, ConfigText.of(config.cluster(), "n1", config.data(), config.members()));
 
         assertThat(config).usingRecursiveComparison().ignoringFields("file").isEqualTo(ConfigFile.load(minimal));
+    }
+
+    @Test
+    void a_copy_of_the_reference_holds_back_no_upgrade_and_has_no_group_that_old_nodes_refuse() throws Exception {
+        assertThat(Files.readAllLines(CONFIG.resolve("holdfast.yaml")))
+                .filteredOn(line -> !line.strip().startsWith("#"))
+                .noneMatch(line -> line.contains("max-feature-level") || line.startsWith("requests:"));
+    }
+
+    @Test
+    void the_commented_groups_of_the_reference_work_without_their_comment_signs(@TempDir Path folder) throws Exception {
+        String text = Files.readString(CONFIG.resolve("holdfast.yaml"))
+                .replaceAll("(?m)^#(?=[a-z]+:$|  [a-z-]+: )", "")
+                .replace("leader-wait: 2s", "leader-wait: 7s")
+                .replaceAll("max-feature-level: \\d+", "max-feature-level: 3");
+
+        ServerConfig config = ConfigFile.load(Files.writeString(folder.resolve("copy.yaml"), text));
+
+        assertThat(config.get(ConfigKeys.LEADER_WAIT)).hasSeconds(7);
+        assertThat(config.get(ConfigKeys.MAX_FEATURE_LEVEL)).isEqualTo(3);
     }
 
     /**
@@ -91,11 +132,12 @@ class ReadyConfigurationsTest {
                 group = key.name().substring(0, dot);
                 text.append('\n')
                         .append(comment("", explanation(group)))
+                        .append(COMMENTED.contains(group) ? "#" : "")
                         .append(group)
                         .append(":\n");
             }
             if (dot >= 0) {
-                text.append(comment("  ", explained(key))).append("  ");
+                text.append(comment("  ", explained(key))).append(COMMENTED.contains(group) ? "#  " : "  ");
             }
             text.append(key.name().substring(dot + 1))
                     .append(": ")
