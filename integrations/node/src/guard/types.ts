@@ -2,8 +2,8 @@
 
 /**
  * An open transaction on one connection. The guards adapt `pg`, `mysql2`, knex, Drizzle and TypeORM to this interface
- * themselves. Implement it for any other library, with one object for each transaction. docs/developers/node.md has an
- * example under "Prisma".
+ * themselves. Implement it for any other library, with one object for each transaction.
+ * docs/developers/guard-reference.md has an example under "Prisma".
  */
 export interface Transaction {
   /** The placeholders are `$1`, `$2` and so on with "postgresql", and `?` with "mysql", which includes MariaDB. */

@@ -89,7 +89,7 @@ class ManifestsTest {
         changed.entrySet().removeIf(it -> it.getValue().equals(present.get(it.getKey())));
 
         assertThat(changed.keySet()).isNotEmpty().allMatch(field -> field.endsWith("elector"));
-        assertThat(CONFIG.resolveSibling("docs/operators/kubernetes.md"))
+        assertThat(CONFIG.resolveSibling("docs/upgrades/before-0-4.md"))
                 .content()
                 .contains("change only its `image`");
         JsonNode configurations = documents(released("569ade5")).stream()

@@ -85,9 +85,9 @@ public final class ClientBuilder {
     /**
      * Sets how long a call searches for a leader that answers.
      *
-     * <p>If many threads call at once, some wait in a queue of the client. By default, they wait as long as earlier
-     * calls are being answered. A timeout that is set here also limits that time, unless the call may wait longer for a
-     * lock.
+     * <p>A client has 32 to 1,024 open calls, depending on the response time. Further calls wait in order, but renewals
+     * and releases never wait. By default, a call waits as long as earlier calls are being answered. A timeout that is
+     * set here also limits that time, unless the call may wait longer for a lock.
      *
      * @param limit greater than zero; the default is 10 s
      * @return this

@@ -19,7 +19,10 @@ import io.holdfast.server.overload.RequestMemory;
  */
 public record ForwardedRequest<Q, A>(
         MethodDescriptor<Q, A> method, Q message, RequestProperties properties, boolean isOnStream) {
-    /** {@return whether the request is small, and its client has no others of its kind under way} */
+    /**
+     * {@return whether the request is small} A request that cannot share a stream must also be the only one of its
+     * method that its client has under way.
+     */
     boolean isSparse() {
         return isOnStream
                 ? ((MessageLite) message).getSerializedSize() <= RequestMemory.SMALL_REQUEST_BYTES
