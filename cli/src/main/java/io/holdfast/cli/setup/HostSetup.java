@@ -141,7 +141,7 @@ final class HostSetup {
                                 withRealData(config), StartCheck.encryptionProblems(config), Optional.empty()),
                         draft.path());
                 requireNoSecondCluster(config, title, isOnlyInstalling);
-                if (tokens.filter(TokenHistory::isEmpty).isPresent()) {
+                if (before.isEmpty() && tokens.filter(TokenHistory::isEmpty).isPresent()) {
                     requireAcceptedTokens(config, title);
                 }
                 before.ifPresent(it -> warnIfOpened(it, config, title));

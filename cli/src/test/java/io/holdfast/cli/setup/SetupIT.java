@@ -261,6 +261,12 @@ class SetupIT {
 
         assertThat(run.err()).contains("does not accept access token 3");
         assertThat(host(5)).doesNotExist();
+
+        // A host that has a node can introduce the first tokens of its cluster.
+        Files.writeString(
+                Files.createDirectory(host(5)).resolve("node.yaml"),
+                configuration(3).replace("access:\n  tokens: access-tokens\n", ""));
+        succeeds(setup(outdated, 5));
     }
 
     @Test
