@@ -15,11 +15,19 @@ import java.util.concurrent.ThreadFactory;
  */
 @SuppressWarnings("deprecation")
 public final class EventLoops {
+    /**
+     * A thread gives its tasks as much time as its sockets. By default, Netty 4.2 runs tasks for up to a second before
+     * it reads a renewal (invariant I11).
+     */
+    private static final int SOCKET_PERCENT = 50;
+
     private EventLoops() {}
 
     /** {@return a group of this many threads, each of which starts with its first task} */
     public static EventLoopGroup create(int threads, ThreadFactory factory) {
-        return new io.netty.channel.nio.NioEventLoopGroup(threads, factory);
+        EventLoopGroup group = new io.netty.channel.nio.NioEventLoopGroup(threads, factory);
+        group.forEach(thread -> ((io.netty.channel.nio.NioEventLoop) thread).setIoRatio(SOCKET_PERCENT));
+        return group;
     }
 
     /** Lets a thread of such a group call the task when a socket that is no channel of Netty has bytes to read. */
