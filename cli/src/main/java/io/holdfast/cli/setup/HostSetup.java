@@ -141,7 +141,11 @@ final class HostSetup {
                                 withRealData(config), StartCheck.encryptionProblems(config), Optional.empty()),
                         draft.path());
                 requireNoSecondCluster(config, title, isOnlyInstalling);
-                if (before.isEmpty() && tokens.filter(TokenHistory::isEmpty).isPresent()) {
+                // No other node knows the first tokens of a cluster, so one host must begin.
+                boolean getsFirstTokens = before.filter(
+                                it -> it.get(ConfigKeys.ACCESS_TOKENS).isEmpty())
+                        .isPresent();
+                if (!getsFirstTokens && tokens.filter(TokenHistory::isEmpty).isPresent()) {
                     requireAcceptedTokens(config, title);
                 }
                 before.ifPresent(it -> warnIfOpened(it, config, title));

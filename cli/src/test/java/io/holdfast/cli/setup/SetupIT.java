@@ -262,10 +262,12 @@ class SetupIT {
         assertThat(run.err()).contains("does not accept access token 3");
         assertThat(host(5)).doesNotExist();
 
-        // A host that has a node can introduce the first tokens of its cluster.
-        Files.writeString(
-                Files.createDirectory(host(5)).resolve("node.yaml"),
-                configuration(3).replace("access:\n  tokens: access-tokens\n", ""));
+        // The same holds for a host that was restored without its secrets.
+        Path restored = Files.writeString(Files.createDirectory(host(5)).resolve("node.yaml"), configuration(3));
+        assertThat(setup(outdated, 5).err()).contains("does not accept access token 3");
+
+        // A host whose node has no tokens can introduce the first ones of its cluster.
+        Files.writeString(restored, configuration(3).replace("access:\n  tokens: access-tokens\n", ""));
         succeeds(setup(outdated, 5));
     }
 
