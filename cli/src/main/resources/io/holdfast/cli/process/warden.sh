@@ -6,8 +6,8 @@
 #
 # The processes of the command are those in its session. What a launcher such as su or sudo starts for one of them belongs
 # to the command while that launcher works. Afterwards it is detached: it can be a server or work, so the warden reports it
-# and does not stop it. Any other new session is a daemon, which the warden ignores. So each search decides by what it sees
-# now. Only a signal makes a result last, because it can end a launcher before its work.
+# and stops it only together with the command. Any other new session is a daemon, which the warden ignores. So each search
+# decides by what it sees now. Only a signal makes a result last, because it can end a launcher before its work.
 # That signal can also come from the command itself, as from `timeout`, or from the kernel.
 # When the lock is lost, each living descendant belongs to the command.
 # A subreaper would get each orphan without a search, but neither bash nor Java 21 can become one.
@@ -126,7 +126,7 @@ is_foreign() {
 # Whether a sudo inside the command has started this process. Without a terminal, sudo starts no session.
 # A process that sets its title overwrites its environment. Then only its user shows where it comes from.
 is_from_sudo() {
-  has_token=''
+  is_intact=''
   # shellcheck disable=SC3045 # with another shell than bash, the process counts as one of the command
   while LC_ALL=C IFS= read -r -d '' variable; do
     case $variable in
@@ -134,10 +134,10 @@ is_from_sudo() {
         [ "${variable#*=}" != "${SUDO_COMMAND-}" ]
         return
         ;;
-      HOLDFAST_TOKEN=*) has_token=yes ;;
+      HOLDFAST_TOKEN=* | PATH=* | PWD=*) is_intact=yes ;;
     esac
   done <"/proc/$1/environ"
-  [ -n "$BASH_VERSION" ] && [ -z "$has_token" ] && [ ! -O "/proc/$1" ]
+  [ -n "$BASH_VERSION" ] && [ -z "$is_intact" ] && [ ! -O "/proc/$1" ]
 }
 
 # Whether $pid, which has lost its parent, is unfinished work although sudo has ended. If it is the child of sudo itself,
@@ -152,6 +152,7 @@ is_cut_off() {
 
 # Whether $pid, with its $parent and $session, belongs to the command. $found has the members that are known already.
 is_member() {
+  case ${stops_all:+$related} in *" $pid:"*) is_foreign "$pid" || return 0 ;; esac
   if [ "$session" = "$shared_session" ]; then
     case $found in *" $parent "*) return 0 ;; esac
     case $known in *" $pid "*) ;; *) return 1 ;; esac
@@ -162,7 +163,7 @@ is_member() {
   fi
   # Its parent has ended, so a launcher can have left it behind.
   [ "$pid" != "$child" ] && [ -z "$has_launcher" ] || return 0
-  is_foreign "$pid" || { [ -z "$stops_all" ] && is_from_sudo "$pid"; } || return 0
+  is_foreign "$pid" || is_from_sudo "$pid" || return 0
   if is_cut_off; then
     has_launcher=yes
     return 0

@@ -233,6 +233,28 @@ final class JobStartsIT {
 
     @Test
     @Tag("extended") // takes some seconds
+    void a_stopped_command_takes_with_it_what_su_or_sudo_has_left() throws Exception {
+        String continues = "sh -c '\"$@\"; sleep 600' script";
+        String script = START_SCRIPT + "sleep 2";
+        checkCutOffWork(
+                "--max-time 8s",
+                new CutOff(JobStart.ROOT_SU, continues, script, 124),
+                new CutOff(JobStart.ROOT_SU_AT_TERMINAL, continues, script, 124),
+                new CutOff(JobStart.ROOT_SUDO, continues, script, 124),
+                new CutOff(JobStart.ROOT_SUDO_AT_TERMINAL, continues, script, 124));
+        // A server that run cannot stop must not keep the lock for ever.
+        checkServers(EnumSet.of(JobStart.PLAIN_SUDO), continues, script, "--max-time 8s", 124);
+    }
+
+    @Test
+    @Tag("extended") // takes some seconds
+    void a_new_user_and_a_new_environment_alone_are_no_sign_of_sudo() throws Exception {
+        String changesUser = "setpriv --reset-env --reuid nobody --regid $(id -g nobody) --clear-groups";
+        checkCutOffWork(new CutOff(JobStart.ROOT_SCRIPT, changesUser, START_SCRIPT, 0));
+    }
+
+    @Test
+    @Tag("extended") // takes some seconds
     void a_server_that_overwrites_its_environment_with_a_title_survives_under_sudo() throws Exception {
         String script = START_SCRIPT.replaceFirst(
                 "sh -c '.*'",
