@@ -1,11 +1,15 @@
 package io.holdfast.server.http;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.node.Node;
 import io.holdfast.server.node.TestNode;
+import java.io.InputStream;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,7 +19,7 @@ final class HttpNode implements AutoCloseable {
     private final Node node;
     private final String site;
 
-    /** Starts the node, and waits until it has the newest feature level. */
+    /** Starts the node, and waits until it has the newest feature level, is ready, and accepts watches. */
     HttpNode(Path folder) throws Exception {
         String address = TestNode.freeAddress();
         Path file = TestNode.file(folder, "n1", folder.resolve("data"));
@@ -26,6 +30,21 @@ final class HttpNode implements AutoCloseable {
         HttpRequest status =
                 HttpRequest.newBuilder(URI.create(site + "/v1/node")).build();
         while (!client.send(status, BodyHandlers.ofString()).body().matches(".*\"featureLevel\":([3-9]|\\d\\d).*\\s")) {
+            Thread.sleep(20);
+        }
+        awaitSuccess(client, "/readyz");
+        awaitSuccess(client, "/v1/events?name=any"); // refused until the node's next periodic check
+    }
+
+    private void awaitSuccess(HttpClient client, String path) throws Exception {
+        HttpRequest request = HttpRequest.newBuilder(URI.create(site + path)).build();
+        while (true) {
+            HttpResponse<InputStream> response = client.send(request, BodyHandlers.ofInputStream());
+            response.body().close();
+            if (response.statusCode() != 503) {
+                assertThat(response.statusCode()).as(path).isEqualTo(200);
+                return;
+            }
             Thread.sleep(20);
         }
     }
