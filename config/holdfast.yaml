@@ -141,13 +141,13 @@ disk:
   # Default: 64MiB. Allowed: 0B to 1024GiB.
   reserve: 64MiB
 
-# This group is a comment, because the number in a copy of this file would hold back the next upgrade.
-#upgrade:
+# This key has no value, because a number in a copy of this file would hold back the next upgrade.
+upgrade:
   # The highest feature level that this node permits. When all members know and permit a higher level, the leader raises
   # it, and older versions can no longer read the log. To be able to go back after an upgrade, set this to the present
   # level ('holdfast cluster status -o json' shows it) on at least one node before the upgrade. Remove it later.
   # Default: 12. Allowed: 1 to 12.
-#  max-feature-level: 12
+  max-feature-level:
 
 grpc:
   # Maximum size of a request over gRPC or HTTP; a larger one is refused with REQUEST_TOO_LARGE.
@@ -159,10 +159,13 @@ grpc:
   # Maximum number of simultaneous calls on one connection; more wait at the client. Each waiting acquire is one call.
   # Default: 10000. Allowed: 1 to 1000000.
   max-calls-per-connection: 10000
+  # The old name of requests.leader-wait, which all versions read.
+  leader-wait: 2s
+  # The old name of requests.forward-timeout, which all versions read.
+  forward-timeout: 10s
 
-# Time limits for the requests of all ports. This group is a comment, because version 0.6.0 and older ones refuse it.
-# All versions read the old names, grpc.leader-wait and grpc.forward-timeout. If a file has both names of a key, their
-# values must be equal.
+# Time limits for the requests of all ports. This group is a comment, because version 0.6.0 and older ones refuse it. To
+# use one of its keys, remove the old name from the group "grpc", or give both the same value.
 #requests:
   # How long a request waits for the election of a leader before it is refused with NO_LEADER. Its own deadline can be
   # shorter.

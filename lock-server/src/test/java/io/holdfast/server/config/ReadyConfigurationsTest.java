@@ -37,15 +37,14 @@ class ReadyConfigurationsTest {
             Settings of the port for HTTP clients (bind.http).""",
             "upgrade",
             """
-            This group is a comment, because the number in a copy of this file would hold back the next upgrade.""",
+            This key has no value, because a number in a copy of this file would hold back the next upgrade.""",
             "requests",
             """
             Time limits for the requests of all ports. This group is a comment, because version 0.6.0 and older ones
-            refuse it. All versions read the old names, grpc.leader-wait and grpc.forward-timeout. If a file has both
-            names of a key, their values must be equal.""");
+            refuse it. To use one of its keys, remove the old name from the group "grpc", or give both the same value.""");
 
     /** The groups that a copy of the reference must not set. */
-    private static final Set<String> COMMENTED = Set.of("upgrade", "requests");
+    private static final Set<String> COMMENTED = Set.of("requests");
 
     private static final Path CONFIG = Path.of("..", "config");
 
@@ -90,20 +89,32 @@ class ReadyConfigurationsTest {
     void a_copy_of_the_reference_holds_back_no_upgrade_and_has_no_group_that_old_nodes_refuse() throws Exception {
         assertThat(Files.readAllLines(CONFIG.resolve("holdfast.yaml")))
                 .filteredOn(line -> !line.strip().startsWith("#"))
-                .noneMatch(line -> line.contains("max-feature-level") || line.startsWith("requests:"));
+                .noneMatch(line -> line.matches(" *max-feature-level:.+") || line.startsWith("requests:"));
+    }
+
+    @Test
+    void the_reference_keeps_the_released_keys_for_scripts_that_edit_a_copy(@TempDir Path folder) throws Exception {
+        String text = Files.readString(CONFIG.resolve("holdfast.yaml"))
+                .replaceAll("(?m)^(  leader-wait:|  forward-timeout:).*", "$1 7s")
+                .replaceAll("(?m)^(  max-feature-level:).*", "$1 3");
+
+        ServerConfig config = ConfigFile.load(Files.writeString(folder.resolve("copy.yaml"), text));
+
+        assertThat(config.get(ConfigKeys.LEADER_WAIT)).hasSeconds(7);
+        assertThat(config.get(ConfigKeys.FORWARD_TIMEOUT)).hasSeconds(7);
+        assertThat(config.get(ConfigKeys.MAX_FEATURE_LEVEL)).isEqualTo(3);
     }
 
     @Test
     void the_commented_groups_of_the_reference_work_without_their_comment_signs(@TempDir Path folder) throws Exception {
         String text = Files.readString(CONFIG.resolve("holdfast.yaml"))
+                .replace("\n  leader-wait: 2s", "")
                 .replaceAll("(?m)^#(?=[a-z]+:$|  [a-z-]+: )", "")
-                .replace("leader-wait: 2s", "leader-wait: 7s")
-                .replaceAll("max-feature-level: \\d+", "max-feature-level: 3");
+                .replace("leader-wait: 2s", "leader-wait: 7s");
 
         ServerConfig config = ConfigFile.load(Files.writeString(folder.resolve("copy.yaml"), text));
 
         assertThat(config.get(ConfigKeys.LEADER_WAIT)).hasSeconds(7);
-        assertThat(config.get(ConfigKeys.MAX_FEATURE_LEVEL)).isEqualTo(3);
     }
 
     /**
@@ -129,6 +140,7 @@ class ReadyConfigurationsTest {
                 if (group.isEmpty()) {
                     text.append('\n').append(members());
                 }
+                text.append(oldNamesIn(group));
                 group = key.name().substring(0, dot);
                 text.append('\n')
                         .append(comment("", explanation(group)))
@@ -139,10 +151,23 @@ class ReadyConfigurationsTest {
             if (dot >= 0) {
                 text.append(comment("  ", explained(key))).append(COMMENTED.contains(group) ? "#  " : "  ");
             }
-            text.append(key.name().substring(dot + 1))
-                    .append(": ")
-                    .append(EXAMPLES.getOrDefault(key.name(), key.defaultText()))
-                    .append('\n');
+            text.append(key.name().substring(dot + 1)).append(':');
+            if (!key.equals(ConfigKeys.MAX_FEATURE_LEVEL)) {
+                text.append(' ').append(EXAMPLES.getOrDefault(key.name(), key.defaultText()));
+            }
+            text.append('\n');
+        }
+        return text.toString();
+    }
+
+    private static String oldNamesIn(String group) {
+        StringBuilder text = new StringBuilder();
+        for (ConfigKey<?> key : ConfigKeys.all(Doors.ALL)) {
+            String oldName = ConfigKeys.OLD_NAMES.getOrDefault(key, "");
+            if (oldName.startsWith(group + ".")) {
+                text.append(comment("  ", "The old name of " + key.name() + ", which all versions read."))
+                        .append("  %s: %s\n".formatted(oldName.substring(group.length() + 1), key.defaultText()));
+            }
         }
         return text.toString();
     }
