@@ -145,7 +145,7 @@ final class HostSetup {
                 boolean getsFirstTokens = before.filter(
                                 it -> it.get(ConfigKeys.ACCESS_TOKENS).isEmpty())
                         .isPresent();
-                if (!getsFirstTokens && tokens.filter(TokenHistory::isEmpty).isPresent()) {
+                if (!getsFirstTokens && tokens.filter(TokenHistory::lacksTokens).isPresent()) {
                     requireAcceptedTokens(config, title);
                 }
                 before.ifPresent(it -> warnIfOpened(it, config, title));

@@ -26,14 +26,14 @@ final class TokenHistory {
         this.history = tokens.resolveSibling(tokens.getFileName() + ".history");
     }
 
-    /** {@return whether this host has never had tokens} */
-    boolean isEmpty() {
-        return Files.notExists(tokens) && Files.notExists(history);
+    /** {@return whether this host has no file of tokens, so that only the other hosts know the valid ones} */
+    boolean lacksTokens() {
+        return Files.notExists(tokens);
     }
 
     /** {@return which change on this host another file of tokens would undo; empty if it can be installed} */
     Optional<String> conflictWith(Path offeredFile) throws IOException {
-        if (Files.notExists(tokens) || Files.notExists(history)) {
+        if (lacksTokens() || Files.notExists(history)) {
             return Optional.empty();
         }
         Set<String> known = known();

@@ -266,6 +266,10 @@ class SetupIT {
         Path restored = Files.writeString(Files.createDirectory(host(5)).resolve("node.yaml"), configuration(3));
         assertThat(setup(outdated, 5).err()).contains("does not accept access token 3");
 
+        Path history = Files.writeString(host(5).resolve("access-tokens.history"), "0123\n");
+        assertThat(setup(outdated, 5).err()).contains("does not accept access token 3");
+        Files.delete(history);
+
         // A host whose node has no tokens can introduce the first ones of its cluster.
         Files.writeString(restored, configuration(3).replace("access:\n  tokens: access-tokens\n", ""));
         succeeds(setup(outdated, 5));
