@@ -9,7 +9,7 @@
 # and stops it only together with the command. Any other new session is a daemon, which the warden ignores. So each search
 # decides by what it sees now. Only a signal makes a result last, because it can end a launcher before its work.
 # That signal can also come from the command itself, as from `timeout`, or from the kernel.
-# When the lock is lost, each living descendant belongs to the command.
+# When the command is stopped, each living descendant belongs to the command.
 # A subreaper would get each orphan without a search, but neither bash nor Java 21 can become one.
 #
 # Input, one order a line (times are hundredths of a second since boot, as in /proc/uptime):
@@ -40,7 +40,7 @@ start_pipe=$1 lock=$2
 child='' child_name='' mark='' shared_session='' sessions=' ' members='' strays='' foreign='' searched=0
 kept_sessions='' kept_launcher='' has_launcher='' spared='' shared_group='' launched='' earlier_sessions=''
 seen_sessions=' ' detached='' keeps_all=''
-term_at='' kill_at='' obeys_lease=yes termed='' killed='' is_lost='' stops_all='' partial=''
+term_at='' kill_at='' obeys_lease=yes termed='' killed='' stops_all='' partial=''
 told_expiry='' told_risk='' told_survivors=''
 follow_at=0 follow_pause=5 last_pid='' idle_searches=0
 hold='' standby=''
@@ -115,7 +115,7 @@ add_sessions() {
     session=${leader%:*} parent=${leader#*:}
     case $found in *" $parent "*) ;; *) continue ;; esac
     case $sessions in *" $session "*) continue ;; esac
-    case "$launchers${is_lost:+$parent }" in *" $parent "*) sessions="$sessions$session " ;; esac
+    case "$launchers${stops_all:+$parent }" in *" $parent "*) sessions="$sessions$session " ;; esac
   done
 }
 
@@ -363,7 +363,7 @@ report_risk() {
 }
 
 expired() {
-  is_lost=yes stops_all=yes
+  stops_all=yes
   [ -z "$told_expiry" ] || return
   told_expiry=yes
   say 'the holdfast process did not renew the lease in time; stopping its command'
@@ -401,7 +401,7 @@ stop_standby() {
 
 # The holdfast process has ended, so the lease is no longer renewed: the command must end before the lease.
 orphaned() {
-  is_lost=yes stops_all=yes
+  stops_all=yes
   [ -n "$child" ] && [ -n "$obeys_lease" ] && find_members || return
   say 'the holdfast process died; stopping its command'
   look_at_clock

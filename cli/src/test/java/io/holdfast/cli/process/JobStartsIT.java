@@ -248,6 +248,16 @@ final class JobStartsIT {
 
     @Test
     @Tag("extended") // takes some seconds
+    void a_stopped_command_takes_with_it_a_session_whose_parent_is_an_orphan() throws Exception {
+        String script = START_SCRIPT.replaceAll("nohup (.*)", "(nohup setsid -f -w $1)") + "sleep 600";
+        checkCutOffWork(
+                "--max-time 8s",
+                new CutOff(JobStart.ROOT_SCRIPT, "env", script, 124),
+                new CutOff(JobStart.ROOT_SU, "env", script, 124));
+    }
+
+    @Test
+    @Tag("extended") // takes some seconds
     void a_new_user_and_a_new_environment_alone_are_no_sign_of_sudo() throws Exception {
         String changesUser = "setpriv --reset-env --reuid nobody --regid $(id -g nobody) --clear-groups";
         checkCutOffWork(new CutOff(JobStart.ROOT_SCRIPT, changesUser, START_SCRIPT, 0));
