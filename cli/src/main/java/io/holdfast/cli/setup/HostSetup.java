@@ -142,9 +142,10 @@ final class HostSetup {
                         draft.path());
                 requireNoSecondCluster(config, title, isOnlyInstalling);
                 // No other node knows the first tokens of a cluster, so one host must begin.
-                boolean getsFirstTokens = before.filter(
-                                it -> it.get(ConfigKeys.ACCESS_TOKENS).isEmpty())
-                        .isPresent();
+                boolean getsFirstTokens =
+                        before.filter(it -> it.get(ConfigKeys.ACCESS_TOKENS).isEmpty())
+                                        .isPresent()
+                                && tokens.filter(TokenHistory::isEmpty).isPresent();
                 if (!getsFirstTokens && tokens.filter(TokenHistory::lacksTokens).isPresent()) {
                     requireAcceptedTokens(config, title);
                 }

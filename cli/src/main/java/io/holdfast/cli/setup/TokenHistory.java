@@ -26,6 +26,11 @@ final class TokenHistory {
         this.history = tokens.resolveSibling(tokens.getFileName() + ".history");
     }
 
+    /** {@return whether this host has never had tokens} */
+    boolean isEmpty() {
+        return lacksTokens() && Files.notExists(history);
+    }
+
     /** {@return whether this host has no file of tokens, so that only the other hosts know the valid ones} */
     boolean lacksTokens() {
         return Files.notExists(tokens);

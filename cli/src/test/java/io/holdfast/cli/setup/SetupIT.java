@@ -268,10 +268,11 @@ class SetupIT {
 
         Path history = Files.writeString(host(5).resolve("access-tokens.history"), "0123\n");
         assertThat(setup(outdated, 5).err()).contains("does not accept access token 3");
-        Files.delete(history);
-
-        // A host whose node has no tokens can introduce the first ones of its cluster.
         Files.writeString(restored, configuration(3).replace("access:\n  tokens: access-tokens\n", ""));
+        assertThat(setup(outdated, 5).err()).contains("does not accept access token 3");
+
+        // A host whose node has never had tokens can introduce the first ones of its cluster.
+        Files.delete(history);
         succeeds(setup(outdated, 5));
     }
 
