@@ -193,7 +193,11 @@ final class CommandWatch implements AutoCloseable {
 
     private void stopLeftovers(BlockingQueue<Event> events) throws InterruptedException, IOException {
         Duration grace = isStopping() ? Duration.ofNanos(Math.max(0, killAt - clock.now())) : LEFTOVER_GRACE;
-        String advice = clock.now() >= overTimeAt
+        boolean isTimeOver = clock.now() >= overTimeAt;
+        if (isTimeOver) {
+            warden.includeDescendants();
+        }
+        String advice = isTimeOver
                 ? "; --max-time is over"
                 : "; give them more time with --linger, or start a daemon with 'setsid -f'";
         Warden.Swept swept = ask(it -> it.sweep(grace));

@@ -163,6 +163,11 @@ final class Warden implements AutoCloseable {
         order("keep-all");
     }
 
+    /** Lets the next signals reach each living descendant of the command, as those of {@link #terminate} do. */
+    void includeDescendants() {
+        order("descendants");
+    }
+
     /** Tells the warden that the command has ended with the exit code of {@code timeout}. */
     void noticeTimeout() {
         order("timed-out");

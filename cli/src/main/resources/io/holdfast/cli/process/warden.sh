@@ -26,7 +26,8 @@
 #   keep-all           what a launcher leaves behind is never detached
 #   timed-out          the command has ended with the exit code of `timeout`
 #   count              the command has ended; answer "left COUNT PID:NAME…": the number of its processes, and the detached ones
-#   terminate          SIGTERM to all processes
+#   descendants        each living descendant belongs to the command
+#   terminate          the same, and SIGTERM to all processes
 #   kill               SIGKILL to all processes
 #   sweep N            stop what is left: SIGTERM, after N hundredths SIGKILL; answer "swept FOUND SURVIVORS"
 #   done               nothing is left to watch: end
@@ -479,6 +480,7 @@ obey() {
     keep-all) keeps_all=yes kept_launcher=yes ;;
     timed-out) keep_timed_out_work ;;
     count) count_leftovers ;;
+    descendants) stops_all=yes ;;
     terminate)
       told_expiry=yes stops_all=yes
       terminate_all

@@ -249,11 +249,12 @@ final class JobStartsIT {
     @Test
     @Tag("extended") // takes some seconds
     void a_stopped_command_takes_with_it_a_session_whose_parent_is_an_orphan() throws Exception {
-        String script = START_SCRIPT.replaceAll("nohup (.*)", "(nohup setsid -f -w $1)") + "sleep 600";
+        String script = START_SCRIPT.replaceAll("nohup (.*)", "(nohup setsid -f -w $1)");
         checkCutOffWork(
                 "--max-time 8s",
-                new CutOff(JobStart.ROOT_SCRIPT, "env", script, 124),
-                new CutOff(JobStart.ROOT_SU, "env", script, 124));
+                new CutOff(JobStart.ROOT_SCRIPT, "env", script + "sleep 600", 124),
+                new CutOff(JobStart.ROOT_SU, "env", script + "sleep 600", 124),
+                new CutOff(JobStart.ROOT_SCRIPT, "env", script, 0)); // the time ends while run waits for the parent
     }
 
     @Test
