@@ -9,6 +9,7 @@ import static org.awaitility.Awaitility.await;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.statemachine.ratis.Replicas.Replica;
+import io.holdfast.statemachine.ratis.config.RaftSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -18,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import org.apache.ratis.server.RaftServer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Order;
@@ -118,6 +120,26 @@ class RaftNodeIT {
                     .isEmpty();
             assertThat(leader.status().term()).isEqualTo(status.term());
         });
+    }
+
+    /** Without it, a follower of version 0.5.0 or earlier never becomes ready. */
+    @Test
+    void each_follower_gets_the_commit_info_of_the_leader() throws Exception {
+        replicas.commit(acquire("a", "x"));
+        Replica leader = replicas.leader();
+        long committed = leader.node().status().commitIndex();
+
+        for (Replica replica : replicas.all()) {
+            RaftServer.Division ratis = replica.machine()
+                    .getServer()
+                    .join()
+                    .getDivision(RaftSettings.groupId(replicas.config(replica.id())));
+            await().atMost(Replicas.PATIENCE)
+                    .untilAsserted(() -> assertThat(ratis.getCommitInfos())
+                            .anyMatch(
+                                    it -> it.getServer().getId().toStringUtf8().equals(leader.id())
+                                            && it.getCommitIndex() >= committed));
+        }
     }
 
     @Test

@@ -383,13 +383,12 @@ final class PeerAppender extends LogAppenderBase {
         if (request.getEntriesCount() < available) {
             pause(PAUSE); // nothing wakes the sender when the other members have stored the rest
         }
-        // Ratis adds the address and commit index of each member, which can be larger than the entries. A follower
-        // would use them only to decide which log files to delete, and ours decide that by their snapshots.
-        AppendEntriesRequestProto.Builder lean = request.toBuilder().clearCommitInfos();
+        // The commit infos of Ratis must stay: followers of version 0.5.0 and earlier need them to become ready.
         if (request.getEntriesCount() == 0) {
-            lean.setUnknownFields(PeerHeader.forwardTrip(roundTrip.nanos() + rounds.roundTripNanos()));
+            request = request.toBuilder()
+                    .setUnknownFields(PeerHeader.forwardTrip(roundTrip.nanos() + rounds.roundTripNanos()))
+                    .build();
         }
-        request = lean.build();
         Outgoing created = new Outgoing(request, nextIndex, commitIndex);
         if (created.isHeartbeat()) {
             sequence.beginHeartbeat(created);
