@@ -141,7 +141,7 @@ disk:
   # Default: 64MiB. Allowed: 0B to 1024GiB.
   reserve: 64MiB
 
-# This key has no value, because a number in a copy of this file would hold back the next upgrade.
+# max-feature-level has no value here, because a number in a copy of this file would hold back the next upgrade.
 upgrade:
   # The highest feature level that this node permits. When all members know and permit a higher level, the leader raises
   # it, and older versions can no longer read the log. To be able to go back after an upgrade, set this to the present
@@ -159,9 +159,9 @@ grpc:
   # Maximum number of simultaneous calls on one connection; more wait at the client. Each waiting acquire is one call.
   # Default: 10000. Allowed: 1 to 1000000.
   max-calls-per-connection: 10000
-  # The old name of requests.leader-wait, which all versions read.
+  # The old name of requests.leader-wait. All versions accept this name.
   leader-wait: 2s
-  # The old name of requests.forward-timeout, which all versions read.
+  # The old name of requests.forward-timeout. All versions accept this name.
   forward-timeout: 10s
 
 # Time limits for the requests of all ports. This group is a comment, because version 0.6.0 and older ones refuse it. To

@@ -37,7 +37,7 @@ class ReadyConfigurationsTest {
             Settings of the port for HTTP clients (bind.http).""",
             "upgrade",
             """
-            This key has no value, because a number in a copy of this file would hold back the next upgrade.""",
+            max-feature-level has no value here, because a number in a copy of this file would hold back the next upgrade.""",
             "requests",
             """
             Time limits for the requests of all ports. This group is a comment, because version 0.6.0 and older ones
@@ -165,7 +165,7 @@ class ReadyConfigurationsTest {
         for (ConfigKey<?> key : ConfigKeys.all(Doors.ALL)) {
             String oldName = ConfigKeys.OLD_NAMES.getOrDefault(key, "");
             if (oldName.startsWith(group + ".")) {
-                text.append(comment("  ", "The old name of " + key.name() + ", which all versions read."))
+                text.append(comment("  ", "The old name of " + key.name() + ". All versions accept this name."))
                         .append("  %s: %s\n".formatted(oldName.substring(group.length() + 1), key.defaultText()));
             }
         }
