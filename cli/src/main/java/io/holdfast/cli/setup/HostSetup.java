@@ -141,12 +141,7 @@ final class HostSetup {
                                 withRealData(config), StartCheck.encryptionProblems(config), Optional.empty()),
                         draft.path());
                 requireNoSecondCluster(config, title, isOnlyInstalling);
-                // No other node knows the first tokens of a cluster, so one host must begin.
-                boolean getsFirstTokens =
-                        before.filter(it -> it.get(ConfigKeys.ACCESS_TOKENS).isEmpty())
-                                        .isPresent()
-                                && tokens.filter(TokenHistory::isEmpty).isPresent();
-                if (!getsFirstTokens && tokens.filter(TokenHistory::lacksTokens).isPresent()) {
+                if (tokens.isPresent() && tokens.get().lacksTokens() && !getsFirstTokens(before, tokens.get())) {
                     requireAcceptedTokens(config, title);
                 }
                 before.ifPresent(it -> warnIfOpened(it, config, title));
@@ -156,6 +151,11 @@ final class HostSetup {
                         + String.valueOf(e.getMessage()).replace(draft.path() + "/", ""));
             }
         }
+    }
+
+    /** No other node can confirm the first tokens of a cluster, so a node that has never had tokens accepts them. */
+    private static boolean getsFirstTokens(Optional<ServerConfig> before, TokenHistory tokens) {
+        return before.isPresent() && before.get().get(ConfigKeys.ACCESS_TOKENS).isEmpty() && tokens.isEmpty();
     }
 
     /** A relative data folder will be beside the installed configuration, not beside its draft. */
