@@ -119,6 +119,7 @@ final class JobStartsIT {
     }
 
     @Test
+    @Tag("extended") // CI runs the test above, and RunIT kills the JVM
     void after_a_kill_of_the_jvm_no_job_under_su_or_sudo_runs_beside_the_next_holder() throws Exception {
         check(
                 Fault.KILLED_JVM,
@@ -127,7 +128,7 @@ final class JobStartsIT {
 
     @ParameterizedTest
     @EnumSource
-    @Tag("extended") // CI runs the two tests above
+    @Tag("extended") // CI runs the test with SIGTERM
     void only_a_revoked_job_of_another_user_writes_after_the_next_grant(Fault fault) throws Exception {
         // After SIGTERM, the lock is not lost, so a child in its own session counts as a daemon.
         check(
