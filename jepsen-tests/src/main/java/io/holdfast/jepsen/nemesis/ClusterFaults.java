@@ -19,6 +19,7 @@ import org.awaitility.core.ConditionTimeoutException;
 /** Actions of operators at a bad time. */
 final class ClusterFaults {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration FIRST_ANSWER = Duration.ofSeconds(5);
 
     private ClusterFaults() {}
 
@@ -144,15 +145,25 @@ final class ClusterFaults {
                 .count());
     }
 
-    private static Nemesis repeat(String what, String unit, ToIntFunction<FaultTargets> action) {
+    static Nemesis repeat(String what, String unit, ToIntFunction<FaultTargets> action) {
         return (targets, random) -> {
             AtomicInteger count = new AtomicInteger();
             RepeatedAction repeated = new RepeatedAction(() -> count.addAndGet(action.applyAsInt(targets)));
             return new Fault(what + " again and again", () -> {
+                awaitFirstSuccess(count);
                 repeated.stop();
                 return count.get() == 0 ? "" : count + " " + unit;
             });
         };
+    }
+
+    /** Over a slow network, a short fault can end before the answer that shows its effect has arrived. */
+    private static void awaitFirstSuccess(AtomicInteger count) {
+        try {
+            Awaitility.await().pollDelay(Duration.ZERO).atMost(FIRST_ANSWER).until(() -> count.get() > 0);
+        } catch (ConditionTimeoutException e) {
+            // The rule faults-took-effect reports this, unless another fault explains it.
+        }
     }
 
     static boolean transferLeadership(FaultTargets targets) {
