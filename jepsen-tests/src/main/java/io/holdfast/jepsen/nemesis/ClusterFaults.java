@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntSupplier;
 import java.util.function.ToIntFunction;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
@@ -145,16 +146,18 @@ final class ClusterFaults {
                 .count());
     }
 
-    static Nemesis repeat(String what, String unit, ToIntFunction<FaultTargets> action) {
-        return (targets, random) -> {
-            AtomicInteger count = new AtomicInteger();
-            RepeatedAction repeated = new RepeatedAction(() -> count.addAndGet(action.applyAsInt(targets)));
-            return new Fault(what + " again and again", () -> {
-                awaitFirstSuccess(count);
-                repeated.stop();
-                return count.get() == 0 ? "" : count + " " + unit;
-            });
-        };
+    private static Nemesis repeat(String what, String unit, ToIntFunction<FaultTargets> action) {
+        return (targets, random) -> startRepeating(what, unit, () -> action.applyAsInt(targets));
+    }
+
+    static Fault startRepeating(String what, String unit, IntSupplier action) {
+        AtomicInteger count = new AtomicInteger();
+        RepeatedAction repeated = new RepeatedAction(() -> count.addAndGet(action.getAsInt()));
+        return new Fault(what + " again and again", () -> {
+            awaitFirstSuccess(count);
+            repeated.stop();
+            return count.get() == 0 ? "" : count + " " + unit;
+        });
     }
 
     /** Over a slow network, a short fault can end before the answer that shows its effect has arrived. */

@@ -3,7 +3,6 @@ package io.holdfast.jepsen.nemesis;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
-import java.util.Random;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 
@@ -11,7 +10,7 @@ class ClusterFaultsTest {
     @Test
     void a_repeated_action_counts_although_its_fault_ends_before_the_first_answer() throws Exception {
         var isSent = new CountDownLatch(1);
-        Nemesis distant = ClusterFaults.repeat("transferring leadership", "transfers", targets -> {
+        Fault fault = ClusterFaults.startRepeating("transferring leadership", "transfers", () -> {
             isSent.countDown();
             try {
                 Thread.sleep(Duration.ofMillis(300));
@@ -21,7 +20,6 @@ class ClusterFaultsTest {
             }
         });
 
-        Fault fault = distant.start(null, new Random(1));
         isSent.await();
 
         assertThat(fault.end().get()).endsWith(" transfers");
