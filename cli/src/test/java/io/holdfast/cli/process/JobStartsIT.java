@@ -119,7 +119,7 @@ final class JobStartsIT {
     }
 
     @Test
-    @Tag("extended") // CI runs the test above, and RunIT kills the JVM
+    @Tag("extended") // CI runs the test above, and the tests of RunIT with a killed JVM
     void after_a_kill_of_the_jvm_no_job_under_su_or_sudo_runs_beside_the_next_holder() throws Exception {
         check(
                 Fault.KILLED_JVM,

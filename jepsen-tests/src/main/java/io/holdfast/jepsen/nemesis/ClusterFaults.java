@@ -20,7 +20,7 @@ import org.awaitility.core.ConditionTimeoutException;
 /** Actions of operators at a bad time. */
 final class ClusterFaults {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
-    private static final Duration FIRST_ANSWER = Duration.ofSeconds(5);
+    private static final Duration FIRST_SUCCESS_TIMEOUT = Duration.ofSeconds(5);
 
     private ClusterFaults() {}
 
@@ -163,7 +163,10 @@ final class ClusterFaults {
     /** Over a slow network, a short fault can end before the answer that shows its effect has arrived. */
     private static void awaitFirstSuccess(AtomicInteger count) {
         try {
-            Awaitility.await().pollDelay(Duration.ZERO).atMost(FIRST_ANSWER).until(() -> count.get() > 0);
+            Awaitility.await()
+                    .pollDelay(Duration.ZERO)
+                    .atMost(FIRST_SUCCESS_TIMEOUT)
+                    .until(() -> count.get() > 0);
         } catch (ConditionTimeoutException e) {
             // The rule faults-took-effect reports this, unless another fault explains it.
         }
