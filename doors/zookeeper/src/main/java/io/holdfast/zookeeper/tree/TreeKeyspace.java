@@ -8,6 +8,7 @@ import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.KeyspaceType;
 import io.holdfast.core.keyspace.LockChange;
 import io.holdfast.core.keyspace.OverBudgetException;
+import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.LeaseOwner;
@@ -329,6 +330,7 @@ public final class TreeKeyspace implements HostedKeyspace {
                 .filter(node -> node.kind() != Znode.Kind.GATE)
                 .min(Comparator.comparingLong(Znode::czxid))
                 .filter(node -> node.creator().isEmpty())
+                .filter(node -> node.content().length() <= Bounds.MAX_VALUE_BYTES) // no grant pays for reading more
                 .map(node -> node.content().data())
                 .orElse(""));
     }

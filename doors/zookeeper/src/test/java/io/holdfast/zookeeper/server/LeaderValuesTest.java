@@ -82,6 +82,17 @@ class LeaderValuesTest {
     }
 
     @Test
+    void data_above_the_limit_of_values_is_no_value() {
+        String first = client.create("/job/n_", EPHEMERAL_SEQUENTIAL, "x".repeat(4_096));
+        client.create("/job/n_", EPHEMERAL_SEQUENTIAL, "x".repeat(4_097));
+        assertThat(value()).hasSize(4_096);
+
+        client.delete(first);
+
+        assertThat(value()).isEmpty();
+    }
+
+    @Test
     void the_data_of_the_holder_is_its_value() {
         String first = client.create("/job/n_", EPHEMERAL_SEQUENTIAL, "größe:1");
         client.create("/job/n_", EPHEMERAL_SEQUENTIAL, "b:1");
