@@ -153,6 +153,7 @@ final class JobStartsIT {
     }
 
     @Test
+    @Tag("extended") // CI runs the test with SIGTERM
     void work_that_timeout_cuts_off_from_its_su_or_sudo_keeps_the_lock() throws Exception {
         checkCutOffWork(
                 new CutOff(JobStart.ROOT_SU, TIMEOUT_IN_SCRIPT, JOB, 0),
@@ -160,7 +161,7 @@ final class JobStartsIT {
     }
 
     @Test
-    @Tag("extended") // CI runs the test above
+    @Tag("extended") // CI runs the test with SIGTERM
     void work_keeps_the_lock_if_a_script_ends_its_su_or_sudo_or_the_job_is_killed() throws Exception {
         String cleansUp = JOB.replace("cd ", "trap 'exit 1' TERM; cd ");
         // bash becomes the script, which so is the shell that su signals.
@@ -177,6 +178,7 @@ final class JobStartsIT {
     }
 
     @Test
+    @Tag("extended") // CI runs the test with SIGTERM
     void after_a_failure_the_work_that_su_or_sudo_leaves_finishes_under_the_lock() throws Exception {
         Map<Path, Process> started = new LinkedHashMap<>();
         try {
@@ -222,6 +224,7 @@ final class JobStartsIT {
     }
 
     @Test
+    @Tag("extended") // CI runs the test with SIGTERM
     void with_linger_all_no_process_of_su_or_sudo_continues_without_the_lock() throws Exception {
         String script = START_SCRIPT + "sleep 2";
         checkCutOffWork(

@@ -13,6 +13,7 @@ import io.holdfast.v1.GetLockRequest;
 import io.holdfast.v1.GetLockResponse;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the consistency of reads on real nodes. */
@@ -55,6 +56,7 @@ class ReadIT {
     }
 
     @Test
+    @Tag("nightly")
     void a_stale_read_reports_its_maximum_age(RealCluster cluster) {
         NodeProcess follower = cluster.followers().getFirst();
         // A follower of an idle leader receives several heartbeats a second.
