@@ -330,7 +330,8 @@ public final class TreeKeyspace implements HostedKeyspace {
                 .filter(node -> node.kind() != Znode.Kind.GATE)
                 .min(Comparator.comparingLong(Znode::czxid))
                 .filter(node -> node.creator().isEmpty())
-                .filter(node -> node.content().length() <= Bounds.MAX_VALUE_BYTES) // no grant pays for reading more
+                // The lock table ignores larger data, and copying it would make each grant expensive.
+                .filter(node -> node.content().length() <= Bounds.MAX_VALUE_BYTES)
                 .map(node -> node.content().data())
                 .orElse(""));
     }
