@@ -18,6 +18,9 @@ import java.util.stream.Stream;
  * @param classPath with the classes of the product
  */
 public record JavaCommand(Path java, List<String> jvmArguments, String classPath) {
+    /** Without this, Netty uses slower buffers from Java 25 on. Unlike the launcher's option, each JDK accepts it. */
+    private static final String ALLOW_UNSAFE = "-Dsun.misc.unsafe.memory.access=allow";
+
     /** Copies the list. */
     public JavaCommand {
         jvmArguments = List.copyOf(jvmArguments);
@@ -29,6 +32,7 @@ public record JavaCommand(Path java, List<String> jvmArguments, String classPath
                 Path.of(System.getProperty("java.home"), "bin", "java"),
                 List.of(
                         "--enable-native-access=ALL-UNNAMED",
+                        ALLOW_UNSAFE,
                         "-XX:+UseSerialGC",
                         "-XX:TieredStopAtLevel=1",
                         "-Xms64m",
@@ -37,12 +41,13 @@ public record JavaCommand(Path java, List<String> jvmArguments, String classPath
                 filtered(System.getProperty("java.class.path"), name -> !name.equals("test-classes")));
     }
 
-    /** {@return the JDK of this JVM with the heap, collector and compilers that {@code holdfast server} uses} */
+    /** {@return the JDK of this JVM with the options of {@code holdfast server}} */
     public static JavaCommand likeTheLauncher(String classPath) {
         JavaCommand java = new JavaCommand(
                 likeThisJvm().java(),
                 List.of(
                         "--enable-native-access=ALL-UNNAMED",
+                        ALLOW_UNSAFE,
                         "-Xmx512m",
                         "-XX:FreqInlineSize=100",
                         "-XX:InlineSmallCode=1000",
@@ -54,7 +59,8 @@ public record JavaCommand(Path java, List<String> jvmArguments, String classPath
                         "-XX:+ExplicitGCInvokesConcurrent",
                         "-XX:+ExitOnOutOfMemoryError",
                         "-XX:MetaspaceSize=128m",
-                        "-XX:ReservedCodeCacheSize=128m"),
+                        "-XX:ReservedCodeCacheSize=128m",
+                        "-Dio.netty.leakDetection.level=disabled"),
                 classPath);
         return Runtime.version().feature() >= 25 ? java.with("-XX:+UseCompactObjectHeaders") : java;
     }
