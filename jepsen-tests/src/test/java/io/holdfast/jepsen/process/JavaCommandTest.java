@@ -14,7 +14,7 @@ class JavaCommandTest {
     @Test
     void a_measured_node_has_all_options_of_the_launcher() throws IOException {
         List<String> expected = optionsOfTheLauncher().stream()
-                .filter(option -> !option.equals("-XX:-UsePerfData"))
+                .filter(option -> !option.equals("-XX:-UsePerfData")) // only omits the counters for jstat
                 .map(option -> option.replace("--sun-misc-unsafe-memory-access", "-Dsun.misc.unsafe.memory.access"))
                 .toList();
 
