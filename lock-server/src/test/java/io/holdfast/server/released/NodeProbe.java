@@ -36,8 +36,11 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
-/** Sends requests to one node of any version, on free ports, and lists its content. It never follows member lists. */
+/** Sends requests to one node of any version, and lists its content. It never follows member lists. */
 final class NodeProbe implements AutoCloseable {
     static final String ADMIN_TOKEN = "test-token-of-the-principal-ops";
     static final String SHOP_TOKEN = "test-token-of-the-principal-shop";
@@ -57,31 +60,52 @@ final class NodeProbe implements AutoCloseable {
             "usual",
             "highest");
 
-    private final String clientAddress = TestNode.freeAddress();
-    private final String raftAddress = TestNode.freeAddress();
+    private final String clientAddress;
+    private final String identity;
     private final String redisAddress = TestNode.freeAddress();
     private final String etcdAddress = TestNode.freeAddress();
     private final String zooKeeperAddress = TestNode.freeAddress();
     final EtcdProbe etcd = new EtcdProbe(etcdAddress);
     final ZooKeeperProbe zooKeeper = new ZooKeeperProbe(zooKeeperAddress);
-    private final ManagedChannel connection =
-            ManagedChannelBuilder.forTarget(clientAddress).usePlaintext().build();
+    private final ManagedChannel connection;
     private final int level;
-    private Channel channel = connection;
+    private Channel channel;
 
-    /** Takes the feature level at which the data was or will be written. */
+    /** Creates the probe of a cluster's only node. Takes the feature level at which the data was or will be written. */
     NodeProbe(int level) {
-        this.level = level;
+        this(level, 1, List.of(TestNode.freeAddress()), List.of(TestNode.freeAddress()));
     }
 
-    /** {@return the configuration of a cluster of one node, with its data in the folder {@code data}} */
+    private NodeProbe(int level, int number, List<String> clients, List<String> rafts) {
+        this.level = level;
+        this.clientAddress = clients.get(number - 1);
+        this.identity = "node: n" + number + "\nmembers:\n"
+                + IntStream.range(0, clients.size())
+                        .mapToObj(i -> "  - {id: n%d, client: '%s', raft: '%s'}\n"
+                                .formatted(i + 1, clients.get(i), rafts.get(i)))
+                        .collect(Collectors.joining());
+        this.connection =
+                ManagedChannelBuilder.forTarget(clientAddress).usePlaintext().build();
+        this.channel = connection;
+    }
+
+    /**
+     * {@return the probe of one of three nodes} Their data contains their addresses, so they cannot use free ports.
+     * Each level has loopback addresses that nothing else uses.
+     */
+    static NodeProbe ofMember(int level, int number) {
+        List<String> hosts =
+                Stream.of(1, 2, 3).map(it -> "127.254." + level + "." + it).toList();
+        return new NodeProbe(
+                level,
+                number,
+                hosts.stream().map(it -> it + ":7401").toList(),
+                hosts.stream().map(it -> it + ":7411").toList());
+    }
+
+    /** {@return the configuration of the node, with its data in the folder {@code data}} */
     String configuration() {
-        return """
-                cluster: released
-                node: n1
-                data: data
-                members: [{id: n1, client: '%s', raft: '%s'}]
-                """.formatted(clientAddress, raftAddress)
+        return "cluster: released\ndata: data\n" + identity
                 + (level < 4 ? "" : "bind:\n  redis: '" + redisAddress + "'\n")
                 + (level < 8 ? "" : "  etcd: '" + etcdAddress + "'\n  zookeeper: '" + zooKeeperAddress + "'\n");
     }
@@ -95,6 +119,11 @@ final class NodeProbe implements AutoCloseable {
         Metadata headers = new Metadata();
         headers.put(Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER), "Bearer " + token);
         channel = ClientInterceptors.intercept(connection, MetadataUtils.newAttachHeadersInterceptor(headers));
+    }
+
+    /** {@return a stub that repeats no request} */
+    LockServiceGrpc.LockServiceBlockingStub locks() {
+        return LockServiceGrpc.newBlockingStub(channel);
     }
 
     void logOut() {
@@ -120,6 +149,12 @@ final class NodeProbe implements AutoCloseable {
                             return ClientCalls.blockingUnaryCall(channel, method, options, message);
                         },
                         response -> true);
+    }
+
+    /** {@return the lines of another node's content that this node lacks} It may report further fields. */
+    List<String> missing(List<String> written) throws IOException {
+        List<String> content = content();
+        return written.stream().filter(line -> !content.contains(line)).toList();
     }
 
     /** {@return the reply to an inline Redis command, with spaces in place of its line breaks} */

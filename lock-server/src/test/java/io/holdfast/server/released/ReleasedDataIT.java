@@ -10,6 +10,7 @@ import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.node.BackupRestorer;
 import io.holdfast.server.node.Node;
+import io.holdfast.v1.AcquireResponse;
 import io.holdfast.v1.ClusterServiceGrpc;
 import io.holdfast.v1.Hold;
 import io.holdfast.v1.LockServiceGrpc;
@@ -19,8 +20,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
-import java.util.zip.ZipEntry;
-import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -41,14 +40,15 @@ class ReleasedDataIT {
                 arguments("a6bbe697", 8),
                 arguments("dac917ba", 9),
                 arguments("3b8c5cdb", 10),
-                arguments("da7de071", 11));
+                arguments("da7de071", 11),
+                arguments("ab62a393", 12));
     }
 
     @ParameterizedTest
     @MethodSource("releases")
     void the_data_folder_of_a_killed_node_opens_completely(String release, int level) throws Exception {
         try (StoredData data = new StoredData(release, level)) {
-            unzip(data.files.resolve("data.zip"), folder.resolve("data"));
+            DataArchive.unpack(data.files.resolve("data.zip"), folder.resolve("data"));
 
             data.assertOpensCompletely(data.config(), true);
         }
@@ -103,7 +103,9 @@ class ReleasedDataIT {
             if (level >= FeatureLevel.ETCD && level < FeatureLevel.LEASED_KEYS_ARE_LOCKS) {
                 try (Node node = Node.start(config("upgrade: {max-feature-level: " + level + "}\n"), reason -> {})) {
                     assertPermissionsApply();
-                    assertThat(missing(written)).as("at its own feature level").isEmpty();
+                    assertThat(probe.missing(written))
+                            .as("at its own feature level")
+                            .isEmpty();
                 }
                 // The next level gives gates new values.
                 written = written.stream()
@@ -114,7 +116,7 @@ class ReleasedDataIT {
                 if (level >= 4) {
                     assertPermissionsApply();
                 }
-                assertThat(missing(written)).isEmpty();
+                assertThat(probe.missing(written)).isEmpty();
                 await("the newest feature level")
                         .atMost(NodeProbe.TIMEOUT)
                         .until(() -> probe.call(ClusterServiceGrpc.getGetNodeStatusMethod(), "")
@@ -123,9 +125,12 @@ class ReleasedDataIT {
                 probe.call(ClusterServiceGrpc.getTakeSnapshotMethod(), "");
             }
             try (Node node = Node.start(config, reason -> {})) {
-                assertThat(missing(written))
+                assertThat(probe.missing(written))
                         .as("after a restart from today's snapshot")
                         .isEmpty();
+                if (level >= 12 && keepsWaiters) {
+                    assertTransactionsAreKnown();
+                }
                 assertNextHoldersGetNewTokens(written, keepsWaiters);
                 if (level >= FeatureLevel.ETCD) {
                     probe.etcd.renewLeases();
@@ -140,7 +145,7 @@ class ReleasedDataIT {
         /** Leaves out the queues of gRPC clients. Those of etcd and ZooKeeper stay after a restore. */
         private static List<String> withoutWaiters(List<String> written) {
             List<String> queues = written.stream()
-                    .filter(line -> line.endsWith(".waiters[0].owner.id = waiter"))
+                    .filter(line -> line.matches(".*\\.waiters\\[0]\\.owner\\.id = (waiter|transaction)"))
                     .map(line -> line.substring(0, line.indexOf(".waiters")) + ".waiter")
                     .toList();
             return written.stream()
@@ -148,10 +153,16 @@ class ReleasedDataIT {
                     .toList();
         }
 
-        /** Today's node may report further fields. The lines with the sizes of lists exclude further records. */
-        private List<String> missing(List<String> written) throws IOException {
-            List<String> content = probe.content();
-            return written.stream().filter(line -> !content.contains(line)).toList();
+        private void assertTransactionsAreKnown() throws IOException {
+            for (String part : NodeProbe.PARTS) {
+                AcquireResponse response = probe.call(
+                        LockServiceGrpc.getAcquireMethod(),
+                        "name: '%s/of-first' %s tag {id: 'circle-%-9s'}",
+                        part,
+                        ReleasedDataWriter.waitOf(part, 2),
+                        part);
+                assertThat(response.getNotGranted().getReason().name()).isEqualTo("DEADLOCK");
+            }
         }
 
         private void assertPermissionsApply() throws IOException {
@@ -186,16 +197,6 @@ class ReleasedDataIT {
                         .getHolders(0);
                 assertThat(next.getOwner().getId()).isEqualTo(hasWaiters ? "waiter" : "next");
                 assertThat(next.getToken()).isGreaterThan(greatest);
-            }
-        }
-    }
-
-    private static void unzip(Path zip, Path target) throws IOException {
-        try (ZipInputStream in = new ZipInputStream(Files.newInputStream(zip))) {
-            for (ZipEntry entry = in.getNextEntry(); entry != null; entry = in.getNextEntry()) {
-                Path file = target.resolve(entry.getName());
-                Files.createDirectories(file.resolveSibling("."));
-                Files.copy(in, file);
             }
         }
     }

@@ -20,20 +20,17 @@ import java.security.NoSuchAlgorithmException;
 import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.stream.Stream;
-import java.util.zip.ZipEntry;
-import java.util.zip.ZipOutputStream;
 
 /** Makes a node of a released version write the files that {@link ReleasedDataIT} opens. See the README beside them. */
 public final class ReleasedDataWriter {
     /** Lease time stands still while no node runs, so the leases are alive whenever a test starts. */
-    private static final String DAY = "ttl_ms: 86400000";
+    static final String DAY = "ttl_ms: 86400000";
 
     private final NodeProbe node;
     private final int level;
     private int requests;
 
-    private ReleasedDataWriter(NodeProbe node, int level) {
+    ReleasedDataWriter(NodeProbe node, int level) {
         this.node = node;
         this.level = level;
     }
@@ -51,11 +48,11 @@ public final class ReleasedDataWriter {
                     .inheritIO()
                     .start();
             try {
-                new ReleasedDataWriter(node, level).fill();
+                new ReleasedDataWriter(node, level).fill(List.of(node));
                 Files.write(out.resolve("content.txt"), node.content());
                 // A frozen node leaves the same files as a killed one. Not each release can start from all its data.
                 signal(process, "STOP");
-                zip(work.resolve("data"), out.resolve("data.zip"));
+                DataArchive.pack(work.resolve("data"), out.resolve("data.zip"));
                 signal(process, "CONT");
 
                 // A backup takes a snapshot, so it comes after the data folder was saved.
@@ -79,14 +76,15 @@ public final class ReleasedDataWriter {
                 .isZero();
     }
 
-    private static void kill(Process process) throws InterruptedException {
+    static void kill(Process process) throws InterruptedException {
         List<ProcessHandle> children = process.descendants().toList();
         children.forEach(ProcessHandle::destroyForcibly);
         process.destroyForcibly().waitFor();
         children.forEach(child -> child.onExit().join());
     }
 
-    private void fill() throws IOException {
+    /** Fills the store through the leader. All members take a snapshot after the first half. */
+    void fill(List<NodeProbe> members) throws IOException {
         await().atMost(NodeProbe.TIMEOUT)
                 .until(() -> node.call(ClusterServiceGrpc.getGetNodeStatusMethod(), "")
                                 .getFeatureLevel()
@@ -97,8 +95,14 @@ public final class ReleasedDataWriter {
             node.authenticate(ADMIN_TOKEN);
         }
         fill("snapshot", "WAITERS_PER_LOCK");
-        assertThat(node.call(ClusterServiceGrpc.getTakeSnapshotMethod(), "").getTaken())
-                .isTrue();
+        for (NodeProbe member : members) {
+            if (level >= 4) {
+                member.authenticate(ADMIN_TOKEN);
+            }
+            assertThat(member.call(ClusterServiceGrpc.getTakeSnapshotMethod(), "")
+                            .getTaken())
+                    .isTrue();
+        }
         fill("log", "LOCKS_PER_SESSION");
         if (level >= 4) {
             addPrincipal("reader", "permission: READ", "test-token-of-the-principal-reader");
@@ -184,10 +188,28 @@ public final class ReleasedDataWriter {
             String keys = " 2 shop/" + part + "/awaited shop/" + part + "/seen";
             assertThat(node.redis(SHOP_TOKEN, "EVAL \"" + script + "\"" + keys)).startsWith(":");
         }
+        if (level >= 12) {
+            hold(part + "/of-first", "owner {id: 'first'} transaction_id: %d %s".formatted(transaction(part, 1), DAY));
+            hold(
+                    part + "/of-second",
+                    "owner {id: 'second'} transaction_id: %d %s".formatted(transaction(part, 2), DAY));
+            assertThat(acquire(part + "/of-second", waitOf(part, 1)).hasWaiting())
+                    .isTrue();
+        }
+    }
+
+    private static int transaction(String part, int number) {
+        return 10 * NodeProbe.PARTS.indexOf(part) + number;
+    }
+
+    /** {@return the fields of an acquire with which the first or the second transaction of a part waits} */
+    static String waitOf(String part, int number) {
+        return "owner {id: 'transaction'} wait_ms: -1 block_ms: 1 transaction_id: %d %s"
+                .formatted(transaction(part, number), DAY);
     }
 
     /** Acquires a lock, and returns its token. */
-    private long hold(String name, String fields) throws IOException {
+    long hold(String name, String fields) throws IOException {
         AcquireResponse response = acquire(name, fields);
         assertThat(response.hasGranted()).as(name).isTrue();
         return response.getGranted().getToken();
@@ -221,20 +243,6 @@ public final class ReleasedDataWriter {
             return MessageDigest.getInstance(algorithm).digest(text.getBytes(UTF_8));
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException(e);
-        }
-    }
-
-    private static void zip(Path folder, Path zip) throws IOException {
-        try (Stream<Path> paths = Files.walk(folder);
-                ZipOutputStream out = new ZipOutputStream(Files.newOutputStream(zip))) {
-            for (Path file : paths.filter(Files::isRegularFile).sorted().toList()) {
-                String name = folder.relativize(file).toString();
-                // A node recreates these at each start. They are large, or contain paths of this machine.
-                if (!name.matches("(.*/)?(live|native)/.*")) {
-                    out.putNextEntry(new ZipEntry(name));
-                    Files.copy(file, out);
-                }
-            }
         }
     }
 }
