@@ -159,22 +159,17 @@ grpc:
   # Maximum number of simultaneous calls on one connection; more wait at the client. Each waiting acquire is one call.
   # Default: 10000. Allowed: 1 to 1000000.
   max-calls-per-connection: 10000
-  # The old name of requests.leader-wait. All versions accept this name.
-  leader-wait: 2s
-  # The old name of requests.forward-timeout. All versions accept this name.
-  forward-timeout: 10s
 
-# Time limits for the requests of all ports. This group is a comment, because version 0.6.0 and older ones refuse it. To
-# use one of its keys, remove the old name from the group "grpc", or give both the same value.
-#requests:
+# Time limits for the requests of all ports.
+requests:
   # How long a request waits for the election of a leader before it is refused with NO_LEADER. Its own deadline can be
   # shorter.
   # Default: 2s. Allowed: 0s to 30s.
-#  leader-wait: 2s
+  leader-wait: 2s
   # How long a request that was forwarded to the leader can get no byte of its answer, in addition to its wait time,
   # before it is answered with OUTCOME_UNKNOWN. Its own deadline can be shorter.
   # Default: 10s. Allowed: 100ms to 30s.
-#  forward-timeout: 10s
+  forward-timeout: 10s
 
 reads:
   # Maximum number of locks in one answer of ListLocks, and of sessions in one of ListSessions.

@@ -20,22 +20,11 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** Reads the configuration file of a node and reports all its problems together. */
 public final class ConfigFile {
     private static final String MEMBERS_LIMIT =
             "a list of 1 to " + ConfigKeys.MAX_MEMBERS + " members, each with id, client, raft";
-
-    /** The keys of the first release. This list never changes. */
-    private static final Set<String> FIRST_RELEASE = Set.of("""
-            cluster node data bind.client bind.raft bind.metrics raft.election-timeout-min raft.election-timeout-max
-            tick.max-interval tick.max-step failover.grace proposer.max-entry-commands proposer.max-entry-bytes
-            proposer.max-queued-commands snapshot.log-bytes snapshot.changes snapshot.interval snapshot.keep
-            disk.reserve upgrade.max-feature-level grpc.max-request-bytes grpc.max-connections
-            grpc.max-calls-per-connection grpc.leader-wait grpc.forward-timeout reads.max-page-size reads.max-waiters
-            watch.max-per-connection watch.max-watchers watch.buffer-events tls.certificate tls.key tls.ca
-            tls.client-ca access.tokens""".split("\\s+", -1));
 
     private static final Pattern SHELL_WORD = Pattern.compile("^~|\\$[{(A-Za-z_]");
     private static final String NO_EXPANSION = "Holdfast does not expand ~ or variables; write the full path";
@@ -110,13 +99,7 @@ public final class ConfigFile {
                     .map(yaml::explain)
                     .toList());
         }
-        return new ServerConfig(
-                absolute,
-                members,
-                doors,
-                config.values,
-                Stream.concat(yaml.warnings().stream(), config.warnings.stream())
-                        .toList());
+        return new ServerConfig(absolute, members, doors, config.values, config.warnings);
     }
 
     private List<MemberConfig> read() {
@@ -309,8 +292,7 @@ public final class ConfigFile {
                 && value(ConfigKeys.TLS_CA).isPresent();
         if (values.get(ConfigKeys.BIND_RAFT.name()) instanceof HostPort port
                 && value(ConfigKeys.TLS_RAFT) == RaftEncryption.OPTIONAL
-                && !isChangingToTls
-                && !isForFirstRelease()) {
+                && !isChangingToTls) {
             require(
                     port.isLoopback(),
                     ConfigKeys.TLS_RAFT,
@@ -319,14 +301,6 @@ public final class ConfigFile {
                             + " Use insecure only if a firewall protects the port",
                     ConfigKeys.TLS_CA);
         }
-    }
-
-    /**
-     * Whether the first release could read this file. Such a file must keep working, so its node only warns of an open
-     * Raft port.
-     */
-    private boolean isForFirstRelease() {
-        return keys.stream().map(ConfigKey::name).filter(top::isSet).allMatch(FIRST_RELEASE::contains);
     }
 
     private void require(boolean isValid, ConfigKey<?> key, String limit, ConfigKey<?> other) {

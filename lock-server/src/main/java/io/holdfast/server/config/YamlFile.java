@@ -27,7 +27,6 @@ final class YamlFile {
     private final Path file;
     private final String text;
     private final Map<String, Node> anchors = new HashMap<>();
-    private final List<String> warnings = new ArrayList<>();
 
     private YamlFile(Path file, String text) {
         this.file = file;
@@ -145,20 +144,16 @@ final class YamlFile {
         return node;
     }
 
-    private Node aliased(String name, int line) {
+    private Node aliased(String name, int line) throws ConfigException {
         Node node = anchors.get(name);
         if (node == null) {
-            // Version 0.5 and earlier read each alias like this, so such a file must keep working.
-            warnings.add("line " + line + " has the alias *" + name + ", but no earlier line has the anchor &" + name
-                    + ", so its value is the text " + name);
-            return new Node.Scalar(line, name, "");
+            throw problem(
+                    file,
+                    line,
+                    "the alias *" + name + " has no value, because no earlier line has the anchor &" + name
+                            + "; add the anchor, or write the value without *");
         }
         return node instanceof Node.Scalar scalar ? new Node.Scalar(line, scalar.text(), name) : node;
-    }
-
-    /** {@return what {@link #parse} has found that is no error, but probably a mistake} */
-    List<String> warnings() {
-        return warnings;
     }
 
     private Node value(AnchorParser parser) throws IOException, ConfigException {

@@ -108,12 +108,16 @@ class ConfigFileTest {
     @Test
     void data_that_an_earlier_version_has_stored_under_the_name_of_an_alias_is_found() throws Exception {
         Files.createFile(Files.createDirectory(folder.resolve("me")).resolve("identity"));
-        String text = MINIMAL.replace("data: data", "data: *me");
+        ServerConfig config = load(MINIMAL.replace("data: data", "data: *me").replace("node: n1", "node: &me n1"));
 
-        for (String file : List.of(text, text.replace("node: n1", "node: &me n1"))) {
-            assertThat(load(file).data()).isEqualTo(folder.resolve("me"));
-            assertThat(load(file).warnings()).singleElement().asString().contains("the alias *me");
-        }
+        assertThat(config.data()).isEqualTo(folder.resolve("me"));
+        assertThat(config.warnings()).singleElement().asString().contains("the alias *me");
+    }
+
+    @Test
+    void an_alias_without_an_anchor_is_refused() {
+        assertThatThrownBy(() -> load(MINIMAL.replace("data: data", "data: *me")))
+                .hasMessageContaining("the alias *me has no value");
     }
 
     @Test
@@ -154,7 +158,7 @@ class ConfigFileTest {
             strings = {
                 "bind: {raft: '0.0.0.0:7411', http: '127.0.0.1:7431'}",
                 "bind: {raft: '192.0.2.1:7411', redis: '127.0.0.1:7421'}",
-                "bind: {raft: '0.0.0.0:7411'}\naudit: {file: audit.log}",
+                "bind: {raft: '0.0.0.0:7411'}",
                 "bind: {raft: '0.0.0.0:7411'}\ntls: {raft: optional}"
             })
     void a_raft_port_that_is_open_to_other_machines_is_refused_only_for_a_node(String keys) throws Exception {
@@ -173,10 +177,9 @@ class ConfigFileTest {
                 "bind: {raft: 'localhost:7411', http: '0.0.0.0:7431'}",
                 "bind: {raft: '0.0.0.0:7411', http: '0.0.0.0:7431'}\ntls: {raft: insecure}",
                 "bind: {raft: '0.0.0.0:7411'}\ntls: {raft: required, certificate: F, key: F, ca: F}",
-                "bind: {raft: '0.0.0.0:7411'}\ntls: {raft: optional, certificate: F, key: F, ca: F}",
-                "bind: {raft: '0.0.0.0:7411', metrics: '0.0.0.0:7441'}"
+                "bind: {raft: '0.0.0.0:7411'}\ntls: {raft: optional, certificate: F, key: F, ca: F}"
             })
-    void a_raft_port_is_accepted_if_it_is_protected_or_open_on_purpose_or_configured_for_the_first_release(String keys)
+    void a_raft_port_is_accepted_if_it_is_protected_or_open_on_purpose(String keys)
             throws Exception {
         ServerConfig config = load(MINIMAL + keys.replace("F", "holdfast.yaml") + "\n");
 

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -40,11 +39,7 @@ class ReadyConfigurationsTest {
             max-feature-level has no value here, because a number in a copy of this file would hold back the next upgrade.""",
             "requests",
             """
-            Time limits for the requests of all ports. This group is a comment, because version 0.6.0 and older ones
-            refuse it. To use one of its keys, remove the old name from the group "grpc", or give both the same value.""");
-
-    /** The groups that a copy of the reference must not set. */
-    private static final Set<String> COMMENTED = Set.of("requests");
+            Time limits for the requests of all ports.""");
 
     private static final Path CONFIG = Path.of("..", "config");
 
@@ -86,10 +81,10 @@ class ReadyConfigurationsTest {
     }
 
     @Test
-    void a_copy_of_the_reference_holds_back_no_upgrade_and_has_no_group_that_old_nodes_refuse() throws Exception {
+    void a_copy_of_the_reference_holds_back_no_upgrade() throws Exception {
         assertThat(Files.readAllLines(CONFIG.resolve("holdfast.yaml")))
                 .filteredOn(line -> !line.strip().startsWith("#"))
-                .noneMatch(line -> line.matches(" *max-feature-level:.+") || line.startsWith("requests:"));
+                .noneMatch(line -> line.matches(" *max-feature-level:.+"));
     }
 
     @Test
@@ -103,18 +98,6 @@ class ReadyConfigurationsTest {
         assertThat(config.get(ConfigKeys.LEADER_WAIT)).hasSeconds(7);
         assertThat(config.get(ConfigKeys.FORWARD_TIMEOUT)).hasSeconds(7);
         assertThat(config.get(ConfigKeys.MAX_FEATURE_LEVEL)).isEqualTo(3);
-    }
-
-    @Test
-    void the_commented_groups_of_the_reference_work_without_their_comment_signs(@TempDir Path folder) throws Exception {
-        String text = Files.readString(CONFIG.resolve("holdfast.yaml"))
-                .replace("\n  leader-wait: 2s", "")
-                .replaceAll("(?m)^#(?=[a-z]+:$|  [a-z-]+: )", "")
-                .replace("leader-wait: 2s", "leader-wait: 7s");
-
-        ServerConfig config = ConfigFile.load(Files.writeString(folder.resolve("copy.yaml"), text));
-
-        assertThat(config.get(ConfigKeys.LEADER_WAIT)).hasSeconds(7);
     }
 
     /**
@@ -140,34 +123,20 @@ class ReadyConfigurationsTest {
                 if (group.isEmpty()) {
                     text.append('\n').append(members());
                 }
-                text.append(oldNamesIn(group));
                 group = key.name().substring(0, dot);
                 text.append('\n')
                         .append(comment("", explanation(group)))
-                        .append(COMMENTED.contains(group) ? "#" : "")
                         .append(group)
                         .append(":\n");
             }
             if (dot >= 0) {
-                text.append(comment("  ", explained(key))).append(COMMENTED.contains(group) ? "#  " : "  ");
+                text.append(comment("  ", explained(key))).append("  ");
             }
             text.append(key.name().substring(dot + 1)).append(':');
             if (!key.equals(ConfigKeys.MAX_FEATURE_LEVEL)) {
                 text.append(' ').append(EXAMPLES.getOrDefault(key.name(), key.defaultText()));
             }
             text.append('\n');
-        }
-        return text.toString();
-    }
-
-    private static String oldNamesIn(String group) {
-        StringBuilder text = new StringBuilder();
-        for (ConfigKey<?> key : ConfigKeys.all(Doors.ALL)) {
-            String oldName = ConfigKeys.OLD_NAMES.getOrDefault(key, "");
-            if (oldName.startsWith(group + ".")) {
-                text.append(comment("  ", "The old name of " + key.name() + ". All versions accept this name."))
-                        .append("  %s: %s\n".formatted(oldName.substring(group.length() + 1), key.defaultText()));
-            }
         }
         return text.toString();
     }
