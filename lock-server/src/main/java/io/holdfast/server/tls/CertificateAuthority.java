@@ -1,5 +1,6 @@
 package io.holdfast.server.tls;
 
+import java.time.Duration;
 import io.holdfast.protocol.PrivateKeys;
 import io.netty.util.NetUtil;
 import java.io.IOException;
@@ -28,6 +29,9 @@ public final class CertificateAuthority implements AutoCloseable {
     private static final String ISSUED = "issued";
     private static final int AUTHORITY_DAYS = 3_650;
     static final int DAYS = 365;
+
+    /** A new certificate is used at once, also by machines whose clocks are behind. */
+    static final Duration BACKDATED = Duration.ofHours(1);
 
     private final Path folder;
     private final Path store;
@@ -101,6 +105,9 @@ public final class CertificateAuthority implements AutoCloseable {
      */
     public void issue(String name, List<String> hosts, Path certificate, Path key) throws IOException {
         List<String> extensions = new ArrayList<>(List.of("-signer", AUTHORITY));
+        // Browsers on macOS and iOS require serverAuth. A node is also a client of the other nodes.
+        extensions.addAll(List.of("-ext", hosts.isEmpty() ? "eku=clientAuth" : "eku=serverAuth,clientAuth"));
+        extensions.addAll(List.of("-ext", "ku:c=digitalSignature"));
         if (!hosts.isEmpty()) {
             extensions.add("-ext");
             extensions.add("san="
@@ -134,6 +141,7 @@ public final class CertificateAuthority implements AutoCloseable {
         command.addAll(List.of("-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC")); // halves the time of its start
         command.addAll(List.of("-genkeypair", "-keyalg", "EC", "-groupname", "secp256r1"));
         command.addAll(List.of("-alias", alias, "-dname", "CN=" + name.replaceAll("([,+\"\\\\<>;=])", "\\\\$1")));
+        command.addAll(List.of("-startdate", "-" + BACKDATED.toHours() + "H"));
         command.addAll(List.of("-validity", Integer.toString(days)));
         command.addAll(List.of("-storetype", "PKCS12", "-keystore", store.toString()));
         command.addAll(List.of("-storepass", new String(PASSWORD)));

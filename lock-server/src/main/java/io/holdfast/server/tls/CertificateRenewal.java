@@ -1,5 +1,6 @@
 package io.holdfast.server.tls;
 
+import java.util.HexFormat;
 import io.holdfast.protocol.Der;
 import io.holdfast.protocol.PrivateKeys;
 import java.io.IOException;
@@ -24,16 +25,19 @@ import java.util.Optional;
 
 /**
  * Signs certificates again, with a new serial number and a new period of validity. Key, names and extensions stay the
- * same, so only one file of each node or client changes.
+ * same, so only one file of each node or client changes. The certificate of a host gets an extended key usage if it has
+ * none.
  */
 public final class CertificateRenewal {
-    /** A renewed certificate is used at once, also by machines whose clocks are behind. */
-    private static final Duration BACKDATED = Duration.ofHours(1);
+    /** The extension 2.5.29.37 with serverAuth and clientAuth (RFC 5280, section 4.2.1.12). */
+    private static final String USAGE_OF_NODE =
+            "301d" + "0603551d25" + "0416" + "3014" + "06082b06010505070301" + "06082b06010505070302";
 
     private static final int INTEGER = 0x02;
     private static final int BIT_STRING = 0x03;
     private static final int UTC_TIME = 0x17;
     private static final int GENERALIZED_TIME = 0x18;
+    private static final int EXTENSIONS = 0xa3;
 
     private final List<X509Certificate> authorities;
     private final PrivateKey key;
@@ -111,7 +115,7 @@ public final class CertificateRenewal {
         Instant inAYear = now.plus(Duration.ofDays(CertificateAuthority.DAYS));
         Instant end = inAYear.isBefore(authorityExpires()) ? inAYear : authorityExpires();
         try {
-            byte[] signed = sign(chain[0], now.minus(BACKDATED), end);
+            byte[] signed = sign(chain[0], now.minus(CertificateAuthority.BACKDATED), end);
             X509Certificate renewed = Pem.certificates(signed)[0];
             renewed.verify(authorities.getFirst().getPublicKey());
             // The rest of the file stays: it can contain authorities, or the key.
@@ -137,12 +141,23 @@ public final class CertificateRenewal {
                         INTEGER,
                         new BigInteger(127, new SecureRandom()).setBit(126).toByteArray()));
         fields.set(serial + 3, Der.value(Der.SEQUENCE, time(start), time(end)));
+        if (old.getSubjectAlternativeNames() != null
+                && old.getBasicConstraints() < 0
+                && old.getExtendedKeyUsage() == null) {
+            fields.add(withUsageOfNode(fields.removeLast()));
+        }
         byte[] content = Der.value(Der.SEQUENCE, fields.toArray(byte[][]::new));
         Signature signature = Signature.getInstance(old.getSigAlgName());
         signature.initSign(key);
         signature.update(content);
         return Der.value(
                 Der.SEQUENCE, content, fields.get(serial + 1), Der.value(BIT_STRING, new byte[1], signature.sign()));
+    }
+
+    private static byte[] withUsageOfNode(byte[] extensionsField) throws GeneralSecurityException {
+        List<byte[]> extensions = new ArrayList<>(Der.children(Der.children(extensionsField).getFirst()));
+        extensions.add(HexFormat.of().parseHex(USAGE_OF_NODE));
+        return Der.value(EXTENSIONS, Der.value(Der.SEQUENCE, extensions.toArray(byte[][]::new)));
     }
 
     /** Certificates write years before 2050 with two digits. */

@@ -1,5 +1,11 @@
 package io.holdfast.server.tls;
 
+import java.util.ArrayList;
+import java.io.OutputStream;
+import java.security.PrivateKey;
+import java.security.KeyStore;
+import java.time.Instant;
+import io.holdfast.protocol.PrivateKeys;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -20,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Replaces the files of a node, and looks which certificate it uses. */
 class NodeCertificatesIT {
+    private static final List<String> SERVER_AND_CLIENT = List.of("1.3.6.1.5.5.7.3.1", "1.3.6.1.5.5.7.3.2");
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     @TempDir
@@ -110,6 +117,45 @@ class NodeCertificatesIT {
         assertThat(TlsProblems.openRaftPort(config(
                         "0.0.0.0:7411", "tls: { certificate: first.pem, key: first.key, ca: ca.pem, raft: required }")))
                 .isEmpty();
+    }
+
+    @Test
+    void new_certificates_are_valid_for_a_clock_that_is_behind_and_name_their_usage() throws Exception {
+        assertThat(List.of(certificate("ca.pem"), certificate("first.pem")))
+                .allSatisfy(it -> assertThat(it.getNotBefore()).isBefore(Instant.now().minus(Duration.ofMinutes(59))));
+        assertThat(certificate("first.pem").getExtendedKeyUsage()).isEqualTo(SERVER_AND_CLIENT);
+    }
+
+    @Test
+    void a_renewal_adds_the_usage_that_browsers_require_once() throws Exception {
+        Path file = folder.resolve("old.pem");
+        Path store = folder.resolve("old.p12");
+        // The authority signs a certificate without any usage, as other tools do.
+        KeyStore keys = KeyStore.getInstance("PKCS12");
+        keys.load(null, null);
+        char[] password = "changeit".toCharArray();
+        PrivateKey key = PrivateKeys.read(Files.readAllBytes(folder.resolve("ca.key")));
+        keys.setKeyEntry("ca", key, password, new X509Certificate[] {certificate("ca.pem")});
+        try (OutputStream out = Files.newOutputStream(store)) {
+            keys.store(out, password);
+        }
+        List<String> keytool = new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/keytool", "-keystore", store.toString()));
+        keytool.addAll(List.of("-genkeypair -keyalg EC -alias old -signer ca -dname CN=old -ext san=dns:lock-1 -storepass changeit".split(" ", -1)));
+        assertThat(new ProcessBuilder(keytool).start().waitFor()).isZero();
+        Files.writeString(file, Pem.text("CERTIFICATE", KeyStore.getInstance(store.toFile(), password).getCertificate("old").getEncoded()));
+        assertThat(certificate("old.pem").getExtendedKeyUsage()).isNull();
+        CertificateRenewal renewal = new CertificateRenewal(folder.resolve("ca.pem"), folder.resolve("ca.key"));
+
+        for (int i = 0; i < 2; i++) {
+            Files.writeString(file, renewal.renew(file, Instant.now()).orElseThrow().text());
+
+            assertThat(certificate("old.pem").getExtendedKeyUsage()).isEqualTo(SERVER_AND_CLIENT);
+            assertThat(certificate("old.pem").getSubjectAlternativeNames()).containsExactly(List.of(2, "lock-1"));
+        }
+    }
+
+    private static X509Certificate certificate(String name) throws Exception {
+        return Pem.certificates(Files.readAllBytes(folder.resolve(name)))[0];
     }
 
     @Test
