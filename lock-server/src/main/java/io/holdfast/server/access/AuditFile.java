@@ -1,77 +1,85 @@
 package io.holdfast.server.access;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.ServerConfig;
+import io.holdfast.statemachine.disk.Folders;
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.logging.ErrorManager;
-import java.util.logging.FileHandler;
-import java.util.logging.Formatter;
-import java.util.logging.Level;
-import java.util.logging.LogRecord;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** The rotating files of the audit log. After a failure, the next line opens them again. Not thread safe. */
+/**
+ * The rotating files of the audit log, which only the user of the node can read. After a failure, the next line opens
+ * them again. Not thread safe.
+ */
 final class AuditFile {
-    private final ServerConfig config;
+    private static final Logger LOG = LoggerFactory.getLogger(AuditFile.class);
+
     private final Path path;
-    private @Nullable FileHandler handler;
-    private @Nullable Exception failure;
+    private final long maxBytes;
+    private final int keep;
+    private @Nullable FileChannel newest;
 
     AuditFile(ServerConfig config) {
-        this.config = config;
         this.path = config.get(ConfigKeys.AUDIT_FILE).orElseThrow();
+        this.maxBytes = config.get(ConfigKeys.AUDIT_MAX_BYTES);
+        this.keep = config.get(ConfigKeys.AUDIT_KEEP);
     }
 
     /**
-     * Opens the newest file.
+     * Opens the newest file, and closes all files to other users.
      *
      * @throws IOException if it cannot be written; the message names its key
      */
     void open() throws IOException {
-        handler = newHandler();
-    }
-
-    private FileHandler newHandler() throws IOException {
-        FileHandler opened;
         try {
-            opened = new FileHandler(
-                    path.toString().replace("%", "%%") + ".%g",
-                    config.get(ConfigKeys.AUDIT_MAX_BYTES).intValue(),
-                    config.get(ConfigKeys.AUDIT_KEEP),
-                    true);
-            opened.setEncoding("UTF-8");
+            for (int number = 0; number < keep; number++) {
+                if (Files.isRegularFile(file(number))) {
+                    Folders.makePrivate(file(number));
+                }
+            }
+            var unused = channel();
         } catch (IOException e) {
             throw cannotWrite(e);
         }
-        opened.setFormatter(new Formatter() {
-            @Override
-            public String format(LogRecord line) {
-                return line.getMessage() + "\n";
+    }
+
+    private Path file(int number) {
+        return Path.of(path + "." + number);
+    }
+
+    private FileChannel channel() throws IOException {
+        if (newest == null) {
+            newest = FileChannel.open(
+                    file(0),
+                    Set.of(StandardOpenOption.CREATE, StandardOpenOption.APPEND),
+                    PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+            if (endsWithinLine()) {
+                write(newest, "\n");
             }
-        });
-        // Otherwise the handler would only print its first failure to stderr.
-        opened.setErrorManager(new ErrorManager() {
-            @Override
-            public synchronized void error(@Nullable String message, Exception e, int code) {
-                failure = e;
-            }
-        });
-        if (endsWithinLine()) {
-            opened.publish(new LogRecord(Level.INFO, ""));
         }
-        return opened;
+        return newest;
     }
 
     /** A full disk can have taken a part of the last line. The next one must not continue it. */
     private boolean endsWithinLine() {
-        try (RandomAccessFile newest = new RandomAccessFile(path + ".0", "r")) {
-            if (newest.length() == 0) {
+        try (RandomAccessFile file = new RandomAccessFile(file(0).toFile(), "r")) {
+            if (file.length() == 0) {
                 return false;
             }
-            newest.seek(newest.length() - 1);
-            return newest.read() != '\n';
+            file.seek(file.length() - 1);
+            return file.read() != '\n';
         } catch (IOException e) {
             return false; // the next write shows whether the file can be used
         }
@@ -83,26 +91,45 @@ final class AuditFile {
      * @throws IOException if it is not in the file; the message names its key
      */
     void append(String line) throws IOException {
-        failure = null;
-        if (handler == null) {
-            handler = newHandler();
-        }
-        handler.publish(new LogRecord(Level.INFO, line));
-        Exception failed = failure;
-        if (failed != null) {
-            close();
-            throw cannotWrite(failed);
+        try {
+            if (channel().size() >= maxBytes) {
+                rotate();
+            }
+            write(channel(), line + "\n");
+        } catch (IOException e) {
+            throw cannotWrite(e);
         }
     }
 
-    private IOException cannotWrite(Exception cause) {
-        return new IOException("audit.file: cannot write " + path + ": " + cause.getMessage(), cause);
+    private static void write(FileChannel channel, String text) throws IOException {
+        for (ByteBuffer left = ByteBuffer.wrap(text.getBytes(UTF_8)); left.hasRemaining(); ) {
+            channel.write(left);
+        }
+    }
+
+    private void rotate() throws IOException {
+        close();
+        Files.deleteIfExists(file(keep - 1));
+        for (int number = keep - 2; number >= 0; number--) {
+            if (Files.exists(file(number))) {
+                Files.move(file(number), file(number + 1), StandardCopyOption.ATOMIC_MOVE);
+            }
+        }
+    }
+
+    private IOException cannotWrite(IOException cause) {
+        close();
+        return new IOException("audit.file: cannot write " + path + ": " + cause, cause);
     }
 
     void close() {
-        if (handler != null) {
-            handler.close();
-            handler = null;
+        try {
+            if (newest != null) {
+                newest.close();
+            }
+        } catch (IOException e) {
+            LOG.debug("The audit log was not closed cleanly", e);
         }
+        newest = null;
     }
 }

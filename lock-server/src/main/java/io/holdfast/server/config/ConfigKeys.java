@@ -34,7 +34,7 @@ public final class ConfigKeys {
 
     public static final ConfigKey<Path> DATA = add(folder("data", """
             Path of a folder for the data of this node, relative to the folder of this file. The node creates it at the first
-            start, readable by its owner only. It belongs to this node of this cluster for ever: no other node starts
+            start, and closes it to other users. It belongs to this node of this cluster for ever: no other node starts
             with it."""));
 
     /** The list of members; {@link #OF_MEMBER} are the keys of each item. */
@@ -247,7 +247,8 @@ public final class ConfigKeys {
 
     public static final ConfigKey<Optional<Path>> AUDIT_FILE = add(optionalFile("audit.file", "a file", """
             The node writes a line of JSON for each administrative request, forced release and refused request that it
-            receives. The present file has this name and ".0"; older ones have higher numbers."""));
+            receives. The present file has this name and ".0"; older ones have higher numbers. Only the user of the
+            node can read them."""));
 
     public static final ConfigKey<Long> AUDIT_MAX_BYTES = add(size("audit.max-bytes", "16MiB", "64KiB", "1GiB", """
             Size at which a new file begins."""));

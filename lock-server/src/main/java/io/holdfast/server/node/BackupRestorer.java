@@ -120,6 +120,7 @@ public final class BackupRestorer {
             DataFolder folder = DataFolder.take(config);
             try {
                 restorer.requireEmpty();
+                DataFolder.makePrivate(config);
                 return restorer.restore();
             } finally {
                 folder.close();

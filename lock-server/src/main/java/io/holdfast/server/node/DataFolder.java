@@ -1,5 +1,6 @@
 package io.holdfast.server.node;
 
+import java.nio.file.FileSystemException;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.statemachine.disk.Folders;
 import java.io.IOException;
@@ -13,7 +14,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -69,6 +69,7 @@ final class DataFolder implements AutoCloseable {
             DataFolder taken = take(config);
             try {
                 checkIdentity(config);
+                makePrivate(config);
             } catch (StartException | IOException e) {
                 taken.close();
                 throw e;
@@ -189,6 +190,7 @@ final class DataFolder implements AutoCloseable {
             DataFolder taken = take(config);
             try {
                 checkOwner(config);
+                makePrivate(config);
                 Path aside = aside(config, now);
                 Files.move(folder, aside, StandardCopyOption.ATOMIC_MOVE);
                 if (taken.owner.isPresent()) {
@@ -226,9 +228,24 @@ final class DataFolder implements AutoCloseable {
 
     private static void create(Path folder) throws IOException {
         if (Files.notExists(folder)) {
-            // Only this node may read the data.
             Folders.create(folder);
-            Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwx------"));
+            Folders.makePrivate(folder);
+        }
+    }
+
+    /**
+     * Closes the folder to other users, because the data contains the secret ids of owners. The caller must have checked
+     * that it has no files of other programs.
+     */
+    static void makePrivate(ServerConfig config) throws IOException, StartException {
+        try {
+            Folders.makePrivate(config.data());
+        } catch (FileSystemException e) {
+            throw refused(
+                    config,
+                    "is open to other users, and user " + System.getProperty("user.name") + " cannot change that ("
+                            + e.getReason() + "); it belongs to " + Files.getOwner(config.data())
+                            + ". Give it to the user of the node with chown, or name a new folder inside it");
         }
     }
 

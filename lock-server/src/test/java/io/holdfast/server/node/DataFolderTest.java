@@ -36,6 +36,21 @@ class DataFolderTest {
     }
 
     @Test
+    void a_folder_of_the_operator_becomes_private_unless_it_has_other_files() throws Exception {
+        Path data = Files.createDirectory(root.resolve("data"));
+        Files.setPosixFilePermissions(data, PosixFilePermissions.fromString("rwxr-xr-x"));
+        Path other = Files.createFile(data.resolve("thesis.txt"));
+        ServerConfig config = TestNode.config(root, "n1", data);
+
+        assertThatThrownBy(() -> DataFolder.open(config)).isInstanceOf(StartException.class);
+        assertThat(Files.getPosixFilePermissions(data)).isEqualTo(PosixFilePermissions.fromString("rwxr-xr-x"));
+
+        Files.delete(other);
+        DataFolder.open(config).close();
+        assertThat(Files.getPosixFilePermissions(data)).isEqualTo(PosixFilePermissions.fromString("rwx------"));
+    }
+
+    @Test
     void a_folder_has_one_process_at_a_time() throws Exception {
         ServerConfig config = TestNode.config(root, "n1", root.resolve("data"));
         DataFolder open = DataFolder.open(config);

@@ -1,5 +1,9 @@
 package io.holdfast.statemachine.disk;
 
+import java.nio.file.attribute.PosixFilePermissions;
+import java.nio.file.attribute.PosixFilePermission;
+import java.util.HashSet;
+import java.util.Set;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -45,6 +49,19 @@ public final class Folders {
                 created != null && !created.equals(existing);
                 created = created.getParent()) {
             force(created.resolveSibling("."));
+        }
+    }
+
+    /**
+     * Removes all permissions of the group and of other users from a file or folder. Follows a link.
+     *
+     * @param path the file or folder
+     * @throws IOException if it has such permissions, and this user may not change them
+     */
+    public static void makePrivate(Path path) throws IOException {
+        Set<PosixFilePermission> permissions = new HashSet<>(Files.getPosixFilePermissions(path));
+        if (permissions.retainAll(PosixFilePermissions.fromString("rwx------"))) {
+            Files.setPosixFilePermissions(path, permissions);
         }
     }
 
