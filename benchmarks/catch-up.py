@@ -133,7 +133,7 @@ class Holdfast(Cluster):
             "data": f"n{node}",
             "members": members,
             "bind": {"http": f"{HOSTS[node]}:{7400 + node}", "redis": f"{HOSTS[node]}:{7430 + node}"},
-            "tls": {"raft": "insecure"},
+            "access": {"open-to-everybody": "all"},
             "raft": {"election-timeout-min": f"{self.election_ms}ms"},
         }
         file = self.folder / f"n{node}.yaml"

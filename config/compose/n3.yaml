@@ -8,6 +8,6 @@ members:
   - { id: n3, client: "n3:7401", raft: "n3:7411" }
 bind:
   http: 0.0.0.0:7431
-# Only the containers in the network "locks" reach the raft port.
-tls:
-  raft: insecure
+# A trial without credentials: only this machine and the containers in the network "locks" reach the ports.
+access:
+  open-to-everybody: all

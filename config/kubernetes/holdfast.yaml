@@ -80,6 +80,8 @@ data:
       raft: required
     access:
       tokens: /etc/holdfast/access/tokens
+      # For the probes of Kubernetes. The network policy says which pods reach this port.
+      open-to-everybody: [metrics]
   holdfast-1.yaml: |
     cluster: "prod"
     node: holdfast-1
@@ -108,6 +110,8 @@ data:
       raft: required
     access:
       tokens: /etc/holdfast/access/tokens
+      # For the probes of Kubernetes. The network policy says which pods reach this port.
+      open-to-everybody: [metrics]
   holdfast-2.yaml: |
     cluster: "prod"
     node: holdfast-2
@@ -136,6 +140,8 @@ data:
       raft: required
     access:
       tokens: /etc/holdfast/access/tokens
+      # For the probes of Kubernetes. The network policy says which pods reach this port.
+      open-to-everybody: [metrics]
 
 ---
 # Source: holdfast/templates/services.yaml

@@ -21,3 +21,6 @@ tls:
   key: lock-2.key
   ca: ca.pem
   raft: required
+# Each request needs credentials. 'openssl rand -hex 32' makes the token for this file, which is the same on all hosts.
+access:
+  tokens: access-tokens

@@ -31,6 +31,8 @@ data:
       raft: required
     access:
       tokens: /etc/holdfast/access/tokens
+      # For the probes of Kubernetes. The network policy says which pods reach this port.
+      open-to-everybody: [metrics]
     {{- with $.Values.config }}
     {{- toYaml . | nindent 4 }}
     {{- end }}

@@ -186,7 +186,7 @@ class HostsIT {
     @Test
     void changed_configuration() throws IOException {
         bootCluster();
-        bed.type("sed -i 's/^bind:/&\\n  metrics: 0.0.0.0:7441/' n?.yaml");
+        bed.type("sed -i 's/^bind:/&\\n  metrics: 0.0.0.0:7441/; s/^access:/&\\n  open-to-everybody: [metrics]/' n?.yaml");
 
         assertThat(follow(bed, Procedure.CHANGE_CONFIGURATION)).contains("Restart it");
         follow(bed, Procedure.RESTART);

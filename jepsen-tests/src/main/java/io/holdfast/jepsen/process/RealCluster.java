@@ -169,7 +169,7 @@ public final class RealCluster implements AutoCloseable {
         Optional<String> metrics = freeAddress(site, nodeSettings.contains(WITH_METRICS_PORT));
         metrics.ifPresent(address -> config.append("  metrics: " + yaml(address) + "\n"));
         if (!Loopback.isAll(List.of(site.listens().endpoint()))) {
-            config.append("tls:\n  raft: insecure\n"); // only this machine reaches its network namespaces
+            config.append("access:\n  open-to-everybody: all\n"); // only this machine reaches its network namespaces
         }
         ChannelCredentials credentials = InsecureChannelCredentials.create();
         try {

@@ -59,12 +59,12 @@ public final class ConfigFile {
 
     /** Reads and checks a file like {@link #load(Path)}, for a node with other doors than the usual ones. */
     public static ServerConfig load(Path file, List<FrontDoor> doors) throws ConfigException {
-        return load(file, doors, true, ConfigFile::refuseOpenRaftPort);
+        return load(file, doors, true, ConfigFile::refuseOpenPorts);
     }
 
     /**
-     * Reads and checks a file for a command that starts no node. It accepts an open Raft port, because {@code holdfast
-     * certs} must work before the port has certificates.
+     * Reads and checks a file for a command that starts no node. It accepts open ports, because {@code holdfast certs}
+     * must work before they have certificates.
      *
      * @param file the file; relative paths in it start at its own folder
      * @return the configuration, including defaults
@@ -122,6 +122,7 @@ public final class ConfigFile {
         }
         checkCombinations();
         refuseBlankProtection();
+        refuseUnknownOpenPorts();
         List<String> known = new ArrayList<>();
         keys.forEach(key -> known.add(key.name()));
         known.addAll(new TreeSet<>(ConfigKeys.OLD_NAMES.values()));
@@ -283,23 +284,23 @@ public final class ConfigFile {
         });
     }
 
-    /**
-     * Refuses a Raft port that other machines can use without a certificate, unless the file says that this is
-     * intended.
-     */
-    private void refuseOpenRaftPort() {
-        boolean isChangingToTls = top.isSet(ConfigKeys.TLS_RAFT.name())
-                && value(ConfigKeys.TLS_CA).isPresent();
-        if (values.get(ConfigKeys.BIND_RAFT.name()) instanceof HostPort port
-                && value(ConfigKeys.TLS_RAFT) == RaftEncryption.OPTIONAL
-                && !isChangingToTls) {
-            require(
-                    port.isLoopback(),
-                    ConfigKeys.TLS_RAFT,
-                    "required or insecure, because any program that reaches the Raft port " + port
-                            + " can change the cluster. For required, 'holdfast certs' makes the certificates."
-                            + " Use insecure only if a firewall protects the port",
-                    ConfigKeys.TLS_CA);
+    /** Refuses each port that would serve other machines without credentials, unless the file opens it. */
+    private void refuseOpenPorts() {
+        if (problems.isEmpty()) {
+            PortProtection.problems(new ServerConfig(file, List.of(), doors, values, List.of()))
+                    .forEach((key, what) -> top.report(top.lineOf(key), key, what));
+        }
+    }
+
+    private void refuseUnknownOpenPorts() {
+        List<String> ports = keys.stream()
+                .map(ConfigKey::name)
+                .filter(name -> name.startsWith(PortProtection.BIND))
+                .map(name -> name.substring(PortProtection.BIND.length()))
+                .toList();
+        Set<String> open = value(ConfigKeys.OPEN_PORTS);
+        if (!open.equals(Set.of(ConfigKeys.ALL_PORTS)) && !ports.containsAll(open)) {
+            top.refuse(ConfigKeys.OPEN_PORTS.name(), "none, all, or a list of some of these ports: " + String.join(", ", ports));
         }
     }
 
@@ -418,9 +419,14 @@ public final class ConfigFile {
         }
 
         <T> Optional<T> parse(ConfigKey<T> key) {
-            return find(key.name()).orElse(null) instanceof Node.Scalar scalar
-                    ? key.parser().apply(scalar.text())
-                    : Optional.empty();
+            Node node = find(key.name()).orElse(null);
+            if (node instanceof Node.Items list && key.equals(ConfigKeys.OPEN_PORTS)) {
+                List<String> names = list.items().stream()
+                        .map(it -> it instanceof Node.Scalar name ? name.text() : it.kind())
+                        .toList();
+                return key.parser().apply(names.isEmpty() ? key.defaultText() : String.join(",", names));
+            }
+            return node instanceof Node.Scalar scalar ? key.parser().apply(scalar.text()) : Optional.empty();
         }
 
         boolean isSet(String name) {

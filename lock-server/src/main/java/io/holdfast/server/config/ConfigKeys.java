@@ -1,5 +1,6 @@
 package io.holdfast.server.config;
 
+import java.util.Set;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.door.DoorSetting;
 import io.holdfast.door.FrontDoor;
@@ -56,8 +57,8 @@ public final class ConfigKeys {
             add(hostPort("bind.raft", "this member's raft", "For replication."));
 
     public static final ConfigKey<Optional<HostPort>> BIND_METRICS = add(optionalHostPort("bind.metrics", """
-            /metrics for Prometheus and /health for load balancers, over HTTP without authentication. See
-            docs/operators/metrics.md."""));
+            /metrics for Prometheus and /health for load balancers, over HTTP without authentication. Other hosts can
+            use it only if access.open-to-everybody names it. See docs/operators/metrics.md."""));
 
     public static final ConfigKey<Optional<HostPort>> BIND_HTTP = add(optionalHostPort("bind.http", """
             The console for browsers, the HTTP API, and metrics and health over HTTP. Has the same encryption and
@@ -222,8 +223,8 @@ public final class ConfigKeys {
             """
             TLS on the raft port. required: each connection must show the certificate of a member, which tls.ca has
             signed. insecure: no TLS; only if a firewall or a private network lets nobody but the members reach the port.
-            optional: accepts connections with and without TLS; use it only on a loopback address, or while a running cluster
-            changes to TLS (docs/operators/tls.md).""",
+            optional: accepts connections with and without TLS; use it only on a loopback address, or with
+            access.open-to-everybody while a running cluster changes to TLS (docs/operators/tls.md).""",
             text -> Arrays.stream(RaftEncryption.values())
                     .filter(it -> it.name().toLowerCase(Locale.ROOT).equals(text))
                     .findFirst()));
@@ -234,6 +235,18 @@ public final class ConfigKeys {
             uses the first one towards other members. Changes take effect within a second: add a new token at the end of
             the file on all nodes before a client uses it. Without TLS, anybody on the network path can read the
             tokens."""));
+
+    /** The names of ports as in the group {@code bind}, or {@link #ALL_PORTS}. */
+    public static final ConfigKey<Set<String>> OPEN_PORTS = add(key(
+            "access.open-to-everybody",
+            "none",
+            "none, all, or a list of ports such as [client, http]",
+            """
+            The ports that may serve other hosts without credentials, by their names under "bind". The node does not start
+            if another port that is not on a loopback address would do so. This key switches no protection off.""",
+            text -> Optional.of(text.equals("none") ? Set.of() : Set.copyOf(List.of(text.split(" *, *", -1))))));
+
+    static final String ALL_PORTS = "all";
 
     public static final ConfigKey<Optional<Integer>> MAX_CONNECTIONS_PER_ADDRESS =
             add(optionalCount("clients.max-connections-per-address", """

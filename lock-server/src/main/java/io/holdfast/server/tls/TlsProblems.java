@@ -23,23 +23,18 @@ import javax.net.ssl.X509TrustManager;
 public final class TlsProblems {
     private TlsProblems() {}
 
-    /**
-     * {@return the problem if every program that reaches the Raft port can use it, and the configuration does not say
-     * that this is intended}
-     */
+    /** {@return the problem if the Raft port still accepts connections without TLS, although the node has certificates} */
     public static Optional<Trouble> openRaftPort(ServerConfig config) {
         HostPort port = config.get(ConfigKeys.BIND_RAFT);
-        if (config.get(ConfigKeys.TLS_RAFT) != RaftEncryption.OPTIONAL || port.isLoopback()) {
+        if (config.get(ConfigKeys.TLS_RAFT) != RaftEncryption.OPTIONAL
+                || config.get(ConfigKeys.TLS_CA).isEmpty()
+                || port.isLoopback()) {
             return Optional.empty();
         }
-        boolean hasCertificates = config.get(ConfigKeys.TLS_CA).isPresent();
         return Optional.of(new Trouble(
                 Kind.RAFT_PORT_OPEN,
-                "any program that reaches the Raft port " + port + " can change the cluster. Set tls.raft to required "
-                        + (hasCertificates
-                                ? "as soon as all nodes have certificates"
-                                : "('holdfast certs' makes the certificates), or to insecure if a firewall protects the"
-                                        + " port")));
+                "any program that reaches the Raft port " + port + " can change the cluster. Set tls.raft to required"
+                        + " as soon as all nodes have certificates"));
     }
 
     /**

@@ -159,14 +159,15 @@ class ConfigFileTest {
                 "bind: {raft: '0.0.0.0:7411', http: '127.0.0.1:7431'}",
                 "bind: {raft: '192.0.2.1:7411', redis: '127.0.0.1:7421'}",
                 "bind: {raft: '0.0.0.0:7411'}",
-                "bind: {raft: '0.0.0.0:7411'}\ntls: {raft: optional}"
+                "bind: {raft: '0.0.0.0:7411'}\naccess: {open-to-everybody: client}",
+                "bind: {raft: '0.0.0.0:7411'}\ntls: {raft: optional, certificate: F, key: F, ca: F}"
             })
     void a_raft_port_that_is_open_to_other_machines_is_refused_only_for_a_node(String keys) throws Exception {
-        assertThat(problems(MINIMAL + keys + "\n"))
+        assertThat(problems(MINIMAL + keys.replace("F", "holdfast.yaml") + "\n"))
                 .singleElement()
                 .satisfies(problem -> assertThat(problem.message())
                         .startsWith("tls.raft is ")
-                        .contains("it must be required or insecure", ":7411 can change the cluster", "holdfast certs"));
+                        .contains(":7411 can change the cluster", "holdfast certs", "add [raft] to access.open-to-everybody"));
         assertThat(ConfigFile.loadWithoutNode(folder.resolve("holdfast.yaml")).members())
                 .hasSize(2);
     }
@@ -174,10 +175,10 @@ class ConfigFileTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "bind: {raft: 'localhost:7411', http: '0.0.0.0:7431'}",
-                "bind: {raft: '0.0.0.0:7411', http: '0.0.0.0:7431'}\ntls: {raft: insecure}",
+                "bind: {raft: 'localhost:7411'}",
+                "bind: {raft: '0.0.0.0:7411'}\ntls: {raft: insecure}",
                 "bind: {raft: '0.0.0.0:7411'}\ntls: {raft: required, certificate: F, key: F, ca: F}",
-                "bind: {raft: '0.0.0.0:7411'}\ntls: {raft: optional, certificate: F, key: F, ca: F}"
+                "bind: {raft: '0.0.0.0:7411'}\naccess: {open-to-everybody: [raft]}"
             })
     void a_raft_port_is_accepted_if_it_is_protected_or_open_on_purpose(String keys)
             throws Exception {
@@ -207,14 +208,34 @@ class ConfigFileTest {
     @ValueSource(
             strings = {
                 "tls:\n  certificate:\n  key:\n  ca:\n  client-ca:\n  raft:\naccess:\n  tokens:",
-                "bind: {client: '0.0.0.0:7401'}\ntls:\n  certificate: null\naccess:\n  tokens: ~",
-                "bind: {client: '0.0.0.0:7401'}\ntls:\n  certificate: none\n  key:\n  client-ca:\nredis:\n  password-file:",
-                "bind: {client: '0.0.0.0:7401'}\ntls:\n  certificate: any\n  key: any\n  ca:"
+                "bind: {client: '0.0.0.0:7401'}\ntls:\n  certificate: null\naccess:\n  tokens: ~\n  open-to-everybody: all",
+                "bind: {client: '0.0.0.0:7401'}\ntls:\n  certificate: none\n  key:\n  client-ca:\nredis:\n  password-file:\naccess: {tokens: any}",
+                "bind: {client: '0.0.0.0:7401'}\ntls:\n  certificate: any\n  key: any\n  ca:\naccess: {tokens: any}"
             })
     void a_blank_key_that_opens_nothing_has_its_default(String keys) throws Exception {
         Files.writeString(folder.resolve("any"), "");
 
         assertThat(load(MINIMAL + keys + "\n").get(ConfigKeys.TLS_CLIENT_CA)).isEmpty();
+    }
+
+    @Test
+    void a_port_is_opened_by_its_name_and_a_refusal_names_both_ways_out() throws Exception {
+        String ports = MINIMAL + "bind: {client: '0.0.0.0:7401', http: '[::]:7431', metrics: '192.0.2.1:7441'}\n";
+
+        assertThat(problems(ports + "access: {open-to-everybody: [client]}\n"))
+                .extracting(Problem::message)
+                .satisfiesExactlyInAnyOrder(
+                        it -> assertThat(it).contains("the port http ([::]:7431)", "set access.tokens", "add [http] to"),
+                        it -> assertThat(it).contains("bind.metrics is 192.0.2.1:7441", "bind.http", "add [metrics] to"));
+        assertThat(load(ports + "access:\n  open-to-everybody: client, http, metrics\n").get(ConfigKeys.OPEN_PORTS))
+                .containsExactlyInAnyOrder("client", "http", "metrics");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"true", "false", "''", "[all, http]", "[grpc]", "[[http]]"})
+    void only_ports_can_be_opened(String value) {
+        assertThatThrownBy(() -> load(MINIMAL + "access: {open-to-everybody: " + value + "}\n"))
+                .hasMessageContaining("it must be none, all, or a list of some of these ports: client, raft, metrics");
     }
 
     @ParameterizedTest

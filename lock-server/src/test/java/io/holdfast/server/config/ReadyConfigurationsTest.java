@@ -192,8 +192,9 @@ class ReadyConfigurationsTest {
     @CsvSource({"one-machine, 3", "three-hosts, 3", "five-hosts, 5"})
     void the_nodes_of_a_deployment_agree_about_the_members(String name, int nodes, @TempDir Path folder)
             throws Exception {
-        // 'holdfast certs' makes these files.
+        // The operator makes these files.
         Files.createFile(folder.resolve("ca.pem"));
+        Files.createFile(folder.resolve("access-tokens"));
         for (int i = 1; i <= nodes; i++) {
             Files.copy(CONFIG.resolve(name).resolve("n" + i + ".yaml"), folder.resolve("n" + i + ".yaml"));
             Files.createFile(folder.resolve("lock-" + i + ".pem"));

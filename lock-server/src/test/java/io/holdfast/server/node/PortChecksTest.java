@@ -45,7 +45,7 @@ class PortChecksTest {
         // A test network (RFC 5737), which no machine has.
         Files.writeString(file, "bind: {client: '192.0.2.1:7401'}\n", StandardOpenOption.APPEND);
 
-        assertThat(PortChecks.problems(ConfigFile.load(file)))
+        assertThat(PortChecks.problems(ConfigFile.loadWithoutNode(file)))
                 .containsExactly("port 7401 (bind.client, 192.0.2.1:7401) cannot be used: this machine has no address"
                         + " 192.0.2.1. Use one of its own addresses, or set bind to 0.0.0.0:7401");
     }
@@ -65,7 +65,7 @@ class PortChecksTest {
         List<MemberConfig> members = List.of(
                 new MemberConfig("n1", new HostPort("localhost", 7401), new HostPort("localhost", 7411)),
                 new MemberConfig("n2", new HostPort(otherHost, 7402), new HostPort(otherHost, 7412)));
-        return ConfigFile.load(Files.writeString(
+        return ConfigFile.loadWithoutNode(Files.writeString(
                 root.resolve("pair.yaml"), ConfigText.of("test", "n1", root.resolve("data"), members) + more));
     }
 }

@@ -54,6 +54,7 @@ class NodeCertificatesIT {
             data: data
             members:
               - { id: n1, client: "lock-1:7401", raft: "%s" }
+            access: { open-to-everybody: all }
             %s
             """.formatted(raft, more));
         return ConfigFile.load(file);
@@ -106,9 +107,9 @@ class NodeCertificatesIT {
     }
 
     @Test
-    void an_open_raft_port_is_a_problem_unless_the_configuration_says_that_it_is_intended() throws Exception {
+    void an_open_raft_port_is_a_problem_while_the_cluster_changes_to_tls() throws Exception {
         assertThat(TlsProblems.openRaftPort(config("127.0.0.1:7411", ""))).isEmpty();
-        assertThat(TlsProblems.openRaftPort(config("0.0.0.0:7411", ""))
+        assertThat(TlsProblems.openRaftPort(config("0.0.0.0:7411", "tls: { certificate: first.pem, key: first.key, ca: ca.pem }"))
                         .orElseThrow()
                         .message())
                 .startsWith("any program that reaches the Raft port 0.0.0.0:7411 can change the cluster");
