@@ -137,7 +137,9 @@ class Holdfast(Cluster):
             "raft": {"election-timeout-min": f"{self.election_ms}ms"},
         }
         file = self.folder / f"n{node}.yaml"
-        file.write_text(json.dumps(config))
+        if not file.exists():
+            file.write_text(json.dumps(config))
+            subprocess.run([HOLDFAST, "new-cluster", "--config", str(file)], check=True, stdout=subprocess.DEVNULL)
         return [HOLDFAST, "server", "--config", str(file)]
 
     def position(self, node: int) -> int | None:

@@ -17,13 +17,14 @@ cluster: example
 node: n1
 
 # Path of a folder for the data of this node, relative to the folder of this file. The node creates it at the first
-# start, readable by its owner only. It belongs to this node of this cluster for ever: no other node starts with it.
+# start, and closes it to other users. It belongs to this node of this cluster for ever: no other node starts with it.
 data: data/n1
 
-# The members of the cluster, 1 to 9. Three survive the loss of one, five the loss of two. A new cluster starts when all
-# of them run, so the list must be the same on every node. Later the cluster stores its members itself (see 'holdfast
-# cluster members'), but a node that has lost its data asks the nodes in this list. Update it on all nodes after members
-# were added or removed.
+# The members of the cluster, 1 to 9. Three survive the loss of one, five the loss of two. A new cluster begins when all
+# of them run, so the list must be the same on every node. Unless all addresses are on loopback, that needs 'holdfast
+# setup' or 'holdfast new-cluster' on each host. Later the cluster stores its members itself (see 'holdfast cluster
+# members'), but a node that has lost its data asks the nodes in this list. Update it on all nodes after members were
+# added or removed.
 #   id       Unique in the cluster. Allowed: 1 to 64 letters, digits, dots, hyphens or underscores, beginning with a letter or digit.
 #   client   The address for clients and the other members (gRPC). Allowed: host:port, with a port of 1 to 65535.
 #   raft     The address for replication between members. Allowed: host:port, with a port of 1 to 65535.
@@ -48,8 +49,8 @@ bind:
   # For replication.
   # Default: this member's raft. Allowed: host:port, with a port of 1 to 65535.
   raft: 127.0.0.1:7411
-  # /metrics for Prometheus and /health for load balancers, over HTTP without authentication. See
-  # docs/operators/metrics.md.
+  # /metrics for Prometheus and /health for load balancers, over HTTP without authentication. Other hosts can use it
+  # only if access.open-to-everybody names it. See docs/operators/metrics.md.
   # Default: nowhere. Allowed: host:port, with a port of 1 to 65535, or nowhere.
   metrics: nowhere
   # For programs that use Redis for locks. Has the same encryption as the client port. See docs/developers/redis.md.
@@ -214,8 +215,8 @@ tls:
   principals: grpc-and-http
   # TLS on the raft port. required: each connection must show the certificate of a member, which tls.ca has signed.
   # insecure: no TLS; only if a firewall or a private network lets nobody but the members reach the port. optional:
-  # accepts connections with and without TLS; use it only on a loopback address, or while a running cluster changes to
-  # TLS (docs/operators/tls.md).
+  # accepts connections with and without TLS; use it only on a loopback address, or with access.open-to-everybody while
+  # a running cluster changes to TLS (docs/operators/tls.md).
   # Default: optional. Allowed: required, optional or insecure.
   raft: optional
 
@@ -226,6 +227,10 @@ access:
   # before a client uses it. Without TLS, anybody on the network path can read the tokens.
   # Default: none. Allowed: a file, or none.
   tokens: none
+  # The ports that may serve other hosts without credentials, by their names under "bind". The node does not start if
+  # another port that is not on a loopback address would do so. This key switches no protection off.
+  # Default: none. Allowed: none, all, or a list of ports such as [client, http].
+  open-to-everybody: none
 
 # Limits for each client.
 clients:
@@ -240,7 +245,7 @@ clients:
 
 audit:
   # The node writes a line of JSON for each administrative request, forced release and refused request that it receives.
-  # The present file has this name and ".0"; older ones have higher numbers.
+  # The present file has this name and ".0"; older ones have higher numbers. Only the user of the node can read them.
   # Default: none. Allowed: a file, or none.
   file: none
   # Size at which a new file begins.

@@ -1,6 +1,7 @@
 # Three nodes in containers on one machine, for a trial:
 #
 #   docker load --input holdfast-1.0.0-SNAPSHOT-image.tar
+#   for n in n1 n2 n3; do docker compose run --rm $n new-cluster --config /etc/holdfast/node.yaml; done   # only once
 #   docker compose up --detach --wait
 #   docker compose exec n1 holdfast acquire my-lock --ttl 30s
 #

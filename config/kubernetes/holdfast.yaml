@@ -3,6 +3,8 @@
 #
 #   kubectl apply --namespace holdfast --filename holdfast.yaml
 #
+# The pods of a new cluster wait until you begin it with "holdfast new-cluster", as that page shows.
+#
 # This file is the output of: helm template holdfast config/helm/holdfast --namespace holdfast --set redis.enabled=true
 ---
 # Source: holdfast/templates/network-policy.yaml
@@ -195,7 +197,7 @@ spec:
     metadata:
       # A node reads its configuration at its start, so a change of the checksum restarts the nodes.
       labels: {"app.kubernetes.io/instance":"holdfast","app.kubernetes.io/name":"holdfast"}
-      annotations: {"checksum/config":"b242d7436ed7f61f4d0c69e5695fd8047892ef98d093b469bee54aeacc386db3"}
+      annotations: {"checksum/config":"75374c3713f381b2e712ea26c1d5c5b3cc4b54b9141fc9497d7a9510e2ad8b2d"}
     spec:
       terminationGracePeriodSeconds: 30
       affinity:

@@ -53,6 +53,7 @@ final class HelpText {
                 isExplained
                         ? "Connection and output"
                         : "Usage: " + help.abbreviatedSynopsis().stripTrailing());
+        text.append(command.parent() == null ? "   ('holdfast help COMMAND' explains it)" : "");
         emptyLine();
         for (String line : command.usageMessage().description()) {
             paragraph(line);

@@ -36,6 +36,7 @@ import io.holdfast.cli.lock.RevokeCommand;
 import io.holdfast.cli.lock.RunCommand;
 import io.holdfast.cli.lock.SessionCommand;
 import io.holdfast.cli.setup.InitCommand;
+import io.holdfast.cli.setup.NewClusterCommand;
 import io.holdfast.cli.setup.SetupCommand;
 import java.io.IOException;
 import java.io.InputStream;
@@ -50,15 +51,12 @@ import picocli.CommandLine.ScopeType;
 /** {@code holdfast}, the parent of all commands. */
 @Command(
         name = "holdfast",
-        description = "Locks for distributed systems: replicated leases with fencing tokens.",
+        description = "Locks with fencing tokens for distributed systems. Start with: holdfast up",
         mixinStandardHelpOptions = true,
         versionProvider = HoldfastCommand.Version.class,
         scope = ScopeType.INHERIT,
         synopsisSubcommandLabel = "COMMAND",
-        footer = {
-            "'holdfast help COMMAND' explains a command. Start with: holdfast up",
-            "Exit codes: 0 yes, 1 no, 2 bad input, 3 no leader, 4 lease lost, 5 not allowed."
-        })
+        footer = "Exit codes: 0 yes, 1 no, 2 bad input, 3 no leader, 4 lease lost, 5 not allowed.")
 final class HoldfastCommand {
     /** The subcommands, in the order in which the help shows them. */
     private static final List<Map.Entry<String, Supplier<Object>>> SUBCOMMANDS = List.of(
@@ -67,6 +65,7 @@ final class HoldfastCommand {
             Map.entry("down", DownCommand::new),
             Map.entry("init", InitCommand::new),
             Map.entry("setup", SetupCommand::new),
+            Map.entry("new-cluster", NewClusterCommand::new),
             Map.entry("demo", DemoCommand::new),
             Map.entry("acquire", AcquireCommand::new),
             Map.entry("release", ReleaseCommand::new),

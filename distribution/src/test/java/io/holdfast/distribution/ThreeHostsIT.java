@@ -71,6 +71,11 @@ class ThreeHostsIT {
             makeCertificates();
             for (String name : hosts.keySet()) {
                 Files.writeString(folder.resolve(name + ".yaml"), configuration(name));
+                holdfast(
+                        0,
+                        "new-cluster",
+                        "--config",
+                        folder.resolve(name + ".yaml").toString());
                 start(name);
             }
             awaitHealthyCluster();

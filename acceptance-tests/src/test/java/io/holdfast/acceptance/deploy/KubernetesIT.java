@@ -361,6 +361,8 @@ final class KubernetesIT {
         run(blocks.get(0));
         run(BACKUP_CLAIM);
         run(blocks.get(1));
+        // The nodes of the last release begin a cluster by themselves.
+        run(tag.equals(version()) ? blocks.get(2) : "kubectl rollout status statefulset holdfast -n holdfast");
         grant();
     }
 

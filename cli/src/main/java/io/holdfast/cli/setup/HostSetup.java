@@ -12,11 +12,12 @@ import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.RaftEncryption;
 import io.holdfast.server.config.ServerConfig;
+import io.holdfast.server.node.DataFolder;
 import io.holdfast.server.node.StartCheck;
 import io.holdfast.server.node.StartException;
 import io.holdfast.statemachine.disk.Folders;
 import io.holdfast.statemachine.port.Ports;
-import io.holdfast.statemachine.ratis.folder.SavedMembership;
+import io.holdfast.statemachine.ratis.folder.NewClusterMark;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -49,6 +50,11 @@ final class HostSetup {
     private static final Set<String> ONLY_WARNINGS =
             Set.of("configuration", "certificates", "authority", "disk", "members");
 
+    /**
+     * A new machine cannot know whether the cluster of its file has served. After this time, the operator must say so.
+     */
+    private static final Duration FIRST_SETUP_TIME = Duration.ofHours(24);
+
     private final Optional<SystemService> service;
     private final Path folder;
     private final boolean isBehindNat;
@@ -77,6 +83,12 @@ final class HostSetup {
             boolean isChanged = install(content);
             remember(tokens);
             ServerConfig config = StartCheck.configuration(configuration());
+            // --no-start is for a restore.
+            if ((isNewCluster || !isOnlyInstalling)
+                    && !config.hasOnlyLoopbackAddresses()
+                    && doubtAboutNewCluster(config, before).isEmpty()) {
+                var unused = DataFolder.allowNewCluster(config);
+            }
             Printer.note((isChanged ? "installed the files of " : "unchanged: the files of ") + config.node() + " in "
                     + folder);
             if (!isFromStdin) {
@@ -140,7 +152,7 @@ final class HostSetup {
                         MachineDoctor.check(
                                 withRealData(config), StartCheck.encryptionProblems(config), Optional.empty()),
                         draft.path());
-                requireNoSecondCluster(config, title, isOnlyInstalling);
+                requireNoSecondCluster(config, before, title, isOnlyInstalling);
                 if (tokens.isPresent() && tokens.get().lacksTokens() && !getsFirstTokens(before, tokens.get())) {
                     requireAcceptedTokens(config, title);
                 }
@@ -264,27 +276,49 @@ final class HostSetup {
         }
     }
 
-    /**
-     * Nodes begin a new cluster if none of their configured members has data. With the first hosts, that cannot be a
-     * second cluster. After any change, the data can be on hosts that the file does not list.
-     */
-    private void requireNoSecondCluster(ServerConfig draft, String title, boolean isOnlyInstalling)
-            throws IOException, InterruptedException {
-        if (isNewCluster
-                || ConfigurationText.hasFirstHosts(Files.readString(draft.file()), draft.members())
-                || SavedMembership.read(withRealData(draft).data()).isPresent()
+    /** {@return why this setup is not evidently the first one of a new cluster; empty if it is, or the user says so} */
+    private Optional<String> doubtAboutNewCluster(ServerConfig config, Optional<ServerConfig> before)
+            throws IOException {
+        String text = Files.readString(config.file());
+        if (isNewCluster) {
+            return Optional.empty();
+        }
+        if (!ConfigurationText.hasFirstHosts(text, config.members())) {
+            return Optional.of("the hosts have changed since the first 'holdfast init'");
+        }
+        if (config.hasOnlyLoopbackAddresses()) {
+            return Optional.empty();
+        }
+        if (before.isPresent()) {
+            return Optional.of("it has been set up before");
+        }
+        return ConfigurationText.isMadeWithin(text, FIRST_SETUP_TIME)
+                ? Optional.empty()
+                : Optional.of("its file is not from a first 'holdfast init' of the last " + FIRST_SETUP_TIME.toHours()
+                        + " hours");
+    }
+
+    /** Refuses a host that could get its data neither from another one, nor from a new cluster. */
+    private void requireNoSecondCluster(
+            ServerConfig draft, Optional<ServerConfig> before, String title, boolean isOnlyInstalling)
+            throws IOException, InterruptedException, StartException {
+        Optional<String> doubt = doubtAboutNewCluster(draft, before);
+        ServerConfig real = withRealData(draft);
+        if (doubt.isEmpty()
+                || DataFolder.hasCluster(real)
+                || (NewClusterMark.isIn(real.data())
+                        && ConfigurationText.hasFirstHosts(Files.readString(draft.file()), draft.members()))
                 || new RunningMembers(draft).anyServes()) {
             return;
         }
-        String problem = "this host has no data, " + title + " lists other hosts than at the first 'holdfast init', and"
-                + " none of them serves. The node could begin a second, empty cluster";
+        String problem = "this host has no data in " + real.data() + ", no host in " + title + " serves, and "
+                + doubt.get() + ". A new cluster could be a second, empty cluster";
         if (!isOnlyInstalling) {
-            throw refusal(
-                    problem + ". If the listed hosts have the data, start them first. If removed hosts have it, see"
-                            + " 'Replace a host' in docs/operators/addresses.md. Before a restore, add --no-start."
-                            + " If the cluster has never served, add --new-cluster");
+            throw refusal(problem + ". If a disk has the data, mount it. If the listed hosts have it, start them first."
+                    + " If removed hosts have it, see 'Replace a host' in docs/operators/addresses.md. Before a"
+                    + " restore, add --no-start. If the cluster has never served, add --new-cluster");
         }
-        Printer.note("warning: " + problem + ". Start it only after a restore, or when its cluster serves");
+        Printer.note("warning: " + problem + ". Start the node after a restore, or when its cluster serves");
     }
 
     private void requireThisHost(ServerConfig config, String title) {

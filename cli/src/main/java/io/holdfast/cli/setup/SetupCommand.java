@@ -41,7 +41,8 @@ public final class SetupCommand implements Callable<ExitCode> {
 
     @Option(
             names = "--new-cluster",
-            description = "The cluster has never served. Needed only if its hosts have changed since the first 'init'.")
+            description =
+                    "The cluster has never served. Not needed for the first setup of its first hosts within 24 hours of 'init'.")
     private boolean isNewCluster;
 
     @Option(names = "--behind-nat", description = "Accept that no interface of this machine has the host's address.")

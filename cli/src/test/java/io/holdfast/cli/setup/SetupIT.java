@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.holdfast.cli.CommandLineRun;
+import io.holdfast.statemachine.disk.Folders;
 import io.holdfast.statemachine.port.Ports;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -16,6 +17,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HexFormat;
@@ -235,6 +237,46 @@ class SetupIT {
         succeeds(init(operator()));
 
         assertRefused(() -> setup(fileOf(11), 11), "a second, empty cluster");
+    }
+
+    /** {@return the file of a single node that is not only on loopback} It still listens only there. */
+    private Path fileOfSingleNode(String madeAt) throws IOException {
+        return changed(
+                1,
+                "node.yaml",
+                configuration(1)
+                        .replaceAll("(?m)^(  - \\{ id: n[23],|#.* first hosts).*\n", "")
+                        .replaceFirst("raft: '[^']*' }", "raft: '192.0.2.1:7411' }")
+                        .replaceFirst("ran at .*", "ran at " + madeAt));
+    }
+
+    @Test
+    void only_the_first_setup_of_a_host_lets_it_begin_a_cluster() throws Exception {
+        Path file = fileOfSingleNode(Instant.now().toString());
+        Path mark = host(1).resolve("data/new-cluster");
+        succeeds(setup(file, 1));
+        succeeds(setup(file, 1));
+        assertThat(mark).exists();
+
+        Folders.delete(host(1).resolve("data"));
+        assertRefused(() -> setup(file, 1), "it has been set up before");
+        succeeds(setup(file, 1, "--no-start"));
+        assertThat(mark).doesNotExist();
+
+        succeeds(CommandLineRun.of(
+                "new-cluster", "--config", host(1).resolve("node.yaml").toString()));
+        assertThat(mark).exists();
+    }
+
+    @Test
+    void an_old_file_or_an_installation_for_a_restore_begins_no_cluster() throws Exception {
+        succeeds(setup(fileOfSingleNode(Instant.now().toString()), 2, "--no-start"));
+        assertThat(host(2).resolve("data/new-cluster")).doesNotExist();
+
+        Path old = fileOfSingleNode(Instant.now().minus(Duration.ofHours(25)).toString());
+        assertRefused(() -> setup(old, 1), "of the last 24 hours");
+        succeeds(setup(old, 1, "--new-cluster"));
+        assertThat(host(1).resolve("data/new-cluster")).exists();
     }
 
     @Test

@@ -118,12 +118,6 @@ class HostsIT {
         bed.type("cp shop/token shop-token");
     }
 
-    private static void installByHand(TestBed bed) {
-        follow(bed, Procedure.CONFIGURE);
-        follow(bed, Procedure.FIRST_START);
-        follow(bed, Procedure.PERMISSIONS);
-    }
-
     @BeforeEach
     void copyDisks() {
         bed = installed.copy(folder);
@@ -149,6 +143,21 @@ class HostsIT {
         assertThat(bed.attempt("timeout 3 bash -c '</dev/tcp/lock-1/7411'").exitCode())
                 .as("the firewall drops connections to the Raft port")
                 .isEqualTo(124);
+        assertHealthy(3);
+    }
+
+    @Test
+    void installation_by_hand() throws IOException {
+        bed = TestBed.empty(folder, DEBIAN);
+        installProgram(bed, builtPackage());
+
+        follow(bed, Procedure.CONFIGURE);
+        follow(bed, Procedure.FIRST_START);
+        follow(bed, Procedure.PERMISSIONS);
+        takeLock();
+
+        bed.type("holdfast init && . ./ops.env");
+        follow(bed, Procedure.CHANGE_CONFIGURATION);
         assertHealthy(3);
     }
 
@@ -186,7 +195,8 @@ class HostsIT {
     @Test
     void changed_configuration() throws IOException {
         bootCluster();
-        bed.type("sed -i 's/^bind:/&\\n  metrics: 0.0.0.0:7441/; s/^access:/&\\n  open-to-everybody: [metrics]/' n?.yaml");
+        bed.type(
+                "sed -i 's/^bind:/&\\n  metrics: 0.0.0.0:7441/; s/^access:/&\\n  open-to-everybody: [metrics]/' n?.yaml");
 
         assertThat(follow(bed, Procedure.CHANGE_CONFIGURATION)).contains("Restart it");
         follow(bed, Procedure.RESTART);
@@ -485,14 +495,14 @@ class HostsIT {
     void upgrade() throws Exception {
         bed = TestBed.empty(folder, DEBIAN);
         installProgram(bed, releasedPackage());
-        installByHand(bed);
+        makeCluster(bed);
         takeLock();
         String released = bed.type("holdfast --version");
         bed.type("mkdir old; mv holdfast_*.deb old/");
         bed.admin().receive(builtPackage(), "holdfast_next_amd64.deb");
 
-        bed.type("echo 'upgrade: { max-feature-level: " + LastRelease.featureLevel()
-                + " }' >>n1.yaml; sh configure.sh n1.yaml");
+        bed.type("echo 'upgrade: { max-feature-level: " + LastRelease.featureLevel() + " }' >>n1.yaml");
+        follow(bed, Procedure.CHANGE_CONFIGURATION);
         follow(bed, Procedure.UPGRADE);
         assertHealthy(3);
         assertThat(bed.type("holdfast doctor")).contains("n1 runs version").doesNotContain("n2 runs version");
@@ -500,7 +510,8 @@ class HostsIT {
         bed.hosts().forEach(host -> assertThat(host.run("holdfast --version")).isEqualTo(released));
         assertHealthy(3);
 
-        bed.type("sed -i /^upgrade:/d n1.yaml; sh configure.sh n1.yaml");
+        bed.type("sed -i /^upgrade:/d n1.yaml");
+        follow(bed, Procedure.CHANGE_CONFIGURATION);
         follow(bed, Procedure.UPGRADE);
         eventually(
                 () -> assertThat(bed.type("holdfast doctor")).doesNotContain("feature level", "permissions are off"));

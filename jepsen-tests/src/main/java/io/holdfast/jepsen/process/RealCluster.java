@@ -8,7 +8,11 @@ import io.holdfast.jepsen.network.NodeAddress;
 import io.holdfast.jepsen.network.OpenNetwork;
 import io.holdfast.jepsen.network.Site;
 import io.holdfast.protocol.Loopback;
+import io.holdfast.server.config.ConfigException;
+import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.Doors;
+import io.holdfast.server.node.DataFolder;
+import io.holdfast.server.node.StartException;
 import io.holdfast.statemachine.disk.Folders;
 import io.holdfast.statemachine.port.Ports;
 import io.holdfast.v1.GetNodeStatusResponse;
@@ -92,6 +96,18 @@ public final class RealCluster implements AutoCloseable {
                 .toList();
         List<NodeAddress> all = sites.stream().map(Site::reached).toList();
         sites.forEach(site -> nodes.add(prepareNode(site, all, settings)));
+        if (!Loopback.isAll(
+                sites.stream().map(site -> site.listens().endpoint()).toList())) {
+            nodes.forEach(RealCluster::allowNewCluster);
+        }
+    }
+
+    private static void allowNewCluster(NodeProcess node) {
+        try {
+            var unused = DataFolder.allowNewCluster(ConfigFile.load(node.config()));
+        } catch (ConfigException | StartException e) {
+            throw new IllegalStateException("cannot prepare " + node.id(), e);
+        }
     }
 
     /**

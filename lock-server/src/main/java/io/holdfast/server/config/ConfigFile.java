@@ -300,7 +300,9 @@ public final class ConfigFile {
                 .toList();
         Set<String> open = value(ConfigKeys.OPEN_PORTS);
         if (!open.equals(Set.of(ConfigKeys.ALL_PORTS)) && !ports.containsAll(open)) {
-            top.refuse(ConfigKeys.OPEN_PORTS.name(), "none, all, or a list of some of these ports: " + String.join(", ", ports));
+            top.refuse(
+                    ConfigKeys.OPEN_PORTS.name(),
+                    "none, all, or a list of some of these ports: " + String.join(", ", ports));
         }
     }
 

@@ -1,6 +1,5 @@
 package io.holdfast.server.config;
 
-import java.util.Set;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.door.DoorSetting;
 import io.holdfast.door.FrontDoor;
@@ -13,6 +12,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The valid configuration of one node.
@@ -55,6 +56,14 @@ public record ServerConfig(
             }
         }
         return addresses;
+    }
+
+    /** {@return whether all ports of this node and all members have loopback addresses} Looks up host names. */
+    public boolean hasOnlyLoopbackAddresses() {
+        return Stream.concat(
+                        listening().values().stream(),
+                        members.stream().flatMap(it -> Stream.of(it.client(), it.raft())))
+                .allMatch(HostPort::isLoopback);
     }
 
     /** {@return the name of the cluster} */

@@ -1,8 +1,12 @@
 package io.holdfast.server.node;
 
-import java.nio.file.FileSystemException;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.statemachine.disk.Folders;
+import io.holdfast.statemachine.ratis.folder.GroupFolder;
+import io.holdfast.statemachine.ratis.folder.NewClusterMark;
+import io.holdfast.statemachine.ratis.folder.SavedMembership;
+import io.holdfast.statemachine.ratis.identity.NodeIdentity;
+import io.holdfast.statemachine.ratis.wire.PeerTls;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.channels.FileChannel;
@@ -10,6 +14,7 @@ import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -29,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * it belongs. If root uses the folder of a service, the {@linkplain FolderOwner user of the service} gets the new
  * files.
  */
-final class DataFolder implements AutoCloseable {
+public final class DataFolder implements AutoCloseable {
     /** The newest layout of the folder that this version can read. */
     private static final int FORMAT = 1;
 
@@ -38,10 +43,10 @@ final class DataFolder implements AutoCloseable {
     private static final String NEW_IDENTITY = "identity.new";
 
     /**
-     * Files that a folder without an identity can contain: from an interrupted first start, from the file system, or
-     * from the launcher in the container image.
+     * Files that a folder without an identity can contain: from an interrupted first start, from the file system, from
+     * the launcher in the container image, or from {@link #allowNewCluster}.
      */
-    static final Set<String> HARMLESS = Set.of(LOCK, NEW_IDENTITY, "lost+found", "aot-cache");
+    static final Set<String> HARMLESS = Set.of(LOCK, NEW_IDENTITY, "lost+found", "aot-cache", NewClusterMark.FILE);
 
     private static final DateTimeFormatter ASIDE =
             DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
@@ -157,6 +162,52 @@ final class DataFolder implements AutoCloseable {
         }
     }
 
+    /**
+     * Lets a node without data begin a new cluster, once. The node can already run and wait for this.
+     *
+     * @param config the node
+     * @return false if the node has been part of a cluster, in which case nothing was changed
+     * @throws StartException if the node cannot use the folder
+     */
+    public static boolean allowNewCluster(ServerConfig config) throws StartException {
+        var unused = inspect(config);
+        if (hasCluster(config)) {
+            return false;
+        }
+        try {
+            Optional<FolderOwner> owner = FolderOwner.otherThanRoot(config.data());
+            create(config.data());
+            makePrivate(config);
+            NewClusterMark.write(config.data());
+            if (owner.isPresent()) {
+                owner.get().receive(config.data());
+            }
+            return true;
+        } catch (IOException e) {
+            throw unusable(config, "cannot be used: ", e);
+        }
+    }
+
+    /**
+     * Checks whether a node has begun, joined or restored a cluster with its present folder.
+     *
+     * @param config the node
+     * @return true also if the node is still joining, or has lost only its log
+     * @throws StartException if the folder cannot be read
+     */
+    public static boolean hasCluster(ServerConfig config) throws StartException {
+        try {
+            return SavedMembership.read(config.data()).isPresent()
+                    || NodeIdentity.read(config.node(), config.data())
+                            .clusterId()
+                            .isPresent()
+                    || !GroupFolder.of(RaftConnector.raftConfig(config, PeerTls.none()))
+                            .isEmpty();
+        } catch (IOException e) {
+            throw unusable(config, "cannot be used: ", e);
+        }
+    }
+
     /** {@return whether the folder has been assigned to a node} */
     static boolean hasIdentity(ServerConfig config) {
         return Files.exists(config.data().resolve(IDENTITY));
@@ -234,8 +285,8 @@ final class DataFolder implements AutoCloseable {
     }
 
     /**
-     * Closes the folder to other users, because the data contains the secret ids of owners. The caller must have checked
-     * that it has no files of other programs.
+     * Closes the folder to other users, because the data contains the secret ids of owners. The caller must have
+     * checked that it has no files of other programs.
      */
     static void makePrivate(ServerConfig config) throws IOException, StartException {
         try {

@@ -113,7 +113,8 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
                         config.get(ConfigKeys.SNAPSHOT_KEEP)),
                 NodeKeyspaces.of(config.doors()),
                 tls,
-                config.get(ConfigKeys.DEAD_PEER_TIMEOUT));
+                config.get(ConfigKeys.DEAD_PEER_TIMEOUT),
+                !config.hasOnlyLoopbackAddresses());
     }
 
     /** From now on, it is normal that Raft stops. */

@@ -1,6 +1,5 @@
 package io.holdfast.server.tls;
 
-import java.time.Duration;
 import io.holdfast.protocol.PrivateKeys;
 import io.netty.util.NetUtil;
 import java.io.IOException;
@@ -18,6 +17,7 @@ import java.security.PrivateKey;
 import java.security.SecureRandom;
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

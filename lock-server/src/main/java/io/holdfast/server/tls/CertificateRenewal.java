@@ -1,6 +1,5 @@
 package io.holdfast.server.tls;
 
-import java.util.HexFormat;
 import io.holdfast.protocol.Der;
 import io.holdfast.protocol.PrivateKeys;
 import java.io.IOException;
@@ -19,6 +18,7 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -155,7 +155,8 @@ public final class CertificateRenewal {
     }
 
     private static byte[] withUsageOfNode(byte[] extensionsField) throws GeneralSecurityException {
-        List<byte[]> extensions = new ArrayList<>(Der.children(Der.children(extensionsField).getFirst()));
+        List<byte[]> extensions =
+                new ArrayList<>(Der.children(Der.children(extensionsField).getFirst()));
         extensions.add(HexFormat.of().parseHex(USAGE_OF_NODE));
         return Der.value(EXTENSIONS, Der.value(Der.SEQUENCE, extensions.toArray(byte[][]::new)));
     }

@@ -23,7 +23,9 @@ import javax.net.ssl.X509TrustManager;
 public final class TlsProblems {
     private TlsProblems() {}
 
-    /** {@return the problem if the Raft port still accepts connections without TLS, although the node has certificates} */
+    /**
+     * {@return the problem if the Raft port still accepts connections without TLS, although the node has certificates}
+     */
     public static Optional<Trouble> openRaftPort(ServerConfig config) {
         HostPort port = config.get(ConfigKeys.BIND_RAFT);
         if (config.get(ConfigKeys.TLS_RAFT) != RaftEncryption.OPTIONAL

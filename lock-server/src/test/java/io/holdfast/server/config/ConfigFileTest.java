@@ -167,7 +167,10 @@ class ConfigFileTest {
                 .singleElement()
                 .satisfies(problem -> assertThat(problem.message())
                         .startsWith("tls.raft is ")
-                        .contains(":7411 can change the cluster", "holdfast certs", "add [raft] to access.open-to-everybody"));
+                        .contains(
+                                ":7411 can change the cluster",
+                                "holdfast certs",
+                                "add [raft] to access.open-to-everybody"));
         assertThat(ConfigFile.loadWithoutNode(folder.resolve("holdfast.yaml")).members())
                 .hasSize(2);
     }
@@ -180,8 +183,7 @@ class ConfigFileTest {
                 "bind: {raft: '0.0.0.0:7411'}\ntls: {raft: required, certificate: F, key: F, ca: F}",
                 "bind: {raft: '0.0.0.0:7411'}\naccess: {open-to-everybody: [raft]}"
             })
-    void a_raft_port_is_accepted_if_it_is_protected_or_open_on_purpose(String keys)
-            throws Exception {
+    void a_raft_port_is_accepted_if_it_is_protected_or_open_on_purpose(String keys) throws Exception {
         ServerConfig config = load(MINIMAL + keys.replace("F", "holdfast.yaml") + "\n");
 
         assertThat(config.get(ConfigKeys.BIND_RAFT).port()).isEqualTo(7411);
@@ -225,9 +227,12 @@ class ConfigFileTest {
         assertThat(problems(ports + "access: {open-to-everybody: [client]}\n"))
                 .extracting(Problem::message)
                 .satisfiesExactlyInAnyOrder(
-                        it -> assertThat(it).contains("the port http ([::]:7431)", "set access.tokens", "add [http] to"),
-                        it -> assertThat(it).contains("bind.metrics is 192.0.2.1:7441", "bind.http", "add [metrics] to"));
-        assertThat(load(ports + "access:\n  open-to-everybody: client, http, metrics\n").get(ConfigKeys.OPEN_PORTS))
+                        it -> assertThat(it)
+                                .contains("the port http ([::]:7431)", "set access.tokens", "add [http] to"),
+                        it -> assertThat(it)
+                                .contains("bind.metrics is 192.0.2.1:7441", "bind.http", "add [metrics] to"));
+        assertThat(load(ports + "access:\n  open-to-everybody: client, http, metrics\n")
+                        .get(ConfigKeys.OPEN_PORTS))
                 .containsExactlyInAnyOrder("client", "http", "metrics");
     }
 

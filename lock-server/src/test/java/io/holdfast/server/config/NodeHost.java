@@ -3,6 +3,7 @@ package io.holdfast.server.config;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 
+import io.holdfast.server.node.DataFolder;
 import io.holdfast.server.node.Node;
 import io.holdfast.server.tls.CertificateAuthority;
 import java.io.IOException;
@@ -53,11 +54,14 @@ final class NodeHost {
 
     public static void main(String[] arguments) throws Exception {
         Path folder = Path.of(arguments[0]);
-        try (CertificateAuthority authority = CertificateAuthority.create(folder.resolve("ca.pem"), folder.resolve("ca.key"))) {
+        try (CertificateAuthority authority =
+                CertificateAuthority.create(folder.resolve("ca.pem"), folder.resolve("ca.key"))) {
             authority.issue("n1", List.of(ADDRESS, LOOPBACK), folder.resolve("n1.pem"), folder.resolve("n1.key"));
         }
         Files.writeString(folder.resolve("secret"), "0123456789abcdef\n");
-        Process other = inNewNetwork(OtherHost.class, folder).redirectOutput(ProcessBuilder.Redirect.INHERIT).start();
+        Process other = inNewNetwork(OtherHost.class, folder)
+                .redirectOutput(ProcessBuilder.Redirect.INHERIT)
+                .start();
         NodeHost host = new NodeHost(folder, other);
         host.connect();
         List<String> results = new ArrayList<>();
@@ -99,7 +103,11 @@ final class NodeHost {
 
     /** Libraries print other lines to the same stream. */
     private String answer() {
-        return other.errorReader().lines().filter(it -> it.startsWith("serves")).findFirst().orElseThrow();
+        return other.errorReader()
+                .lines()
+                .filter(it -> it.startsWith("serves"))
+                .findFirst()
+                .orElseThrow();
     }
 
     private String tryNode(String title) throws Exception {
@@ -112,12 +120,16 @@ final class NodeHost {
                 refused.add(port);
             }
         }
-        ServerConfig config = load(title, wanted.stream().filter(it -> !refused.contains(it)).toList());
+        ServerConfig config =
+                load(title, wanted.stream().filter(it -> !refused.contains(it)).toList());
+        var unusedMark = DataFolder.allowNewCluster(config);
         Node node = Node.start(config, reason -> {});
         try {
-            URI ready = URI.create("http://" + config.get(ConfigKeys.BIND_METRICS).orElseThrow() + "/readyz");
+            URI ready =
+                    URI.create("http://" + config.get(ConfigKeys.BIND_METRICS).orElseThrow() + "/readyz");
             await().atMost(Duration.ofMinutes(1)).ignoreExceptions().until(() -> {
-                try (InputStream page = ready.toURL().openConnection(Proxy.NO_PROXY).getInputStream()) {
+                try (InputStream page =
+                        ready.toURL().openConnection(Proxy.NO_PROXY).getInputStream()) {
                     return new String(page.readAllBytes(), UTF_8).contains("\"serving\":true");
                 }
             });
@@ -141,15 +153,16 @@ final class NodeHost {
                 access: {tokens: %s, open-to-everybody: %s}
                 redis: {password-file: %s}
                 """.formatted(
-                title,
-                PORTS.stream()
-                        .map(it -> it + ": '" + (onNetwork.contains(it) ? "0.0.0.0" : LOOPBACK) + ":" + number(it) + "'")
-                        .collect(Collectors.joining(", ")),
-                words.contains("tls") ? "certificate: n1.pem, key: n1.key, ca: ca.pem, raft: required" : "",
-                words.contains("client-ca") ? ", client-ca: ca.pem" : "",
-                words.contains("tokens") ? "secret" : "none",
-                words.contains("open") ? "all" : "none",
-                words.contains("password") ? "secret" : "none");
+                        title,
+                        PORTS.stream()
+                                .map(it -> it + ": '" + (onNetwork.contains(it) ? "0.0.0.0" : LOOPBACK) + ":"
+                                        + number(it) + "'")
+                                .collect(Collectors.joining(", ")),
+                        words.contains("tls") ? "certificate: n1.pem, key: n1.key, ca: ca.pem, raft: required" : "",
+                        words.contains("client-ca") ? ", client-ca: ca.pem" : "",
+                        words.contains("tokens") ? "secret" : "none",
+                        words.contains("open") ? "all" : "none",
+                        words.contains("password") ? "secret" : "none");
         return ConfigFile.load(Files.writeString(folder.resolve("node.yaml"), text));
     }
 }

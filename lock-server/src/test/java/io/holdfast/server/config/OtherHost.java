@@ -56,7 +56,8 @@ final class OtherHost {
         System.err.println("serves nothing yet");
         for (String title = titles.readLine(); title != null; title = titles.readLine()) {
             OtherHost host = new OtherHost(Path.of(arguments[0], "ca.pem"), title.contains("tls"));
-            System.err.println("serves " + NodeHost.PORTS.stream().filter(host::isServed).toList());
+            System.err.println(
+                    "serves " + NodeHost.PORTS.stream().filter(host::isServed).toList());
         }
     }
 
@@ -64,7 +65,8 @@ final class OtherHost {
         KeyStore trusted = KeyStore.getInstance("PKCS12");
         trusted.load(null, null);
         try (InputStream in = Files.newInputStream(authority)) {
-            trusted.setCertificateEntry("ca", CertificateFactory.getInstance("X.509").generateCertificate(in));
+            trusted.setCertificateEntry(
+                    "ca", CertificateFactory.getInstance("X.509").generateCertificate(in));
         }
         TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
         trust.init(trusted);
@@ -80,11 +82,17 @@ final class OtherHost {
                 case "client" -> readsLock(number);
                 case "raft" -> listsGroups(number);
                 case "metrics" -> isOk(SocketFactory.getDefault(), number, "GET /metrics", "");
-                case "redis" -> firstLine(sockets, number, "*2\r\n$3\r\nGET\r\n$1\r\na\r\n").equals("$-1");
+                case "redis" ->
+                    firstLine(sockets, number, "*2\r\n$3\r\nGET\r\n$1\r\na\r\n").equals("$-1");
                 case "etcd" -> isOk(sockets, number, "POST /v3/kv/range", "{\"key\": \"YQ==\"}");
                 case "zookeeper" -> readsRoot(number);
-                case "http" -> isOk(sockets, number, "GET /metrics", "")
-                        || isOk(sockets, number, "POST /v1/lock/acquire", "{\"name\": \"a\", \"owner\": \"b\", \"ttl\": \"5s\"}");
+                case "http" ->
+                    isOk(sockets, number, "GET /metrics", "")
+                            || isOk(
+                                    sockets,
+                                    number,
+                                    "POST /v1/lock/acquire",
+                                    "{\"name\": \"a\", \"owner\": \"b\", \"ttl\": \"5s\"}");
                 default -> throw new IllegalArgumentException(port);
             };
         } catch (IOException | StatusRuntimeException e) {
@@ -96,7 +104,9 @@ final class OtherHost {
         ManagedChannel channel = NettyChannelBuilder.forAddress(
                         new InetSocketAddress(NodeHost.ADDRESS, port),
                         hasTls
-                                ? TlsChannelCredentials.newBuilder().trustManager(authority.toFile()).build()
+                                ? TlsChannelCredentials.newBuilder()
+                                        .trustManager(authority.toFile())
+                                        .build()
                                 : InsecureChannelCredentials.create())
                 .build();
         try {
@@ -111,7 +121,8 @@ final class OtherHost {
 
     private static boolean listsGroups(int port) throws IOException {
         Duration timeout = Duration.ofMillis(TIMEOUT_MILLIS);
-        GroupListRequest list = new GroupListRequest(ClientId.randomId(), RaftPeerId.valueOf("n1"), RaftGroupId.randomId(), 1);
+        GroupListRequest list =
+                new GroupListRequest(ClientId.randomId(), RaftPeerId.valueOf("n1"), RaftGroupId.randomId(), 1);
         RaftNettyServerRequestProto request = RaftNettyServerRequestProto.newBuilder()
                 .setGroupListRequest(ClientProtoUtils.toGroupListRequestProto(list))
                 .build();
@@ -121,15 +132,18 @@ final class OtherHost {
     }
 
     private static boolean isOk(SocketFactory sockets, int port, String request, String body) throws IOException {
-        String head = " HTTP/1.1\r\nHost: " + NodeHost.ADDRESS + "\r\nContent-Type: application/json\r\nContent-Length: ";
-        return firstLine(sockets, port, request + head + body.length() + "\r\n\r\n" + body).startsWith("HTTP/1.1 200");
+        String head =
+                " HTTP/1.1\r\nHost: " + NodeHost.ADDRESS + "\r\nContent-Type: application/json\r\nContent-Length: ";
+        return firstLine(sockets, port, request + head + body.length() + "\r\n\r\n" + body)
+                .startsWith("HTTP/1.1 200");
     }
 
     private static String firstLine(SocketFactory sockets, int port, String request) throws IOException {
         try (Socket socket = sockets.createSocket(NodeHost.ADDRESS, port)) {
             socket.setSoTimeout(TIMEOUT_MILLIS);
             socket.getOutputStream().write(request.getBytes(ISO_8859_1));
-            return String.valueOf(new BufferedReader(new InputStreamReader(socket.getInputStream(), ISO_8859_1)).readLine());
+            return String.valueOf(
+                    new BufferedReader(new InputStreamReader(socket.getInputStream(), ISO_8859_1)).readLine());
         }
     }
 
@@ -140,11 +154,24 @@ final class OtherHost {
             DataInputStream in = new DataInputStream(socket.getInputStream());
             // Length, version, last zxid, timeout, session, and a password of 16 zeros.
             socket.getOutputStream()
-                    .write(ByteBuffer.allocate(48).putInt(44).putInt(0).putLong(0).putInt(10_000).putLong(0).putInt(16).array());
+                    .write(ByteBuffer.allocate(48)
+                            .putInt(44)
+                            .putInt(0)
+                            .putLong(0)
+                            .putInt(10_000)
+                            .putLong(0)
+                            .putInt(16)
+                            .array());
             in.skipNBytes(in.readInt());
             // Length, xid, the operation getChildren, the path, and no watch.
             socket.getOutputStream()
-                    .write(ByteBuffer.allocate(18).putInt(14).putInt(1).putInt(8).putInt(1).put((byte) '/').array());
+                    .write(ByteBuffer.allocate(18)
+                            .putInt(14)
+                            .putInt(1)
+                            .putInt(8)
+                            .putInt(1)
+                            .put((byte) '/')
+                            .array());
             in.skipNBytes(16); // length, xid and zxid
             return in.readInt() == 0;
         }

@@ -20,7 +20,8 @@ class ReadyConfigurationsTest {
             ConfigKeys.MEMBERS,
             """
             The members of the cluster, 1 to 9. Three survive the loss of one, five the loss of two. A new cluster
-            starts when all of them run, so the list must be the same on every node. Later the cluster stores its
+            begins when all of them run, so the list must be the same on every node. Unless all addresses are on
+            loopback, that needs 'holdfast setup' or 'holdfast new-cluster' on each host. Later the cluster stores its
             members itself (see 'holdfast cluster members'), but a node that has lost its data asks the nodes in this
             list. Update it on all nodes after members were added or removed.""",
             "bind",

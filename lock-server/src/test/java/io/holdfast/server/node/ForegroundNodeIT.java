@@ -187,7 +187,10 @@ class ForegroundNodeIT {
     void a_node_waits_for_its_address_until_a_signal_or_the_time_limit() throws Exception {
         Path file = TestNode.file(root, "n1", root.resolve("data"));
         // A test network (RFC 5737), which no machine has.
-        Files.writeString(file, "bind: {client: '192.0.2.1:7401'}\n", StandardOpenOption.APPEND);
+        Files.writeString(
+                file,
+                "bind: {client: '192.0.2.1:7401'}\naccess: {open-to-everybody: all}\n",
+                StandardOpenOption.APPEND);
         PrintStream errors = new PrintStream(err, true, UTF_8);
 
         Logger log = (Logger) LoggerFactory.getLogger(ForegroundNode.class);

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.server.config.ConfigFile;
+import io.holdfast.server.config.ServerConfig;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -162,6 +163,35 @@ class NodeHealthIT {
         // A new cluster is ready a moment before its first command, without which it has no state to save.
         await().atMost(PATIENCE).until(() -> started.metric("holdfast_feature_level") == FeatureLevel.NEWEST);
         return started;
+    }
+
+    @Test
+    void a_node_that_is_not_only_on_loopback_serves_no_empty_folder_until_that_is_allowed() throws Exception {
+        String port = TestNode.freeAddress();
+        // A single node never connects to its own Raft address.
+        ServerConfig config = ConfigFile.load(Files.writeString(
+                root.resolve("n1.yaml"), """
+                cluster: test
+                node: n1
+                data: data
+                members: [{id: n1, client: '%s', raft: '192.0.2.1:7411'}]
+                bind: {raft: '%s', http: '%s'}
+                """.formatted(TestNode.freeAddress(), TestNode.freeAddress(), port)));
+
+        for (int disk = 0; disk < 2; disk++) {
+            try (Started started =
+                    new Started(Node.start(config, reason -> {}), HttpClient.newHttpClient(), "http://" + port)) {
+                await().atMost(PATIENCE)
+                        .untilAsserted(() -> assertThat(started.get("/health"))
+                                .contains("\"serving\":false", "holdfast new-cluster"));
+
+                assertThat(DataFolder.allowNewCluster(config)).isTrue();
+
+                await().atMost(PATIENCE).until(() -> started.get("/readyz").contains("\"serving\":true"));
+                assertThat(DataFolder.allowNewCluster(config)).isFalse();
+            }
+            Files.move(config.data(), root.resolve("unmounted-" + disk));
+        }
     }
 
     /** The alert rules and the dashboard in {@code config/monitoring}. */

@@ -1,23 +1,23 @@
 package io.holdfast.server.tls;
 
-import java.util.ArrayList;
-import java.io.OutputStream;
-import java.security.PrivateKey;
-import java.security.KeyStore;
-import java.time.Instant;
-import io.holdfast.protocol.PrivateKeys;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.holdfast.protocol.PrivateKeys;
 import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.health.Trouble;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.security.KeyStore;
+import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -109,7 +109,8 @@ class NodeCertificatesIT {
     @Test
     void an_open_raft_port_is_a_problem_while_the_cluster_changes_to_tls() throws Exception {
         assertThat(TlsProblems.openRaftPort(config("127.0.0.1:7411", ""))).isEmpty();
-        assertThat(TlsProblems.openRaftPort(config("0.0.0.0:7411", "tls: { certificate: first.pem, key: first.key, ca: ca.pem }"))
+        assertThat(TlsProblems.openRaftPort(
+                                config("0.0.0.0:7411", "tls: { certificate: first.pem, key: first.key, ca: ca.pem }"))
                         .orElseThrow()
                         .message())
                 .startsWith("any program that reaches the Raft port 0.0.0.0:7411 can change the cluster");
@@ -123,7 +124,8 @@ class NodeCertificatesIT {
     @Test
     void new_certificates_are_valid_for_a_clock_that_is_behind_and_name_their_usage() throws Exception {
         assertThat(List.of(certificate("ca.pem"), certificate("first.pem")))
-                .allSatisfy(it -> assertThat(it.getNotBefore()).isBefore(Instant.now().minus(Duration.ofMinutes(59))));
+                .allSatisfy(it ->
+                        assertThat(it.getNotBefore()).isBefore(Instant.now().minus(Duration.ofMinutes(59))));
         assertThat(certificate("first.pem").getExtendedKeyUsage()).isEqualTo(SERVER_AND_CLIENT);
     }
 
@@ -140,15 +142,25 @@ class NodeCertificatesIT {
         try (OutputStream out = Files.newOutputStream(store)) {
             keys.store(out, password);
         }
-        List<String> keytool = new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/keytool", "-keystore", store.toString()));
-        keytool.addAll(List.of("-genkeypair -keyalg EC -alias old -signer ca -dname CN=old -ext san=dns:lock-1 -storepass changeit".split(" ", -1)));
+        List<String> keytool = new ArrayList<>(
+                List.of(System.getProperty("java.home") + "/bin/keytool", "-keystore", store.toString()));
+        keytool.addAll(List.of(
+                "-genkeypair -keyalg EC -alias old -signer ca -dname CN=old -ext san=dns:lock-1 -storepass changeit"
+                        .split(" ", -1)));
         assertThat(new ProcessBuilder(keytool).start().waitFor()).isZero();
-        Files.writeString(file, Pem.text("CERTIFICATE", KeyStore.getInstance(store.toFile(), password).getCertificate("old").getEncoded()));
+        Files.writeString(
+                file,
+                Pem.text(
+                        "CERTIFICATE",
+                        KeyStore.getInstance(store.toFile(), password)
+                                .getCertificate("old")
+                                .getEncoded()));
         assertThat(certificate("old.pem").getExtendedKeyUsage()).isNull();
         CertificateRenewal renewal = new CertificateRenewal(folder.resolve("ca.pem"), folder.resolve("ca.key"));
 
         for (int i = 0; i < 2; i++) {
-            Files.writeString(file, renewal.renew(file, Instant.now()).orElseThrow().text());
+            Files.writeString(
+                    file, renewal.renew(file, Instant.now()).orElseThrow().text());
 
             assertThat(certificate("old.pem").getExtendedKeyUsage()).isEqualTo(SERVER_AND_CLIENT);
             assertThat(certificate("old.pem").getSubjectAlternativeNames()).containsExactly(List.of(2, "lock-1"));

@@ -12,6 +12,7 @@ import io.holdfast.statemachine.ratis.flow.FollowerReports;
 import io.holdfast.statemachine.ratis.flow.HeartbeatRounds;
 import io.holdfast.statemachine.ratis.folder.GroupFolder;
 import io.holdfast.statemachine.ratis.folder.GroupFolderSync;
+import io.holdfast.statemachine.ratis.folder.NewClusterMark;
 import io.holdfast.statemachine.ratis.folder.PendingData;
 import io.holdfast.statemachine.ratis.folder.SavedMembership;
 import io.holdfast.statemachine.ratis.folder.StartChecks;
@@ -151,8 +152,14 @@ public final class RaftNode implements AutoCloseable {
         if (!hasData) {
             membership = StartChecks.checkWithoutLog(config, membership);
         }
-        if (membership == SavedMembership.MEMBER && (hasData || isOnlyMember)) {
+        if (membership == SavedMembership.MEMBER && (hasData || (isOnlyMember && NewClusterMark.allows(config)))) {
             RaftNode member = startUnchecked(config, stateMachine, RaftSettings.group(config));
+            try {
+                NewClusterMark.remove(config.folder());
+            } catch (IOException e) {
+                member.close();
+                throw e;
+            }
             AddressCheck.warn(config.members(), member.members());
             return member;
         }

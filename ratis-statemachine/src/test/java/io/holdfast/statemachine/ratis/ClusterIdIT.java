@@ -15,6 +15,7 @@ import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
 import io.holdfast.statemachine.ratis.config.RaftPeers;
 import io.holdfast.statemachine.ratis.config.RaftSettings;
 import io.holdfast.statemachine.ratis.folder.GroupFolder;
+import io.holdfast.statemachine.ratis.folder.NewClusterMark;
 import io.holdfast.statemachine.ratis.folder.RaftSeed;
 import io.holdfast.statemachine.ratis.identity.ClusterId;
 import io.holdfast.statemachine.ratis.identity.NodeIdentity;
@@ -36,6 +37,8 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Real nodes get the id of their cluster, and refuse nodes of other clusters with the same name. */
 @Tag("faults")
@@ -110,6 +113,45 @@ class ClusterIdIT {
             replicas.commit(acquire("a", "x"));
 
             assertAllHave(replicas, id);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void only_marked_folders_begin_a_cluster_and_only_once(int size) throws IOException {
+        List<String> ids = List.of("n1", "n2", "n3").subList(0, size);
+        try (Replicas replicas = Replicas.of(folder, size)) {
+            startNeedingMark(replicas, ids);
+            ids.forEach(id -> replicas.awaitWaiting(id, "begins no cluster by itself"));
+            for (String id : ids) {
+                NewClusterMark.write(folder.resolve(id));
+            }
+            replicas.commit(RAISE, acquire("a", "x"));
+            String state = replicas.agreement();
+            assertThat(ids).noneMatch(id -> NewClusterMark.isIn(folder.resolve(id)));
+
+            if (size > 1) {
+                replicas.stop(replicas.get("n2"));
+                replicas.wipe("n2");
+                startNeedingMark(replicas, List.of("n2"));
+                assertThat(replicas.agreement())
+                        .as("a lost disk is replaced, after %s", state)
+                        .isNotEmpty();
+            }
+
+            replicas.stopAll();
+            for (String id : ids) {
+                replicas.wipe(id);
+            }
+            startNeedingMark(replicas, ids);
+            ids.forEach(id -> replicas.awaitWaiting(id, "begins no cluster by itself"));
+        }
+    }
+
+    private static void startNeedingMark(Replicas replicas, List<String> ids) throws IOException {
+        for (String id : ids) {
+            Folders.create(replicas.config(id).folder());
+            replicas.start(Replicas.needingMark(replicas.config(id)), new Recorder());
         }
     }
 

@@ -79,7 +79,8 @@ final class DistantPort implements AutoCloseable {
                 usual.snapshots(),
                 usual.keyspaces(),
                 usual.tls(),
-                usual.deadPeerTimeout());
+                usual.deadPeerTimeout(),
+                usual.needsNewClusterMark());
     }
 
     private void connect(Socket leader) throws IOException {

@@ -202,7 +202,26 @@ public final class Replicas implements AutoCloseable {
                 usual.snapshots(),
                 usual.keyspaces(),
                 usual.tls(),
-                usual.deadPeerTimeout());
+                usual.deadPeerTimeout(),
+                usual.needsNewClusterMark());
+    }
+
+    /** {@return the same configuration, but the node begins a cluster only with a mark in its folder} */
+    static RaftNodeConfig needingMark(RaftNodeConfig usual) {
+        return new RaftNodeConfig(
+                usual.cluster(),
+                usual.nodeId(),
+                usual.members(),
+                usual.bindAddress(),
+                usual.folder(),
+                usual.electionTimeoutMin(),
+                usual.electionTimeoutMax(),
+                usual.diskReserveBytes(),
+                usual.snapshots(),
+                usual.keyspaces(),
+                usual.tls(),
+                usual.deadPeerTimeout(),
+                true);
     }
 
     public static RaftNodeConfig config(String cluster, String id, List<RaftNodeConfig.Member> members, Path folder) {
@@ -232,7 +251,8 @@ public final class Replicas implements AutoCloseable {
                 snapshots,
                 List.of(),
                 tls,
-                Duration.ofMinutes(2));
+                Duration.ofMinutes(2),
+                false);
     }
 
     public List<Replica> all() {

@@ -25,6 +25,7 @@ import java.util.regex.Pattern;
  * @param keyspaces the types of the keyspaces for clients of other protocols, the same on every node
  * @param tls encrypts the connections between nodes
  * @param deadPeerTimeout after this time without a request, the node closes a connection to its Raft port
+ * @param needsNewClusterMark whether a node without data begins a cluster only if an operator has marked its folder
  */
 public record RaftNodeConfig(
         String cluster,
@@ -38,7 +39,8 @@ public record RaftNodeConfig(
         SnapshotPolicy snapshots,
         List<KeyspaceType> keyspaces,
         PeerTls tls,
-        Duration deadPeerTimeout) {
+        Duration deadPeerTimeout,
+        boolean needsNewClusterMark) {
 
     /**
      * Copies the lists and rejects invalid values. The two election timeouts must differ, because nodes that become

@@ -98,8 +98,8 @@ public final class StartChecks {
                 throw new IOException("Data folder " + config.folder() + " has lost its log: it belongs to the cluster "
                         + former.get().value() + ", but " + RaftSettings.storage(config) + " contains no data."
                         + " Restore a backup. If the cluster has other nodes, list them in members. To start a new"
-                        + " cluster, which has no locks and starts again with small fencing tokens, run once:"
-                        + " holdfast server --config FILE --rejoin");
+                        + " cluster, which has no locks and starts again with small fencing tokens, run 'holdfast server --config FILE --rejoin --no-start' and"
+                        + " 'holdfast new-cluster --config FILE'");
             }
             LOG.warn(
                     "Node {} belongs to the cluster {} but has no log: it waits for the other members, and starts no"

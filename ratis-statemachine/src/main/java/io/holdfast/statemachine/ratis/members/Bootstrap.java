@@ -2,6 +2,7 @@ package io.holdfast.statemachine.ratis.members;
 
 import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
 import io.holdfast.statemachine.ratis.config.RaftSettings;
+import io.holdfast.statemachine.ratis.folder.NewClusterMark;
 import io.holdfast.statemachine.ratis.folder.PendingData;
 import io.holdfast.statemachine.ratis.folder.SavedMembership;
 import io.holdfast.statemachine.ratis.folder.StartChecks;
@@ -258,6 +259,7 @@ public final class Bootstrap implements AutoCloseable {
         if (!reply.isSuccess()) {
             throw StartChecks.unusable(config, reply.getException());
         }
+        NewClusterMark.remove(config.folder());
         isLogOpen = true;
     }
 

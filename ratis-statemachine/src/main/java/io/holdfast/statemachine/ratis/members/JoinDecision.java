@@ -1,6 +1,7 @@
 package io.holdfast.statemachine.ratis.members;
 
 import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
+import io.holdfast.statemachine.ratis.folder.NewClusterMark;
 import io.holdfast.statemachine.ratis.folder.SavedMembership;
 import io.holdfast.statemachine.ratis.members.ProbeResult.HasData;
 import io.holdfast.statemachine.ratis.members.ProbeResult.NoAnswer;
@@ -16,21 +17,22 @@ import java.util.stream.Collectors;
  * added.
  *
  * <p>Until this is decided, the node neither votes nor confirms log entries, because it can have lost earlier votes and
- * entries with its disk. The decision depends only on the answers of the other nodes since the process started. For one
- * thread.
+ * entries with its disk. The decision depends only on the mark for a new cluster, and on the answers of the other nodes
+ * since the process started. For one thread.
  *
- * <p><b>New cluster.</b> The node starts a cluster with its configured members when it has seen each other member
- * <em>without data</em> and no node with a log. A node that has started the same cluster and has an empty log counts as
- * a node without data, so the order of the decisions does not matter. All nodes come to the same result: there is no
- * log entry before there is a leader, and no leader before a majority has started the cluster. A node that has not
- * decided by then finds nodes with data that list it as a member. It continues like a node with a lost disk, and that
- * majority adds it. So a new cluster starts with all members, or with a majority that the others join. It does not
- * start while one of the members has never been seen.
+ * <p><b>New cluster.</b> If the {@link NewClusterMark} allows it, the node starts a cluster with its configured members
+ * when it has seen each other member <em>without data</em> and no node with a log. A node that has started the same
+ * cluster and has an empty log counts as a node without data, so the order of the decisions does not matter. All nodes
+ * come to the same result: there is no log entry before there is a leader, and no leader before a majority has started
+ * the cluster. A node that has not decided by then finds nodes with data that list it as a member. It continues like a
+ * node with a lost disk, and that majority adds it. So a new cluster starts with all members, or with a majority that
+ * the others join. It does not start while one of the members has never been seen.
  *
  * <p>This is safe. Assume that this node had confirmed a committed entry and lost it. Then the leader of that time had
  * the entry, too, so it has a log now unless it lost its disk as well. The remaining case is a cluster in which a
- * majority lost their disks. If all lost them, the cluster starts as a new one. (A lost vote matters only if the
- * election was still running when this node had already restarted with an empty disk and asked the others.)
+ * majority lost their disks. If all lost them, they also lost their marks, so only nodes that need none start a new
+ * cluster. (A lost vote matters only if the election was still running when this node had already restarted with an
+ * empty disk and asked the others.)
  *
  * <p><b>Lost disk.</b> Other nodes have data and list this node. It asks the leader to remove it. When it is
  * {@linkplain ProbeRound#isCertainlyNoMember certainly not a member}, it opens an empty log and asks the leader to add
@@ -108,6 +110,14 @@ final class JoinDecision {
     /** Decides for a node without data. */
     Step withoutData(ProbeRound round) {
         remember(round);
+        if (!isClusterSeen && !NewClusterMark.allows(config)) {
+            seenWithoutData.clear(); // the others can have their disks back before the mark is written
+            return new Step.Wait(
+                    "This node has no data, and begins no cluster by itself. If its cluster has served before, start"
+                            + " the nodes with their data, or restore a backup. If it has never served, run on each"
+                            + " host: holdfast new-cluster --config FILE",
+                    details(round));
+        }
         if (!isClusterSeen) {
             return seenWithoutData.containsAll(others) ? new Step.StartCluster() : waitForOthers(round);
         }
