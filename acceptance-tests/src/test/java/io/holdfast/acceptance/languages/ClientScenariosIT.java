@@ -42,7 +42,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.function.ThrowingConsumer;
@@ -407,7 +406,6 @@ class ClientScenariosIT {
     }
 
     @Test
-    @Tag("extended") // CI runs the test with a frozen node
     void all_clients_replace_a_new_connection_that_stays_silent() throws Exception {
         List<CountingProxy> proxies = new ArrayList<>();
         try {
@@ -430,7 +428,6 @@ class ClientScenariosIT {
 
     /** A node keeps a waiting request open for 3 s or more. That time must not count as a time without a leader. */
     @Test
-    @Tag("extended") // CI runs the test with the death of the leader
     void all_clients_keep_waiting_through_an_outage_that_is_shorter_than_their_timeout() throws IOException {
         try (CountingProxy grpc = CountingProxy.of(cluster.leader(), Kind.JAVA);
                 CountingProxy http = CountingProxy.of(cluster.leader(), Kind.NODE)) {
@@ -470,7 +467,6 @@ class ClientScenariosIT {
 
     /** Seven of the first round trips are longer than the rest of the lease at its first renewal. */
     @Test
-    @Tag("extended") // CI runs the test with a distant node
     void all_clients_have_time_for_a_second_node_after_a_slow_start() {
         onBusyMachine(name -> {
             for (Kind kind : Kind.values()) {

@@ -47,7 +47,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
@@ -853,7 +852,6 @@ class ProductionSetupIT {
 
     @Test
     @Order(LATE + 2)
-    @Tag("extended") // CI has MembershipChangesIT and PeerTlsIT
     void a_member_is_added_leads_and_is_removed() throws Exception {
         setup.run(STRANGER, "holdfast certs n4,127.0.0.1");
         String members = new SearchedText(Files.readString(folder.resolve("cluster/n1/config.yaml")))

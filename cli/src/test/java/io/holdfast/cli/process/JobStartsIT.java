@@ -119,7 +119,6 @@ final class JobStartsIT {
     }
 
     @Test
-    @Tag("extended") // CI runs the test above, and the tests of RunIT with a killed JVM
     void after_a_kill_of_the_jvm_no_job_under_su_or_sudo_runs_beside_the_next_holder() throws Exception {
         check(
                 Fault.KILLED_JVM,
@@ -128,7 +127,7 @@ final class JobStartsIT {
 
     @ParameterizedTest
     @EnumSource
-    @Tag("extended") // CI runs the test with SIGTERM
+    @Tag("extended") // CI runs the two tests above
     void only_a_revoked_job_of_another_user_writes_after_the_next_grant(Fault fault) throws Exception {
         // After SIGTERM, the lock is not lost, so a child in its own session counts as a daemon.
         check(
@@ -153,7 +152,6 @@ final class JobStartsIT {
     }
 
     @Test
-    @Tag("extended") // CI runs the test with SIGTERM
     void work_that_timeout_cuts_off_from_its_su_or_sudo_keeps_the_lock() throws Exception {
         checkCutOffWork(
                 new CutOff(JobStart.ROOT_SU, TIMEOUT_IN_SCRIPT, JOB, 0),
@@ -161,7 +159,7 @@ final class JobStartsIT {
     }
 
     @Test
-    @Tag("extended") // CI runs the test with SIGTERM
+    @Tag("extended") // CI runs the test above
     void work_keeps_the_lock_if_a_script_ends_its_su_or_sudo_or_the_job_is_killed() throws Exception {
         String cleansUp = JOB.replace("cd ", "trap 'exit 1' TERM; cd ");
         // bash becomes the script, which so is the shell that su signals.
@@ -178,7 +176,6 @@ final class JobStartsIT {
     }
 
     @Test
-    @Tag("extended") // CI runs the test with SIGTERM
     void after_a_failure_the_work_that_su_or_sudo_leaves_finishes_under_the_lock() throws Exception {
         Map<Path, Process> started = new LinkedHashMap<>();
         try {
@@ -224,7 +221,6 @@ final class JobStartsIT {
     }
 
     @Test
-    @Tag("extended") // CI runs the test with SIGTERM
     void with_linger_all_no_process_of_su_or_sudo_continues_without_the_lock() throws Exception {
         String script = START_SCRIPT + "sleep 2";
         checkCutOffWork(

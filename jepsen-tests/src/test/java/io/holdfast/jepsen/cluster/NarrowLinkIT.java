@@ -96,7 +96,6 @@ class NarrowLinkIT {
     }
 
     @Test
-    @Tag("extended") // CI has KnownPermissionsTest and CatchUpTest
     void a_follower_that_is_behind_makes_progress_serves_nobody_and_is_not_relied_on() throws Exception {
         TestPrincipals.createAdministrator(cluster, "former", "token-of-the-former-principal");
         cluster.heal();
@@ -187,7 +186,6 @@ class NarrowLinkIT {
     }
 
     @Test
-    @Tag("nightly")
     void a_large_answer_takes_as_long_as_its_link_needs() throws Exception {
         for (int i = 0; i < 200; i++) {
             var unused = operator.acquire(

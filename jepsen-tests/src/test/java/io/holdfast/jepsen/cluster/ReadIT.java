@@ -13,7 +13,6 @@ import io.holdfast.v1.GetLockRequest;
 import io.holdfast.v1.GetLockResponse;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the consistency of reads on real nodes. */
@@ -56,7 +55,6 @@ class ReadIT {
     }
 
     @Test
-    @Tag("nightly")
     void a_stale_read_reports_its_maximum_age(RealCluster cluster) {
         NodeProcess follower = cluster.followers().getFirst();
         // A follower of an idle leader receives several heartbeats a second.

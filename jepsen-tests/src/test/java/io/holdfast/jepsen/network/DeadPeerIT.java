@@ -34,7 +34,6 @@ class DeadPeerIT {
         """;
 
     @Test
-    @Tag("nightly")
     void each_port_closes_its_connections_also_if_data_waits_for_the_host(@TempDir Path folder) throws Exception {
         assumeTrue(NamespaceNetwork.isPossible(), "needs root and iptables");
         try (Network network = new NamespaceNetwork();

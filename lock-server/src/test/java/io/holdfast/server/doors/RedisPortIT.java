@@ -210,7 +210,6 @@ class RedisPortIT {
     }
 
     @Test
-    @Tag("nightly")
     void a_served_client_loses_its_connection_instead_of_getting_an_error_when_the_permissions_are_unknown()
             throws Exception {
         AtomicBoolean areKnown = new AtomicBoolean(true);

@@ -59,7 +59,6 @@ class InterruptedChangeIT {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    @Tag("extended") // CI has the_successor_of_a_dead_member_votes_after_a_restart
     void a_node_votes_before_it_has_the_entry_that_adds_it(boolean restarts) throws Exception {
         port.isLost = request -> setsMembers(request, 2);
         add(second);
@@ -79,7 +78,6 @@ class InterruptedChangeIT {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    @Tag("extended") // CI has a_leaving_node_does_not_get_ahead_of_those_that_need_its_vote
     void a_node_votes_until_its_removal_is_committed(boolean restarts) throws Exception {
         add(second);
         replicas.agreement();
