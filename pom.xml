@@ -1139,7 +1139,7 @@
               </arguments>
             </configuration>
           </execution>
-          <!-- Compares the public API of a library with the files in its folder src/api. -->
+          <!-- Compares the public API of a library with the file in its folder src/api. -->
           <execution>
             <id>signatures</id>
             <phase>${lint.phase}</phase>
@@ -1158,6 +1158,7 @@
                 <argument>${project.build.outputDirectory}</argument>
                 <argument>${project.basedir}/src/api</argument>
                 <argument>${project.build.directory}/api.txt</argument>
+                <argument>${build-tools}/api/breaks</argument>
               </arguments>
             </configuration>
           </execution>

@@ -1,5 +1,9 @@
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.File;
 import java.io.IOException;
+import java.io.Writer;
+import java.lang.ProcessBuilder.Redirect;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Executable;
 import java.lang.reflect.Field;
@@ -16,17 +20,20 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Checks that programs written against a released library still compile and run.
+ * Compares the public API of a library with that of the last release.
  *
- * <p>Usage: {@code java -cp CLASSPATH Signatures.java CLASSES RELEASES OUTPUT}
+ * <p>Usage: {@code java -cp CLASSPATH Signatures.java CLASSES RELEASE OUTPUT BREAKS}
  *
  * <p>It describes each public type in the folder CLASSES by a list of facts, and writes this description to OUTPUT. The
- * folder RELEASES contains the description of each released version. Every fact of a release must still be true. New
- * facts are allowed, except a new method that the subclasses in a program must implement.
+ * folder RELEASE contains the description of the last release, in a file that is named after its version or commit. A
+ * lost fact is an incompatible change, and so is a new method that the subclasses in a program must implement. The
+ * script BREAKS decides whether these changes are permitted.
  */
 @SuppressWarnings("DefaultPackage") // runs from its source file
 public final class Signatures {
@@ -34,26 +41,30 @@ public final class Signatures {
     private static final String REQUIRED = "subclasses must implement ";
     private static final String PROTOCOL_PACKAGE = "io.holdfast.v1";
 
+    /** The name in the fact about a method or constructor, or about a field. */
+    private static final Pattern MEMBER = Pattern.compile("\\w+(?=\\()|(?<=^(?:public|protected) [^(]{1,500} )\\w+$");
+
     public static void main(String[] arguments) throws Exception {
         Map<String, Set<String>> current = describeAll(Path.of(arguments[0]));
         write(current, Path.of(arguments[2]));
 
         List<Path> releases = files(Path.of(arguments[1]), ".txt");
-        List<String> breaks = new ArrayList<>();
-        if (releases.isEmpty()) {
-            breaks.add(arguments[1] + " describes no release");
-        }
-        for (Path release : releases) {
-            for (String change : incompatibleChanges(read(release), current)) {
-                breaks.add(release.getFileName() + ": " + change);
-            }
-        }
-        if (!breaks.isEmpty()) {
-            System.err.println("The public API is not compatible with the releases in " + arguments[1] + ":");
-            breaks.forEach(change -> System.err.println("  " + change));
-            System.err.println("Keep the old signature, deprecated if necessary. See docs/contributors/releasing.md.");
+        if (releases.size() != 1) {
+            System.err.println(
+                    arguments[1] + " describes " + releases.size() + " releases; it must describe the last one");
             System.exit(1);
         }
+        String release = releases.getFirst().getFileName().toString().replaceFirst("\\.txt$", "");
+        Process breaks = new ProcessBuilder(arguments[3], release)
+                .inheritIO()
+                .redirectInput(Redirect.PIPE)
+                .start();
+        try (Writer input = breaks.outputWriter(UTF_8)) {
+            for (String change : incompatibleChanges(read(releases.getFirst()), current)) {
+                input.write(change + "\n");
+            }
+        }
+        System.exit(breaks.waitFor());
     }
 
     private static List<String> incompatibleChanges(
@@ -62,18 +73,37 @@ public final class Signatures {
         released.forEach((type, oldFacts) -> {
             Set<String> facts = current.get(type);
             if (facts == null) {
-                changes.add(type + " was removed or is no longer public");
+                changes.add(change(type, "", " was removed or is no longer public"));
                 return;
             }
             oldFacts.stream()
                     .filter(fact -> !fact.startsWith(REQUIRED) && !facts.contains(fact))
-                    .forEach(fact -> changes.add(type + " has lost: " + fact));
+                    .forEach(fact -> changes.add(change(type, fact, " has lost: " + fact)));
             facts.stream()
                     .filter(fact ->
                             fact.startsWith(REQUIRED) && oldFacts.contains(EXTENSIBLE) && !oldFacts.contains(fact))
-                    .forEach(fact -> changes.add(type + ": " + fact + ", which is new"));
+                    .forEach(fact -> changes.add(change(type, "", ": " + fact + ", which is new")));
         });
         return changes;
+    }
+
+    /** Returns a line for the script BREAKS, with the name of the member that a fact is about, or else of the type. */
+    private static String change(String type, String fact, String text) {
+        if (type.startsWith(PROTOCOL_PACKAGE + ".")) {
+            String message =
+                    type.substring(PROTOCOL_PACKAGE.length() + 1).replaceFirst("(OrBuilder|Grpc)?(\\$.*)?$", "");
+            return "gRPC\t" + message + "\t" + type + text;
+        }
+        String simpleName = type.replaceFirst(".*[.$]", "");
+        Matcher member = MEMBER.matcher(fact);
+        String name = !member.find()
+                ? simpleName
+                : switch (member.group()) {
+                    case "new" -> "new " + simpleName;
+                    case "super" -> simpleName;
+                    default -> member.group();
+                };
+        return "Java\t" + name + "\t" + type + text;
     }
 
     private static Map<String, Set<String>> describeAll(Path classes) throws Exception {
