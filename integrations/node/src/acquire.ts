@@ -316,9 +316,6 @@ export class Acquire {
   }
 
   #onError(error: unknown): Promise<void> | void {
-    if (this.transaction && error instanceof InvalidArgument && error.message.startsWith("transactionId ")) {
-      return (this.transaction = undefined); // a node of version 0.6.0 or older does not know the field
-    }
     if (error instanceof HoldfastError && error.reason === "TOO_LATE" && !this.#isOverdue) {
       this.request.tag = undefined; // it has no hold and no place, or it would have been recognized
     } else if (!(error instanceof Unavailable && this.#isQueued && this.#leftMs)) {

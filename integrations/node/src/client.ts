@@ -31,8 +31,6 @@ export interface LockInfo {
 type Names = string | readonly string[];
 type Work<T> = (held: Held) => T | Promise<T>;
 
-let hasWarnedOfTryLock = false;
-
 /**
  * Creates a client for the HTTP ports of all nodes. It contacts none yet. Use one client for the whole program.
  *
@@ -67,22 +65,6 @@ export class Client implements AsyncDisposable {
    */
   lock(name: string, options: LockOptions = {}): Promise<Held> {
     return this.#lock([name], options);
-  }
-
-  /**
-   * Like `lock`, but does not wait by default, and returns null if another client holds the lock.
-   *
-   * @deprecated Work runs without the lock if the result is not awaited and tested; even `await using` accepts null.
-   * Use `tryWithLock`, or `lock` with `waitMs: 0`, which throws `NotAcquired`.
-   */
-  async tryLock(name: string, options: LockOptions = {}): Promise<Held | null> {
-    // `await using` calls nothing for null, so the client cannot tell the unsafe form from the safe one.
-    if (!hasWarnedOfTryLock) {
-      hasWarnedOfTryLock = true;
-      const problem = "tryLock is deprecated, because work runs without the lock unless you await and test its result";
-      process.emitWarning(`${problem}; write \`locks.tryWithLock(name, work)\``, "DeprecationWarning");
-    }
-    return orNull(this.#lock([name], withoutWait(options)));
   }
 
   /** Takes all of several locks or none, with one token. Such calls cannot deadlock each other. */

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
-import { connect, fencedUpdate, HoldfastError, type Held, type LockOptions } from "holdfast";
+import { connect, fencedUpdate, HoldfastError, NotAcquired, type Held, type LockOptions } from "holdfast";
 import pg from "pg";
 
 const locks = connect([], { timeoutMs: Number(process.env.TIMEOUT ?? 60) * 1000 });
@@ -37,7 +37,10 @@ async function run(verb: string, name: string, words: string[]): Promise<unknown
     case "lock":
       return keep(await locks.lock(name, options(words)));
     case "try":
-      return keep(await locks.tryLock(name, options(words)));
+      return locks.lock(name, { waitMs: 0, ...options(words) }).then(keep, (error: unknown) => {
+        if (error instanceof NotAcquired) return keep(null);
+        throw error;
+      });
     case "within": {
       const signal = AbortSignal.timeout(Number(first));
       try {

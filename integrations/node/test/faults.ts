@@ -186,7 +186,7 @@ test("invalid settings are reported without credentials", () => {
 
 test("options in the form of other libraries are refused", async () => {
   await assert.rejects(connect("a:1").lock("a", 60_000 as LockOptions), /must be an object, as in \{ ttlMs/);
-  await assert.rejects(connect("a:1").tryLock("a", 60_000 as LockOptions), /must be an object/);
+  await assert.rejects(connect("a:1").tryWithLock("a", 60_000 as LockOptions, () => {}), /must be an object/);
 });
 
 test("the lease time does not come from a node that is catching up", async () => {

@@ -123,7 +123,7 @@ test("a wrapper of a pool can update, and an object with other results is refuse
     await assert.rejects(add(unknown as Handle, TOKEN, id), { name: "InvalidArgument" });
   }
   await assert.rejects(
-    fencedTransaction(wrapper, TOKEN, () => assert.fail(), { resource: id }),
+    fencedTransaction(wrapper as Handle, TOKEN, () => assert.fail(), { resource: id }),
     /pass the Pool or Client/,
   );
   assert.equal(await count(id), 1);

@@ -138,12 +138,6 @@ export function testUsualForms(client: () => Client): void {
     await assert.rejects(other.lock(name, { maxHoldMs: 0 }), { name: "InvalidArgument" });
   });
 
-  test("tryLock shows the right form, also if it gives null", async () => {
-    const name = randomUUID();
-    const work = async () => assert.equal(await other.withLock(name, { ttlMs }, () => other.tryLock(name)), null);
-    assert.match(String(await warningsOf(work)), /tryWithLock/);
-  });
-
   test("a generator is refused as the work, and causes a warning as its result", async () => {
     const name = randomUUID();
     function* rows() {

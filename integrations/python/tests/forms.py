@@ -8,14 +8,12 @@ import contextlib
 import contextvars
 import datetime
 import gc
-import logging
 import subprocess
 import sys
 import threading
 import time
 import unittest
 import uuid
-import warnings
 from concurrent.futures import Future, ThreadPoolExecutor
 
 import holdfast
@@ -24,9 +22,6 @@ from holdfast import LockLost, NotAcquired, UsageError
 from holdfast.testing import InMemoryCluster
 
 TTL = 600  # a lock that is free afterwards was released
-USUAL = "async with locks.try_lock(name) as held:"
-ENTER = "await it.enter_async_context(locks.try_lock(name))"
-STACK = "async with contextlib.AsyncExitStack() as it:"
 
 
 def until(condition):
@@ -283,121 +278,14 @@ class Tasks(WithCluster, unittest.IsolatedAsyncioTestCase):
         self.locks = self.connect_async()
         self.addAsyncCleanup(self.locks.close)
 
-    async def outcomes(self, block, start):
-        """Runs a function that has no source file, with a free lock and with a held one."""
-
-        @contextlib.asynccontextmanager
-        async def wrapper():
+    async def test_a_block_of_try_lock_runs_only_with_the_lock(self):
+        async with self.locks.try_lock(self.name, ttl=TTL) as held:
+            self.assertTrue(self.other.check(self.name, held.token))
+        self.assert_free()
+        with self.other.lock(self.name, ttl=TTL), self.assertRaisesRegex(NotAcquired, "held = await locks.try_lock"):
             async with self.locks.try_lock(self.name) as held:
-                yield held
-
-        @contextlib.asynccontextmanager
-        async def working_wrapper():
-            async with self.locks.try_lock(self.name) as held:
-                await work()
-                yield held
-
-        async def take(stack):
-            held = await stack.enter_async_context(self.locks.try_lock(self.name))
-            if held is None:
-                print(held)
-            return held
-
-        async def work(*_):
-            return True
-
-        results, names = [], {**globals(), **locals(), "locks": self.locks, "name": self.name, "logging": logging}
-        exec(f"async def program():\n {start}\n  " + block.replace("\n", "\n  "), names)  # noqa: S102
-        for other in (contextlib.nullcontext, lambda: self.other.lock(self.name, ttl=TTL)):
-            with other(), warnings.catch_warnings(record=True) as caught:
-                warnings.simplefilter("always")
-                (result,) = await asyncio.gather(names["program"](), return_exceptions=True)
-            is_warned = any("try_lock" in str(it.message) for it in caught)
-            results.append((type(result) if isinstance(result, Exception) else result, is_warned))
-        return results
-
-    async def test_a_block_of_try_lock_gets_none_if_its_work_needs_the_lock(self):
-        for start, block in (
-            (USUAL, "done = False\nif held:\n done = await work()\nlogging.debug('done')\nreturn done"),
-            (USUAL, "logging.debug('got %s', held)\nif held is None:\n return False\nreturn await work()"),
-            (USUAL, "if held and name:\n return await work()\nreturn False"),
-            (USUAL, "if not held:\n assert name\n return False\nreturn await work()"),
-            (
-                USUAL,
-                "if not held:\n try:\n  await work()\n except KeyError:\n  pass\n return False\nreturn await work()",
-            ),
-            (
-                USUAL,
-                "if held:\n return await work()\nasync with locks.lock(name + 'b') as held:\n return not held.token",
-            ),
-            (
-                USUAL,
-                "if held == None:\n with contextlib.suppress():\n  await work()\n return False\nreturn await work()",
-            ),
-            (
-                USUAL,
-                f"if held:\n return await work()\n{STACK[:-1]}, contextlib.AsyncExitStack():\n await work()\nreturn False",
-            ),
-            (USUAL, f"if not held:\n {STACK}\n  return not await work()\n return False\nreturn await work()"),
-            (USUAL, "return held is not None"),
-            (USUAL, "return await work() if held else False"),
-            (USUAL, "if isinstance(held, holdfast.aio.Held):\n return await work()\nreturn False"),
-            (USUAL, "return bool(held)"),
-            (USUAL, "if held:\n return (lambda: held.token)() > 0\nreturn False"),
-            ("if True:", f"for _ in 'ab':\n {USUAL}\n  if not held:\n   continue\n  await work()\nreturn bool(held)"),
-            (STACK, f"held = {ENTER}\nif not held:\n return False\nreturn await work()"),
-            (STACK, f"if not {ENTER}:\n return False\nreturn await work()"),
-            (STACK, f"if (held := {ENTER}) is None:\n return False\nreturn held.is_held"),
-            ("async with wrapper() as held:", "return await work() if held else False"),
-        ):
-            self.assertEqual(await self.outcomes(block, start), [(True, False), (False, False)], block)
-
-    async def test_a_block_of_try_lock_that_could_work_without_the_lock_warns_and_does_not_run(self):
-        for start, block in (
-            ("async with locks.try_lock(name):", "return True"),
-            (USUAL, "return True"),
-            (USUAL, "return 0 < held.token"),
-            (USUAL, "return await work(held)"),
-            (USUAL, "await work()\nif held:\n pass\nreturn True"),
-            (USUAL, "sorted([])\nif not held:\n return False\nreturn True"),
-            (USUAL, "token = held.token if held else None\nreturn await work(token)"),
-            (USUAL, "logging.debug(sorted([]))\nreturn held is not None"),
-            (USUAL, "try:\n if not held:\n  raise KeyError\nexcept KeyError:\n pass\nreturn await work()"),
-            (USUAL, "if not held:\n try:\n  raise KeyError\n except KeyError:\n  pass\nreturn await work()"),
-            (USUAL, "try:\n if not held:\n  return False\n return True\nfinally:\n await work()"),
-            (USUAL, "if not held:\n print()\nid(logging.info)\nreturn True"),
-            (USUAL, "if not held:\n pass\nsys.stderr.write('')\nreturn True"),
-            (USUAL, "if not held:\n pass\nreturn await work(None, None, None)"),
-            (USUAL, "if not held:\n pass\nresult = {'a': None, 'b': None, 'c': None}\nreturn await work()"),
-            (USUAL, "if isinstance(held, NotAcquired):\n return False\nreturn await work()"),
-            (STACK, f"with contextlib.suppress():\n if not {ENTER}:\n  pass\nreturn await work()"),
-            (USUAL, "if not held:\n pass\nif not name:\n catalog.info()\nreturn True"),
-            (STACK, "await take(it)\nreturn await work()"),
-            (USUAL, "assert held is not None\nreturn True"),
-            (STACK, f"{ENTER}\nreturn True"),
-            ("async with wrapper() as held:", "return await work()"),
-            ("if True:", f"{USUAL}\n await work()\nreturn True if held else 'worked'"),
-            ("if True:", f"{USUAL}\n if held:\n  pass\n{USUAL}\n return True"),
-        ):
-            self.assertEqual(await self.outcomes(block, start), [(True, True), (NotAcquired, True)], block)
-
-    async def test_a_block_of_try_lock_that_acts_on_its_test_and_has_further_work_warns_and_runs(self):
-        for start, block in (
-            (USUAL, "if held:\n with contextlib.suppress():\n  pass\nreturn await work()"),
-            (USUAL, "if not held:\n with contextlib.suppress():\n  pass\nreturn await work()"),
-            (USUAL, "if not held:\n with contextlib.suppress(KeyError):\n  raise KeyError\nreturn await work()"),
-            ("async with working_wrapper() as held:", "return held is not None"),
-        ):
-            (first, is_warned), (second, _) = await self.outcomes(block, start)
-            self.assertEqual((first, is_warned), (True, True), block)
-            self.assertIsInstance(second, bool, block)
-
-    async def test_a_block_of_try_lock_can_end_the_program(self):
-        with self.other.lock(self.name, ttl=TTL), self.assertRaises(SystemExit):
-            async with self.locks.try_lock(self.name) as held:
-                if not held:
-                    sys.exit("busy: " + self.name)
-                self.fail("the work runs")
+                if held:
+                    self.fail("the lock has two holders")
 
     async def test_mutexes_from_a_generator_expression_belong_to_the_task(self):
         locks = [self.locks.mutex(self.name + it, ttl=TTL) for it in ("", "/b")]

@@ -2,8 +2,6 @@
 
 import ast
 import graphlib
-import subprocess
-import sys
 import unittest
 from importlib.util import resolve_name
 from pathlib import Path
@@ -32,34 +30,6 @@ class Imports(unittest.TestCase):
 
         self.assertIn("holdfast._client", graph["holdfast.aio"])
         graphlib.TopologicalSorter(graph).prepare()
-
-    def test_only_a_block_of_try_lock_loads_its_analysis_and_only_on_a_known_interpreter(self):
-        program = """if True:
-            import asyncio, sys, holdfast.guard.aio, holdfast.testing
-            async def main():
-                cluster = holdfast.testing.InMemoryCluster()
-                locks = cluster.connect_async()
-                with cluster.connect().mutex("a"):
-                    async with locks.lock("b", wait=0), locks.mutex("c"), await locks.try_lock("d"):
-                        print(any("_legacy" in it for it in sys.modules))
-                    {change}
-                    for _ in range(2):
-                        try:
-                            async with locks.try_lock("a") as held:
-                                if not held:
-                                    print("None")
-                        except Exception as e:
-                            print(type(e).__name__)
-                print("holdfast._legacy.bytecode" in sys.modules)
-            asyncio.run(main())"""
-        for change, expected in (
-            ("pass", "False None None True"),
-            ("sys.implementation.name = 'pypy'", "False NotAcquired NotAcquired False"),
-            ("sys.version_info = 3, 99, 0", "False NotAcquired NotAcquired False"),
-        ):
-            command = [sys.executable, "-B", "-W", "error", "-c", program.format(change=change)]
-            run = subprocess.run(command, cwd=SOURCES, check=True, capture_output=True, text=True)
-            self.assertEqual((run.stdout.split(), run.stderr.count("is deprecated")), (expected.split(), 1))
 
 
 if __name__ == "__main__":

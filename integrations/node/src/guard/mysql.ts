@@ -9,7 +9,7 @@ interface Connection {
   query(options: object, callback: (error: Error | null, result: Result) => void): unknown;
   addCommand(command: Command): Command;
   stream: NodeJS.EventEmitter;
-  /** Older versions do not have it. */
+  /** Older versions of `mysql2` do not have it. */
   serverStatus?: number;
 }
 

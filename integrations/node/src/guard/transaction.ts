@@ -7,7 +7,7 @@ import { checkWork, checkResult } from "../work.js";
 import { Fence } from "./fence.js";
 import { RECIPE, adapt } from "./handles.js";
 import { newSavepoint, rolledBack, withNestedTransactions } from "./pg.js";
-import type { Adapter, Connection, Database, Handle, Link } from "./types.js";
+import type { Adapter, Connection, Handle, Link } from "./types.js";
 
 export interface PresentOptions {
   /** The default is the name of the lock. */
@@ -40,13 +40,6 @@ const enclosing = new AsyncLocalStorage<readonly Block[]>();
  * `commit` states which of the two you expect.
  */
 export function fencedTransaction<D extends Handle, T>(
-  database: D,
-  held: Held | bigint,
-  work: (connection: Connection<D>) => T | Promise<T>,
-  options?: FencedTransaction,
-): Promise<T>;
-/** @deprecated An object that only has `query` is refused when the call runs. Pass the `Pool` or `Client` of `pg`. */
-export function fencedTransaction<D extends Database, T>(
   database: D,
   held: Held | bigint,
   work: (connection: Connection<D>) => T | Promise<T>,

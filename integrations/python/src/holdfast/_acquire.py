@@ -371,8 +371,6 @@ class Acquire:
         return nodes.call(route, path, body, timeout, open_for + answer_within, self._is_over, extension)
 
     def _on_error(self, error: HoldfastError) -> None:
-        if str(error).startswith("transactionId ") and self._body.pop("transactionId", None):
-            return  # a node of version 0.6.0 or older does not know the field
         if isinstance(error, Unavailable) and self._is_over():
             raise self._cancellation(error.may_have_happened) from error
         if error.reason == "TOO_LATE" and not self._is_overdue():

@@ -129,15 +129,15 @@ class _Locking(_Call[_T]):
         self._prepare = prepare
 
     def __aenter__(self) -> Coroutine[Any, Any, _T]:
-        return self._enter(self._begin(), False)
+        return self._enter(self._begin())
 
-    async def _enter(self, acquire: Awaitable[_T], can_be_none: bool) -> _T:
+    async def _enter(self, acquire: Awaitable[_T]) -> _T:
         self._held = held = await acquire
-        if isinstance(held, Held):
-            await held.__aenter__()
-        elif not can_be_none:
+        if not isinstance(self._held, Held):
             problem = "another client holds the lock, and this block would run without it"
-            raise NotAcquired(f"{problem}; write `async with {self._text} as held:` and `if held:`", "HELD")
+            advice = f"catch NotAcquired, or write `held = await {self._text}` and `if held:`"
+            raise NotAcquired(f"{problem}; to skip the work, {advice}", "HELD")
+        await self._held.__aenter__()
         return held
 
     def __bool__(self) -> bool:
@@ -157,13 +157,6 @@ class _Locking(_Call[_T]):
 
 class _Trying(_Locking[_T]):
     """A call whose result can be None."""
-
-    def __aenter__(self) -> Coroutine[Any, Any, _T]:
-        """Deprecated: write `async with locks.lock(name, wait=0):`, or await `try_lock` and test its result."""
-        from ._legacy import block_accepts_none
-
-        can_be_none = block_accepts_none(sys._getframe(1))
-        return self._enter(self._begin(), can_be_none)
 
     __bool__ = _Call.__bool__
 
@@ -373,7 +366,7 @@ class Client:
     def try_lock(self, name: str, *, wait: Seconds = 0, **options: Unpack[TryOptions]) -> _Locking[Held | None]:
         """Gives None if another client holds the lock. Await it, and test the result.
 
-        `async with locks.try_lock(name)` is deprecated. For a block, write `async with locks.lock(name, wait=0):`.
+        With `async with`, it raises NotAcquired instead, because the block would run without the lock.
         """
 
         def prepare() -> Callable[[], Coroutine[Any, Any, Held | None]]:

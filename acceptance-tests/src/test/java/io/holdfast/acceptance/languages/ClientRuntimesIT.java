@@ -49,7 +49,6 @@ class ClientRuntimesIT {
                 $python --version
                 $python $from/python/tests/faults.py
                 $python $from/python/tests/crowds.py
-                $python $from/python/tests/try_blocks.py
                 $python $from/python/tests/forms.py
                 """));
     }

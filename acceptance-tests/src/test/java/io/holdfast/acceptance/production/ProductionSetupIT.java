@@ -169,7 +169,7 @@ class ProductionSetupIT {
         setup.run(SHOP, "npm run --silent --prefix " + integrations + "/node build");
         String python = "env PYTHONPATH=" + integrations + "/python/src /usr/bin/python3 -B " + integrations
                 + "/python/tests/driver.py";
-        String node = "node --no-deprecation " + integrations + "/node/target/tests/test/driver.js";
+        String node = "node " + integrations + "/node/target/tests/test/driver.js";
 
         for (String driver : List.of(python, python + " asyncio", node)) {
             String commands =
