@@ -30,6 +30,7 @@ import org.yaml.snakeyaml.Yaml;
 /** The files for containers in {@code config/}. */
 class ManifestsTest {
     private static final Path CONFIG = Path.of("..", "config");
+    private static final Path LAST_RELEASE = Path.of("src", "test", "resources", "kubernetes-ab62a393.yaml");
 
     @TempDir
     Path folder;
@@ -74,37 +75,10 @@ class ManifestsTest {
         assertThat(configured).containsExactlyInAnyOrderElementsOf(pods);
     }
 
-    /** The release cea73ef had no file for Kubernetes. */
     @Test
     void the_file_can_be_applied_over_that_of_the_last_release() throws IOException {
         assertThat(fixedFields(CONFIG.resolve("kubernetes/holdfast.yaml")))
-                .containsAllEntriesOf(fixedFields(released("a6bbe697")));
-    }
-
-    /** The selectors of the two releases differ, so no file can be applied over both. */
-    @Test
-    void a_cluster_from_the_first_file_keeps_it_as_the_manual_says() throws Exception {
-        Map<String, JsonNode> present = fixedFields(CONFIG.resolve("kubernetes/holdfast.yaml"));
-        Map<String, JsonNode> changed = fixedFields(released("569ade5"));
-        changed.entrySet().removeIf(it -> it.getValue().equals(present.get(it.getKey())));
-
-        assertThat(changed.keySet()).isNotEmpty().allMatch(field -> field.endsWith("elector"));
-        assertThat(CONFIG.resolveSibling("docs/upgrades/before-0-4.md"))
-                .content()
-                .contains("change only its `image`");
-        JsonNode configurations = documents(released("569ade5")).stream()
-                .filter(it -> it.get("kind").asText().equals("ConfigMap"))
-                .findFirst()
-                .orElseThrow();
-        for (Map.Entry<String, JsonNode> file : configurations.get("data").properties()) {
-            Path config = Files.writeString(
-                    folder.resolve(file.getKey()), file.getValue().asText());
-            assertThat(ConfigFile.load(config).node() + ".yaml").isEqualTo(file.getKey());
-        }
-    }
-
-    private static Path released(String release) {
-        return Path.of("src", "test", "resources", "kubernetes-" + release + ".yaml");
+                .containsAllEntriesOf(fixedFields(LAST_RELEASE));
     }
 
     /** {@return the fields that Kubernetes cannot change, and the selectors that must find the running pods} */

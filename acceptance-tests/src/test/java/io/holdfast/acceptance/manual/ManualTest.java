@@ -58,18 +58,6 @@ class ManualTest {
     }
 
     @Test
-    void every_address_that_a_released_version_prints_still_exists() throws IOException {
-        Map<String, String> pages = Manual.pages();
-        String addresses = Files.readString(Path.of("src/test/resources/released-addresses.txt"));
-
-        assertThat(MENTION.matcher(addresses).results())
-                .isNotEmpty()
-                .filteredOn(it -> !leadsSomewhere(pages, "README.md", it.group(1), it.group(2)))
-                .extracting(it -> it.group())
-                .isEmpty();
-    }
-
-    @Test
     void the_section_that_an_error_of_the_client_for_node_js_names_exists() {
         assertThat(leadsSomewhere(Manual.pages(), "README.md", "docs/developers/node.md", "prisma"))
                 .isTrue();

@@ -1,5 +1,5 @@
-# Three nodes on Kubernetes, with TLS, client certificates and access tokens. docs/kubernetes.md explains the two
-# secrets that must exist. Load the image into your registry, and write its name at "image" below. Then:
+# Three nodes on Kubernetes, with TLS, client certificates and access tokens. docs/operators/kubernetes.md explains the
+# two secrets that must exist. Load the image into your registry, and write its name at "image" below. Then:
 #
 #   kubectl apply --namespace holdfast --filename holdfast.yaml
 #
@@ -11,12 +11,13 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: holdfast
-  labels: { app.kubernetes.io/name: holdfast, app.kubernetes.io/instance: "holdfast" }
+  labels: {"app.kubernetes.io/instance":"holdfast","app.kubernetes.io/name":"holdfast"}
 spec:
   podSelector:
     matchLabels: { app.kubernetes.io/name: holdfast, app.kubernetes.io/instance: "holdfast" }
   policyTypes: [Ingress]
   ingress:
+    # A follower forwards requests to the client port of the leader, and is not ready if it cannot.
     - ports: [{ port: raft }, { port: client }]
       from:
         - podSelector:
@@ -36,7 +37,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: holdfast
-  labels: { app.kubernetes.io/name: holdfast, app.kubernetes.io/instance: "holdfast" }
+  labels: {"app.kubernetes.io/instance":"holdfast","app.kubernetes.io/name":"holdfast"}
 spec:
   maxUnavailable: 1
   selector:
@@ -49,7 +50,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: holdfast
-  labels: { app.kubernetes.io/name: holdfast, app.kubernetes.io/instance: "holdfast" }
+  labels: {"app.kubernetes.io/instance":"holdfast","app.kubernetes.io/name":"holdfast"}
 data:
   holdfast-0.yaml: |
     cluster: "prod"
@@ -138,12 +139,12 @@ data:
 
 ---
 # Source: holdfast/templates/services.yaml
-# Gives each pod a name. The nodes find each other before they are ready, so the names must exist earlier.
+# Gives each pod a name. A node is ready only after it has reached the others by their names, so these must exist earlier.
 apiVersion: v1
 kind: Service
 metadata:
   name: holdfast
-  labels: { app.kubernetes.io/name: holdfast, app.kubernetes.io/instance: "holdfast" }
+  labels: {"app.kubernetes.io/instance":"holdfast","app.kubernetes.io/name":"holdfast"}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -159,7 +160,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: holdfast-ready
-  labels: { app.kubernetes.io/name: holdfast, app.kubernetes.io/instance: "holdfast" }
+  labels: {"app.kubernetes.io/instance":"holdfast","app.kubernetes.io/name":"holdfast"}
 spec:
   selector: { app.kubernetes.io/name: holdfast, app.kubernetes.io/instance: "holdfast" }
   ports:
@@ -173,7 +174,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: holdfast
-  labels: { app.kubernetes.io/name: holdfast, app.kubernetes.io/instance: "holdfast" }
+  labels: {"app.kubernetes.io/instance":"holdfast","app.kubernetes.io/name":"holdfast"}
 spec:
   serviceName: holdfast
   replicas: 3
@@ -186,17 +187,19 @@ spec:
     matchLabels: { app.kubernetes.io/name: holdfast, app.kubernetes.io/instance: "holdfast" }
   template:
     metadata:
-      labels: { app.kubernetes.io/name: holdfast, app.kubernetes.io/instance: "holdfast" }
-      # A node reads its configuration at its start, so a change restarts the nodes.
-      annotations: { checksum/config: "82a57d27136b4558084de9a9f46c314fbfa9bcb6b81b8151737c9f534050d66f" }
+      # A node reads its configuration at its start, so a change of the checksum restarts the nodes.
+      labels: {"app.kubernetes.io/instance":"holdfast","app.kubernetes.io/name":"holdfast"}
+      annotations: {"checksum/config":"b242d7436ed7f61f4d0c69e5695fd8047892ef98d093b469bee54aeacc386db3"}
     spec:
       terminationGracePeriodSeconds: 30
       affinity:
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
-            - topologyKey: "kubernetes.io/hostname"
-              labelSelector:
-                matchLabels: { app.kubernetes.io/name: holdfast, app.kubernetes.io/instance: "holdfast" }
+          - labelSelector:
+              matchLabels:
+                app.kubernetes.io/instance: holdfast
+                app.kubernetes.io/name: holdfast
+            topologyKey: kubernetes.io/hostname
       automountServiceAccountToken: false
       enableServiceLinks: false
       securityContext:
@@ -218,7 +221,7 @@ spec:
       containers:
         - name: holdfast
           args: ["server", "--config", "/etc/holdfast/config/$(POD_NAME).yaml"]
-          image: "holdfast:0.1.0-SNAPSHOT"
+          image: "holdfast:1.0.0-SNAPSHOT"
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -233,7 +236,9 @@ spec:
             - name: POD_NAME
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }
-            - { name: HOLDFAST_SERVER_OPTS, value: -Xmx512m }
+            - { name: HOLDFAST_SERVER_OPTS, value: "-Xmx512m" }
+            # The first start of each version creates the AOT cache on the volume, before the node starts.
+            - { name: HOLDFAST_WAIT_FOR_ARCHIVES, value: "true" }
             # For "kubectl exec".
             - { name: HOLDFAST_ENDPOINTS, value: "holdfast-0.holdfast.holdfast.svc.cluster.local:7401,holdfast-1.holdfast.holdfast.svc.cluster.local:7401,holdfast-2.holdfast.holdfast.svc.cluster.local:7401" }
             - { name: HOLDFAST_TLS_CA, value: /etc/holdfast/tls/ca.crt }
