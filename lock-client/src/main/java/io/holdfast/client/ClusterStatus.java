@@ -19,18 +19,6 @@ public record ClusterStatus(String cluster, Optional<String> leader, long term, 
     }
 
     /**
-     * Creates the status of a cluster whose id is unknown.
-     *
-     * @param cluster see the record
-     * @param leader see the record
-     * @param term see the record
-     * @param nodes see the record
-     */
-    public ClusterStatus(String cluster, Optional<String> leader, long term, List<Node> nodes) {
-        this(cluster, leader, term, nodes, "");
-    }
-
-    /**
      * The status of one member.
      *
      * @param id its id; the endpoint if the id is unknown
@@ -46,7 +34,7 @@ public record ClusterStatus(String cluster, Optional<String> leader, long term, 
      * @param featureLevelKnown the highest feature level that it supports and permits; 0 if it did not answer
      * @param waiting what it waits for before it joins the cluster, in words; empty if it has joined
      * @param health whether it serves clients, and what is wrong with it
-     * @param priority its priority as the leader; empty if it did not answer, or has an older version
+     * @param priority its priority as the leader; empty if it did not answer
      */
     public record Node(
             String id,
@@ -61,92 +49,5 @@ public record ClusterStatus(String cluster, Optional<String> leader, long term, 
             int featureLevelKnown,
             String waiting,
             NodeHealth health,
-            Optional<NodePriority> priority) {
-        /**
-         * Creates the status of a node whose priority is unknown.
-         *
-         * @param id see the record
-         * @param endpoint see the record
-         * @param role see the record
-         * @param isReachable see the record
-         * @param appliedIndex see the record
-         * @param digest see the record
-         * @param leases see the record
-         * @param version see the record
-         * @param featureLevel see the record
-         * @param featureLevelKnown see the record
-         * @param waiting see the record
-         * @param health see the record
-         */
-        public Node(
-                String id,
-                String endpoint,
-                String role,
-                boolean isReachable,
-                long appliedIndex,
-                String digest,
-                long leases,
-                String version,
-                int featureLevel,
-                int featureLevelKnown,
-                String waiting,
-                NodeHealth health) {
-            this(
-                    id,
-                    endpoint,
-                    role,
-                    isReachable,
-                    appliedIndex,
-                    digest,
-                    leases,
-                    version,
-                    featureLevel,
-                    featureLevelKnown,
-                    waiting,
-                    health,
-                    Optional.empty());
-        }
-
-        /**
-         * Creates the status of a node whose health is unknown.
-         *
-         * @param id see the record
-         * @param endpoint see the record
-         * @param role see the record
-         * @param isReachable see the record
-         * @param appliedIndex see the record
-         * @param digest see the record
-         * @param leases see the record
-         * @param version see the record
-         * @param featureLevel see the record
-         * @param featureLevelKnown see the record
-         * @param waiting see the record
-         */
-        public Node(
-                String id,
-                String endpoint,
-                String role,
-                boolean isReachable,
-                long appliedIndex,
-                String digest,
-                long leases,
-                String version,
-                int featureLevel,
-                int featureLevelKnown,
-                String waiting) {
-            this(
-                    id,
-                    endpoint,
-                    role,
-                    isReachable,
-                    appliedIndex,
-                    digest,
-                    leases,
-                    version,
-                    featureLevel,
-                    featureLevelKnown,
-                    waiting,
-                    new NodeHealth(isReachable && waiting.isEmpty(), List.of()));
-        }
-    }
+            Optional<NodePriority> priority) {}
 }

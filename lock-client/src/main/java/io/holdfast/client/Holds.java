@@ -264,7 +264,7 @@ public final class Holds {
      * @param reason why, for people: 1 to 512 bytes
      * @param by who revokes the lock, for people; up to 256 bytes
      * @return revoked, about to be revoked, or that no hold has this token
-     * @throws HoldfastException if no leader answers in time, the request is invalid, or the feature level is below 10
+     * @throws HoldfastException if no leader answers in time, or the request is invalid
      * @throws InterruptedException if the thread is interrupted
      */
     public Revocation revokeWithSession(String name, long token, Duration grace, String reason, String by)

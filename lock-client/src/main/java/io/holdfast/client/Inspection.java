@@ -85,22 +85,13 @@ public final class Inspection {
      * @param name the lock
      * @param time the time, after 1970
      * @return who held the lock, and how that ended, as far as it is recorded
-     * @throws HoldfastException if no leader answers in time, or the request is invalid;
-     *     {@link HoldfastException.FeatureLevelTooLow} if the leader's version does not record wall times
+     * @throws HoldfastException if no leader answers in time, or the request is invalid
      * @throws InterruptedException if the thread is interrupted
      */
     public PastHolders heldAt(String name, Instant time) throws InterruptedException {
-        try {
-            GetPastHoldersRequest.Builder moment =
-                    GetPastHoldersRequest.newBuilder().setWallTimeMs(time.toEpochMilli());
-            return ResponseReader.pastHolders(past(name, moment), Optional.of(time));
-        } catch (HoldfastException.InvalidArgument e) {
-            // An older version does not know this field, and reports that the moment is missing.
-            throw e.field().equals("moment")
-                    ? new HoldfastException.FeatureLevelTooLow(
-                            "the leader runs an older version, which does not record when events happened")
-                    : e;
-        }
+        GetPastHoldersRequest.Builder moment =
+                GetPastHoldersRequest.newBuilder().setWallTimeMs(time.toEpochMilli());
+        return ResponseReader.pastHolders(past(name, moment), Optional.of(time));
     }
 
     /**
@@ -108,9 +99,7 @@ public final class Inspection {
      *
      * @param name the lock
      * @param ago how long ago, up to 365 days
-     * @return who held the lock, and how that ended, as far as it is recorded. Below feature level 3, the cluster
-     *     records no wall times and uses lease time, which stands still while there are no leases; then
-     *     {@link PastHolders.Known#time} is empty
+     * @return who held the lock, and how that ended, as far as it is recorded
      * @throws HoldfastException if no leader answers in time, or the request is invalid
      * @throws InterruptedException if the thread is interrupted
      */
@@ -174,7 +163,7 @@ public final class Inspection {
      *
      * @param most how many locks at most, 1 to 100
      * @return the locks without their waiting clients, the longest queue first
-     * @throws HoldfastException if no node answers in time, or the node has an older version
+     * @throws HoldfastException if no node answers in time
      * @throws InterruptedException if the thread is interrupted
      */
     public List<LockInfo> longestQueues(int most) throws InterruptedException {
@@ -186,7 +175,7 @@ public final class Inspection {
      *
      * @param most how many locks at most, 1 to 100
      * @return the locks without their waiting clients, the oldest holder first
-     * @throws HoldfastException if no node answers in time, or the node has an older version
+     * @throws HoldfastException if no node answers in time
      * @throws InterruptedException if the thread is interrupted
      */
     public List<LockInfo> longestHeld(int most) throws InterruptedException {
@@ -246,7 +235,7 @@ public final class Inspection {
      * the permission to read all locks.
      *
      * @return the names that are in such use now
-     * @throws HoldfastException if no node answers in time, or the node has an older version
+     * @throws HoldfastException if no node answers in time
      * @throws InterruptedException if the thread is interrupted
      */
     public UnknownRecipes unknownRecipes() throws InterruptedException {
@@ -265,7 +254,7 @@ public final class Inspection {
      * @param name the lock
      * @param token the token of the hold
      * @return the nodes or keys; none if no ZooKeeper or etcd client has this hold
-     * @throws HoldfastException if no leader answers in time, it has an older version, or the request is invalid
+     * @throws HoldfastException if no leader answers in time, or the request is invalid
      * @throws InterruptedException if the thread is interrupted
      */
     public SessionKeys sessionKeys(String name, long token) throws InterruptedException {

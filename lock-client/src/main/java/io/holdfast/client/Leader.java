@@ -21,20 +21,4 @@ public record Leader(
         String ownerLabel,
         long token,
         long logIndex,
-        String ownerDescription) {
-    /**
-     * Creates a value that is described by its label.
-     *
-     * @param name see the record
-     * @param value see the record
-     * @param owner see the record
-     * @param isSession see the record
-     * @param ownerLabel see the record
-     * @param token see the record
-     * @param logIndex see the record
-     */
-    public Leader(
-            String name, String value, String owner, boolean isSession, String ownerLabel, long token, long logIndex) {
-        this(name, value, owner, isSession, ownerLabel, token, logIndex, ownerLabel);
-    }
-}
+        String ownerDescription) {}

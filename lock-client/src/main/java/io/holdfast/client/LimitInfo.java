@@ -22,19 +22,4 @@ public record LimitInfo(
         int highest,
         OptionalInt used,
         Optional<String> fullestNamespace,
-        Optional<String> fullestPrincipal) {
-    /**
-     * Creates a limit without a principal.
-     *
-     * @param name as in the other constructor
-     * @param most as in the other constructor
-     * @param usual as in the other constructor
-     * @param highest as in the other constructor
-     * @param used as in the other constructor
-     * @param fullestNamespace as in the other constructor
-     */
-    public LimitInfo(
-            String name, int most, int usual, int highest, OptionalInt used, Optional<String> fullestNamespace) {
-        this(name, most, usual, highest, used, fullestNamespace, Optional.empty());
-    }
-}
+        Optional<String> fullestPrincipal) {}

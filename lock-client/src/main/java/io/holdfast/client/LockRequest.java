@@ -1,6 +1,5 @@
 package io.holdfast.client;
 
-import com.google.errorprone.annotations.InlineMe;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -130,28 +129,5 @@ public record LockRequest(
     /** {@return a copy with which a session waits even if it would wait for itself} */
     public LockRequest allowingDeadlock() {
         return new LockRequest(name, owner, ttl, maxWait, label, requestId, terms, true);
-    }
-
-    /**
-     * {@return the same as {@link #maxWait}}
-     *
-     * @deprecated use {@link #maxWait}
-     */
-    @Deprecated
-    @InlineMe(replacement = "this.maxWait()")
-    public Duration patience() {
-        return maxWait();
-    }
-
-    /**
-     * {@return the same as {@link #withMaxWait}}
-     *
-     * @param other how long to wait
-     * @deprecated use {@link #withMaxWait}
-     */
-    @Deprecated
-    @InlineMe(replacement = "this.withMaxWait(other)")
-    public LockRequest withPatience(Duration other) {
-        return withMaxWait(other);
     }
 }

@@ -1,6 +1,5 @@
 package io.holdfast.client;
 
-import com.google.errorprone.annotations.InlineMe;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -117,28 +116,5 @@ public record LockSetRequest(
     /** {@return a copy with which a session waits even if it would wait for itself} */
     public LockSetRequest allowingDeadlock() {
         return new LockSetRequest(wants, owner, ttl, maxWait, label, requestId, true);
-    }
-
-    /**
-     * {@return the same as {@link #maxWait}}
-     *
-     * @deprecated use {@link #maxWait}
-     */
-    @Deprecated
-    @InlineMe(replacement = "this.maxWait()")
-    public Duration patience() {
-        return maxWait();
-    }
-
-    /**
-     * {@return the same as {@link #withMaxWait}}
-     *
-     * @param other how long to wait
-     * @deprecated use {@link #withMaxWait}
-     */
-    @Deprecated
-    @InlineMe(replacement = "this.withMaxWait(other)")
-    public LockSetRequest withPatience(Duration other) {
-        return withMaxWait(other);
     }
 }

@@ -1,7 +1,7 @@
 package io.holdfast.client;
 
 /**
- * The connection of a client, as its node sees it. Holders and waiters have one from feature level 9 on.
+ * The connection of a client, as its node sees it.
  *
  * @param protocol grpc, http, redis, etcd or zookeeper
  * @param address host and port; behind a proxy, those of the proxy

@@ -21,33 +21,15 @@ public sealed interface PastHolders {
         public Known {
             holds = List.copyOf(holds);
         }
-
-        /**
-         * Creates a result for a log index.
-         *
-         * @param holds the holders, sorted by token
-         */
-        public Known(List<PastHold> holds) {
-            this(holds, false, Optional.empty());
-        }
     }
 
     /**
      * The time is too long ago, or before the cluster recorded wall times.
      *
      * @param firstIndex the holders since this log index are known
-     * @param firstTime the holders since this time are known; empty if the cluster does not record wall times yet
+     * @param firstTime the holders since this time are known; empty if no stored event has a wall time
      */
-    record TooOld(long firstIndex, Optional<Instant> firstTime) implements PastHolders {
-        /**
-         * Creates a result without a time.
-         *
-         * @param firstIndex the holders since this log index are known
-         */
-        public TooOld(long firstIndex) {
-            this(firstIndex, Optional.empty());
-        }
-    }
+    record TooOld(long firstIndex, Optional<Instant> firstTime) implements PastHolders {}
 
     /** The time is in the future. */
     record NotYet() implements PastHolders {}
@@ -73,62 +55,7 @@ public sealed interface PastHolders {
             Optional<Ending> ending,
             Optional<Instant> acquiredAt,
             String ownerDescription,
-            Optional<Origin> origin) {
-        /**
-         * Creates a value without an origin.
-         *
-         * @param owner see the record
-         * @param isSession see the record
-         * @param ownerLabel see the record
-         * @param token see the record
-         * @param ending see the record
-         * @param acquiredAt see the record
-         * @param ownerDescription see the record
-         */
-        public PastHold(
-                String owner,
-                boolean isSession,
-                String ownerLabel,
-                long token,
-                Optional<Ending> ending,
-                Optional<Instant> acquiredAt,
-                String ownerDescription) {
-            this(owner, isSession, ownerLabel, token, ending, acquiredAt, ownerDescription, Optional.empty());
-        }
-
-        /**
-         * Creates a value that is described by its label.
-         *
-         * @param owner see the record
-         * @param isSession see the record
-         * @param ownerLabel see the record
-         * @param token see the record
-         * @param ending see the record
-         * @param acquiredAt see the record
-         */
-        public PastHold(
-                String owner,
-                boolean isSession,
-                String ownerLabel,
-                long token,
-                Optional<Ending> ending,
-                Optional<Instant> acquiredAt) {
-            this(owner, isSession, ownerLabel, token, ending, acquiredAt, ownerLabel);
-        }
-
-        /**
-         * Creates a hold that was granted at an unknown time.
-         *
-         * @param owner see the record
-         * @param isSession see the record
-         * @param ownerLabel see the record
-         * @param token see the record
-         * @param ending see the record
-         */
-        public PastHold(String owner, boolean isSession, String ownerLabel, long token, Optional<Ending> ending) {
-            this(owner, isSession, ownerLabel, token, ending, Optional.empty());
-        }
-    }
+            Optional<Origin> origin) {}
 
     /**
      * How a hold ended.
@@ -138,16 +65,5 @@ public sealed interface PastHolders {
      * @param ago how long ago that was; in lease time if {@code time} is empty
      * @param time when, by the leader's clock; empty if unknown
      */
-    record Ending(String how, long logIndex, Duration ago, Optional<Instant> time) {
-        /**
-         * Creates an ending at an unknown time.
-         *
-         * @param how see the record
-         * @param logIndex see the record
-         * @param ago how long ago that was, in lease time
-         */
-        public Ending(String how, long logIndex, Duration ago) {
-            this(how, logIndex, ago, Optional.empty());
-        }
-    }
+    record Ending(String how, long logIndex, Duration ago, Optional<Instant> time) {}
 }

@@ -25,15 +25,5 @@ public record PrincipalInfo(String name, List<PermissionInfo> permissions, List<
      * @param added when it was added
      * @param expires from when on it is refused; empty if it does not expire
      */
-    public record Token(String id, Instant added, Optional<Instant> expires) {
-        /**
-         * Describes a token that does not expire.
-         *
-         * @param id a part of its hash
-         * @param added when it was added
-         */
-        public Token(String id, Instant added) {
-            this(id, added, Optional.empty());
-        }
-    }
+    public record Token(String id, Instant added, Optional<Instant> expires) {}
 }

@@ -28,30 +28,4 @@ public record SessionInfo(
         int waits,
         String metadata,
         String namespace,
-        String ownerDescription) {
-    /**
-     * Creates a value that is described by its label.
-     *
-     * @param id see the record
-     * @param handle see the record
-     * @param ownerLabel see the record
-     * @param ttl see the record
-     * @param remaining see the record
-     * @param holds see the record
-     * @param waits see the record
-     * @param metadata see the record
-     * @param namespace see the record
-     */
-    public SessionInfo(
-            String id,
-            String handle,
-            String ownerLabel,
-            Duration ttl,
-            Duration remaining,
-            int holds,
-            int waits,
-            String metadata,
-            String namespace) {
-        this(id, handle, ownerLabel, ttl, remaining, holds, waits, metadata, namespace, ownerLabel);
-    }
-}
+        String ownerDescription) {}

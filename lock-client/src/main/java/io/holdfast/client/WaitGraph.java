@@ -11,16 +11,6 @@ import java.util.List;
  *     none. Another thread of such a process can still release its lock
  */
 public record WaitGraph(List<WaitEdge> edges, boolean isCut, List<WaitEdge> probableDeadlock) {
-    /**
-     * Creates a value without a probable deadlock.
-     *
-     * @param edges see the record
-     * @param isCut see the record
-     */
-    public WaitGraph(List<WaitEdge> edges, boolean isCut) {
-        this(edges, isCut, List.of());
-    }
-
     /** Copies the list. */
     public WaitGraph {
         edges = List.copyOf(edges);

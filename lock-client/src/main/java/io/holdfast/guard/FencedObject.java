@@ -39,16 +39,6 @@ public final class FencedObject {
     private final WritesPerGrant writes;
 
     /**
-     * An object to which each token may write once. {@link #of} allows several writes.
-     *
-     * @param store where the object is
-     * @param key its name there
-     */
-    public FencedObject(ObjectStore store, String key) {
-        this(store, key, WritesPerGrant.ONE);
-    }
-
-    /**
      * An object with a policy for repeated tokens.
      *
      * @param store where the object is

@@ -272,8 +272,7 @@ public final class FencedUpdate {
                     }
                     long newest = rows.getLong(1);
                     int count = 1;
-                    // A stub can repeat its one row without end.
-                    while (dialect != SqlDialect.STUB && rows.next()) {
+                    while (rows.next()) {
                         count++;
                     }
                     if (count > 1) {

@@ -340,11 +340,7 @@ public final class PostgresFence {
      */
     @CheckReturnValue
     public static WriteResult present(Connection connection, String resource, long token) throws SQLException {
-        // The first call is the one of earlier versions. Only a repeated token needs the second.
-        WriteResult first = present(connection, resource, token, WritesPerGrant.ONE);
-        boolean isRepeated =
-                first instanceof WriteResult.Stale stale && stale.newest().equals(OptionalLong.of(token));
-        return isRepeated ? present(connection, resource, token, WritesPerGrant.MANY) : first;
+        return present(connection, resource, token, WritesPerGrant.MANY);
     }
 
     /**

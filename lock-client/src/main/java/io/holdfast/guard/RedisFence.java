@@ -31,9 +31,7 @@ public final class RedisFence {
     /** Sets the key to the one argument. */
     public static final RedisFence SET = of("redis.call('SET', KEYS[1], ARGV[1])");
 
-    // Tokens have 64 bits and Lua's numbers 53, so tokens are compared as text: the shorter one is the lower. ARGV[3]
-    // is the key that earlier versions used for the token, if it was another one. A Redis Cluster may refuse it, and
-    // then has no token there: earlier versions could not write to such a key on a cluster.
+    // Tokens have 64 bits and Lua's numbers 53, so tokens are compared as text: the shorter one is the lower.
     private static final String SCRIPT = """
         local function write(KEYS, ARGV)
           WRITE
@@ -41,22 +39,13 @@ public final class RedisFence {
         local function older(a, b)
           return #a < #b or (#a == #b and a < b)
         end
-        local token, again, former = ARGV[1], ARGV[2], ARGV[3]
+        local token, again = ARGV[1], ARGV[2]
         local newest = redis.call('GET', KEYS[1]) or '0'
-        if former ~= '' then
-          local seen = redis.pcall('GET', former)
-          if type(seen) == 'string' and older(newest, seen) then
-            newest = seen
-          end
-        end
         if older(token, newest) or (token == newest and again == '0') then
           return newest
         end
         redis.call('SET', KEYS[1], token)
-        if former ~= '' then
-          redis.pcall('SET', former, token)
-        end
-        write({unpack(KEYS, 2)}, {unpack(ARGV, 4)})
+        write({unpack(KEYS, 2)}, {unpack(ARGV, 3)})
         return ''
         """;
 
@@ -129,12 +118,9 @@ public final class RedisFence {
     @CheckReturnValue
     public WriteResult execute(Eval redis, String key, long token, String... arguments) {
         Tokens.requireToken(token);
-        String former = "fencing:{" + key + "}";
-        String fence = tokenKey(key);
-        List<String> all = new ArrayList<>(List.of(
-                Long.toString(token), writes == WritesPerGrant.MANY ? "1" : "0", fence.equals(former) ? "" : former));
+        List<String> all = new ArrayList<>(List.of(Long.toString(token), writes == WritesPerGrant.MANY ? "1" : "0"));
         all.addAll(List.of(arguments));
-        Object newest = redis.eval(SCRIPT.replace("WRITE", write), List.of(fence, key), all);
+        Object newest = redis.eval(SCRIPT.replace("WRITE", write), List.of(tokenKey(key), key), all);
         String text = newest instanceof byte[] bytes ? new String(bytes, US_ASCII) : String.valueOf(newest);
         return text.isEmpty()
                 ? new WriteResult.Accepted()

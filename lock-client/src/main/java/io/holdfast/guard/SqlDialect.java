@@ -1,11 +1,9 @@
 package io.holdfast.guard;
 
 import java.sql.Connection;
-import java.sql.DatabaseMetaData;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.util.Objects;
 import java.util.Optional;
 
 /** The databases that the guards treat differently, and what each can tell about the transaction of a connection. */
@@ -14,27 +12,15 @@ enum SqlDialect {
     /** MySQL and MariaDB. */
     MYSQL,
     SQLITE,
-    /** A connection that names no database: the stub in a test of an application. */
-    STUB,
     OTHER;
 
     static SqlDialect of(Connection connection) throws SQLException {
-        return switch (productName(connection)) {
-            case "" -> STUB;
+        return switch (connection.getMetaData().getDatabaseProductName()) {
             case "PostgreSQL" -> POSTGRESQL;
             case "MySQL", "MariaDB" -> MYSQL;
             case "SQLite" -> SQLITE;
             default -> OTHER;
         };
-    }
-
-    private static String productName(Connection connection) throws SQLException {
-        try {
-            DatabaseMetaData database = connection.getMetaData();
-            return database == null ? "" : Objects.toString(database.getDatabaseProductName(), "");
-        } catch (UnsupportedOperationException e) {
-            return "";
-        }
     }
 
     /** {@return whether the application must commit the next statement}. Needs no network. */
@@ -59,7 +45,7 @@ enum SqlDialect {
                         connection,
                         "SHOW SESSION STATUS WHERE Variable_name IN ('Com_begin', 'Com_commit', 'Com_rollback')",
                         2);
-            case SQLITE, STUB, OTHER -> Optional.empty();
+            case SQLITE, OTHER -> Optional.empty();
         };
     }
 

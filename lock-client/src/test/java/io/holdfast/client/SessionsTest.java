@@ -127,7 +127,7 @@ class SessionsTest {
     }
 
     private SessionKeepAlive keep(String digit, Duration ttl) throws InterruptedException {
-        SessionInfo session = new SessionInfo(digit.repeat(32), "", "", ttl, ttl, 0, 0, "", "");
+        SessionInfo session = new SessionInfo(digit.repeat(32), "", "", ttl, ttl, 0, 0, "", "", "");
         return client.sessions().keepAlive(session, (id, reason) -> lost.add(id));
     }
 

@@ -32,7 +32,7 @@ class FencedObjectTest {
 
     @Test
     void an_older_token_is_refused_and_the_object_stays() throws IOException {
-        FencedObject video = new FencedObject(store, "renders/17.mp4");
+        FencedObject video = new FencedObject(store, "renders/17.mp4", WritesPerGrant.ONE);
         assertThat(video.write(200, "new".getBytes(UTF_8)).isAccepted()).isTrue();
 
         assertThat(video.write(100, "late".getBytes(UTF_8)))

@@ -98,19 +98,6 @@ class RedisFenceIT {
         }
     }
 
-    /** Earlier versions kept the token of {@code {user7}.stock} under {@code fencing:{{user7}.stock}}. */
-    @Test
-    void tokens_are_compatible_with_earlier_versions_in_both_directions() throws IOException {
-        try (EvalConnection connection = new EvalConnection(redis.orElseThrow())) {
-            String former = "fencing:{{user7}.stock}";
-            connection.eval("return redis.call('SET', KEYS[1], ARGV[1])", List.of(former), List.of("1000"));
-            assertThat(RedisFence.SET.execute(connection, "{user7}.stock", 999, "late"))
-                    .isEqualTo(new WriteResult.Stale("{user7}.stock", 999, OptionalLong.of(1000)));
-            RedisFence.SET.execute(connection, "{user7}.stock", 1001, "new").orElseThrow();
-            assertThat(connection.get(former)).isEqualTo("1001");
-        }
-    }
-
     @Test
     void many_writers_write_in_the_order_of_their_tokens() throws Exception {
         RedisFence append = RedisFence.of("redis.call('APPEND', KEYS[1], ARGV[1])");

@@ -346,7 +346,7 @@ class HoldEndsTest {
         }
     }
 
-    /** A client of an older version knows no cluster id, and comes back only with its position. */
+    /** A new client knows no cluster id, and comes back only with its position. */
     @Test
     void a_restored_node_refuses_a_watch_from_before_the_restore() throws Exception {
         long index = granted(other, LockRequest.of("a")).logIndex();

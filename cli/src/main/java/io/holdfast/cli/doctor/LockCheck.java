@@ -56,7 +56,7 @@ final class LockCheck {
                     Comparator.comparing((LockInfo lock) -> oldest(lock).held()).reversed());
             return withOldHolds(
                     finding(blocked, names.size(), graph.isCut() || names.size() > MAX_CHECKED),
-                    longestHeld(),
+                    client.inspect().longestHeld(MAX_CHECKED),
                     options);
         } catch (HoldfastException e) {
             return Finding.unknown("locks", "they could not be read: " + e.getMessage());
@@ -79,14 +79,6 @@ final class LockCheck {
             next.add(ShellWords.program() + " waits" + options);
         }
         return new Finding("locks", Finding.State.NOTE, messages, next);
-    }
-
-    private List<LockInfo> longestHeld() throws InterruptedException {
-        try {
-            return client.inspect().longestHeld(MAX_CHECKED);
-        } catch (HoldfastException e) {
-            return List.of(); // the node has just listed the waits, so it has an older version
-        }
     }
 
     /** Adds the oldest holds that are suspect even if no client waits, as behind a hung cron job. */

@@ -30,7 +30,7 @@ final class ProgramsCheck {
             note("requests", describe(client.inspect().unsupportedRequests())).ifPresent(findings::add);
             note("recipes", describe(client.inspect().unknownRecipes())).ifPresent(findings::add);
         } catch (HoldfastException e) {
-            // The node has an older version, or other checks report the missing permission or answer.
+            // Other checks report the missing permission or answer.
         }
         return findings;
     }

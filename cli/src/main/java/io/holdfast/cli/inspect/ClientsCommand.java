@@ -10,7 +10,6 @@ import io.holdfast.cli.output.LockText;
 import io.holdfast.cli.output.Printer;
 import io.holdfast.client.Clients;
 import io.holdfast.client.HoldfastClient;
-import io.holdfast.client.HoldfastException;
 import java.util.Locale;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
@@ -64,12 +63,7 @@ public final class ClientsCommand extends ClientCommand {
         }
         Clients.Order by = isAll ? Clients.Order.NODE : isByLocks ? Clients.Order.LOCKS : Clients.Order.REQUESTS;
         Clients.Filter filter = new Clients.Filter(protocol.toLowerCase(Locale.ROOT), principal, match, lock, node);
-        Clients open;
-        try {
-            open = client.inspect().clients(filter, by, isAll ? Integer.MAX_VALUE : SHOWN);
-        } catch (HoldfastException.ServerFault e) {
-            throw isOlderNode(e) ? new HoldfastException.FeatureLevelTooLow(reason(e)) : e;
-        }
+        Clients open = client.inspect().clients(filter, by, isAll ? Integer.MAX_VALUE : SHOWN);
         if (isJson()) {
             Printer.result(json(open).toString());
         } else {
@@ -80,17 +74,6 @@ public final class ClientsCommand extends ClientCommand {
             noteWhatIsMissing(open, "--all shows all");
         }
         return open.gaps().isEmpty() ? ExitCode.YES : ExitCode.NO;
-    }
-
-    private static boolean isOlderNode(HoldfastException e) {
-        return String.valueOf(e.getMessage()).contains("/ListClients");
-    }
-
-    /** {@return why a node has not listed the connections} */
-    static String reason(HoldfastException e) {
-        return isOlderNode(e)
-                ? "the node runs an older version, which does not list connections"
-                : String.valueOf(e.getMessage());
     }
 
     static void noteWhatIsMissing(Clients open, String advice) {

@@ -13,7 +13,6 @@ import io.holdfast.cli.output.LockText;
 import io.holdfast.cli.output.Printer;
 import io.holdfast.client.History;
 import io.holdfast.client.HoldfastClient;
-import io.holdfast.client.HoldfastException;
 import io.holdfast.client.Inspection;
 import io.holdfast.client.PastHolders;
 import io.holdfast.client.PastHolders.PastHold;
@@ -91,20 +90,8 @@ public final class HistoryCommand extends ClientCommand {
 
     private ExitCode showAtTime(Inspection inspection, String typed) throws InterruptedException {
         Optional<Instant> time = time(typed);
-        PastHolders holders;
-        try {
-            holders = time.isPresent() ? inspection.heldAt(name, time.get()) : inspection.heldAgo(name, ago(typed));
-        } catch (HoldfastException.FeatureLevelTooLow e) {
-            throw timesNotRecorded();
-        }
-        Optional<Instant> recorded = switch (holders) {
-            case PastHolders.Known it -> it.time();
-            case PastHolders.TooOld it -> it.firstTime();
-            case PastHolders.NotYet it -> Optional.of(Instant.MAX);
-        };
-        if (recorded.isEmpty()) {
-            throw timesNotRecorded();
-        }
+        PastHolders holders =
+                time.isPresent() ? inspection.heldAt(name, time.get()) : inspection.heldAgo(name, ago(typed));
         Optional<Instant> asked = holders instanceof PastHolders.Known known ? known.time() : time;
         return show(holders, asked.map(it -> "at " + LocalTimes.text(it)).orElse(typed + " ago"));
     }
@@ -156,15 +143,6 @@ public final class HistoryCommand extends ClientCommand {
             }
             case PastHolders.NotYet it -> throw failure("NOT_YET", "the log has not reached that moment yet");
         };
-    }
-
-    private CommandFailure timesNotRecorded() {
-        return failure(
-                "FEATURE_LEVEL_TOO_LOW",
-                "it is not known who held " + InvisibleCharacters.showName(name)
-                        + " then: the cluster records times from feature level 3 on, which"
-                        + " it reaches when all nodes run this version and their upgrade.max-feature-level allows it;"
-                        + " use a log index of 'holdfast history " + InvisibleCharacters.showName(name) + "' instead");
     }
 
     private static CommandFailure failure(String reason, String message) {

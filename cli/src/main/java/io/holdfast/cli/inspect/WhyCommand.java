@@ -92,7 +92,7 @@ public final class WhyCommand extends ClientCommand {
                 ClientsCommand.noteWhatIsMissing(open, "'holdfast clients --lock NAME --all' shows all");
             }
         } catch (HoldfastException e) {
-            explain("the open connections are not known: " + ClientsCommand.reason(e));
+            explain("the open connections are not known: " + e.getMessage());
         }
         return print(json, text.toString());
     }

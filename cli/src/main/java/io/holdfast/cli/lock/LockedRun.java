@@ -270,7 +270,7 @@ final class LockedRun {
         try {
             var unused = client.holds().proclaim(grant.name(), grant.owner(), OptionalLong.of(grant.token()), failure);
         } catch (HoldfastException e) {
-            return; // a full store or an old cluster must not prevent the release
+            return; // a full store must not prevent the release
         }
     }
 

@@ -7,7 +7,6 @@ import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.cli.output.ExitCode;
 import io.holdfast.cli.output.JsonObject;
 import io.holdfast.cli.output.LockText;
-import io.holdfast.client.Holder;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.client.Mode;
@@ -110,33 +109,11 @@ public final class ReleaseCommand extends ClientCommand {
         if (hold.token().isEmpty()) {
             throw MissingHold.failure(client, names.get(0), spec, "release", it -> List.of("--token", it));
         }
-        if (permits == null || permits > 0) {
-            try {
-                return client.holds().releaseByToken(names, hold.token().getAsLong(), permits == null ? 0 : permits);
-            } catch (HoldfastException.InvalidArgument e) {
-                if (!e.field().startsWith("owner")) {
-                    throw e;
-                }
-            }
+        if (permits != null && permits < 1) {
+            throw new HoldfastException.InvalidArgument(
+                    "permits", "permits is " + permits + "; it must be 1 to 1000000");
         }
-        return release(client, ownerOfToken(client));
-    }
-
-    /**
-     * {@return the owner that holds a lock with the token, for nodes of older versions, which need it for a release}
-     */
-    private Owner ownerOfToken(HoldfastClient client) throws InterruptedException {
-        // A token belongs to one hold, which never changes its owner. So the release ends this hold or none.
-        for (String name : names) {
-            if (client.check(name, hold.token().getAsLong()) instanceof TokenCheck.Current current) {
-                Holder holder = current.holder();
-                return holder.isSession() ? new Owner.Session(holder.owner()) : new Owner.OneShot(holder.owner());
-            }
-        }
-        throw LockText.notHeld(
-                shown(),
-                client.get(names.get(0), false)
-                        .flatMap(it -> it.holders().stream().findFirst()));
+        return client.holds().releaseByToken(names, hold.token().getAsLong(), permits == null ? 0 : permits);
     }
 
     private ReleaseResult release(HoldfastClient client, Owner owner) throws InterruptedException {

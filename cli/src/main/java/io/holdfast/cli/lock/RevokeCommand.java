@@ -11,17 +11,14 @@ import io.holdfast.cli.output.JsonObject;
 import io.holdfast.cli.output.LockJson;
 import io.holdfast.cli.output.LockText;
 import io.holdfast.cli.output.Printer;
-import io.holdfast.client.ClusterStatus;
 import io.holdfast.client.Holder;
 import io.holdfast.client.HoldfastClient;
-import io.holdfast.client.HoldfastException;
 import io.holdfast.client.LockInfo;
 import io.holdfast.client.Notice;
 import io.holdfast.client.Revocation;
 import io.holdfast.client.SessionKeys;
 import io.holdfast.client.TokenCheck;
 import io.holdfast.core.model.Bounds;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.protocol.InvisibleCharacters;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -102,7 +99,6 @@ public final class RevokeCommand extends ClientCommand {
             throw MissingHold.failure(client, name, spec, "revoke", this::missing);
         }
         if (endsSession) {
-            requireFeatureLevel(client);
             sessionKeys = Optional.of(client.inspect().sessionKeys(name, token));
         }
         Optional<Holder> holder = holderOf(client, token);
@@ -174,19 +170,6 @@ public final class RevokeCommand extends ClientCommand {
         return "the holder has a TTL of " + Durations.text(holder.ttl())
                 + ", and may not learn of the revocation within"
                 + " the longest grace period, 24h. Stop its process, or accept that by adding --grace";
-    }
-
-    /** An older leader would only answer that it does not know the method. */
-    private static void requireFeatureLevel(HoldfastClient client) throws InterruptedException {
-        int level = client.admin().nodes().nodes().stream()
-                .mapToInt(ClusterStatus.Node::featureLevel)
-                .max()
-                .orElse(0);
-        if (level > 0 && level < FeatureLevel.REVOKED_SESSIONS) {
-            throw new HoldfastException.FeatureLevelTooLow("--end-session needs feature level "
-                    + FeatureLevel.REVOKED_SESSIONS + ", but the cluster is at level " + level
-                    + "; upgrade all nodes, or stop the process of the holder");
-        }
     }
 
     private String sessionText() {

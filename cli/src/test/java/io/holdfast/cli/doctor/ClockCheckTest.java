@@ -51,7 +51,7 @@ class ClockCheckTest {
                 Duration.ofMillis(aheadMillis), Duration.ofMillis(uncertainMillis), nodeNanos, localNanos);
         NodeHealth health =
                 new NodeHealth(true, List.of(), "/data", OptionalLong.empty(), Optional.empty(), Optional.of(clock));
-        Node node = new Node("n1", "h:7401", "LEADER", true, 9, "", 0, "1", 2, 2, "", health);
-        return new ClusterStatus("test", Optional.of("n1"), 3, List.of(node));
+        Node node = new Node("n1", "h:7401", "LEADER", true, 9, "", 0, "1", 2, 2, "", health, Optional.empty());
+        return new ClusterStatus("test", Optional.of("n1"), 3, List.of(node), "");
     }
 }

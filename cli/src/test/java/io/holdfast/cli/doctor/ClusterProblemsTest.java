@@ -88,7 +88,7 @@ class ClusterProblemsTest {
     @Test
     void an_endpoint_of_no_known_member_does_not_count_for_the_majority() {
         NodeHealth health = new NodeHealth(false, List.of(REFUSED));
-        Node stray = new Node("old:1", "old:1", "UNKNOWN", false, -1, "", 0, "", 0, 0, "", health);
+        Node stray = new Node("old:1", "old:1", "UNKNOWN", false, -1, "", 0, "", 0, 0, "", health, Optional.empty());
 
         assertThat(problems("n1", up("n1"), up("n2"), up("n3"), stray)).containsExactly("old:1: connection refused");
     }
@@ -96,7 +96,8 @@ class ClusterProblemsTest {
     @Test
     void a_member_behind_a_forwarded_port_that_is_silent_may_be_down() {
         NodeHealth health = new NodeHealth(false, List.of(REFUSED));
-        Node forwarded = new Node("tunnel:3", "tunnel:3", "UNKNOWN", false, -1, "", 0, "", 0, 0, "", health);
+        Node forwarded =
+                new Node("tunnel:3", "tunnel:3", "UNKNOWN", false, -1, "", 0, "", 0, 0, "", health, Optional.empty());
         Node n3 = down("n3", new NodeTrouble("OTHER_ADDRESS", "no endpoint"));
 
         assertThat(last(problems("n1", up("n1"), up("n2"), n3, forwarded)))
@@ -133,7 +134,7 @@ class ClusterProblemsTest {
 
     private static List<String> problems(String leader, Node... nodes) {
         Optional<String> known = Optional.of(leader).filter(id -> !id.isEmpty());
-        return ClusterProblems.of(new ClusterStatus("test", known, 3, List.of(nodes)));
+        return ClusterProblems.of(new ClusterStatus("test", known, 3, List.of(nodes), ""));
     }
 
     private static Node up(String id) {
@@ -146,6 +147,6 @@ class ClusterProblemsTest {
 
     private static Node node(String id, boolean isReachable, NodeTrouble... troubles) {
         NodeHealth health = new NodeHealth(isReachable, List.of(troubles));
-        return new Node(id, id + ":7401", "FOLLOWER", isReachable, 9, "", 0, "1", 2, 2, "", health);
+        return new Node(id, id + ":7401", "FOLLOWER", isReachable, 9, "", 0, "1", 2, 2, "", health, Optional.empty());
     }
 }

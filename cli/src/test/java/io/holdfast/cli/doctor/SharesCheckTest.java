@@ -16,7 +16,7 @@ class SharesCheckTest {
     }
 
     private static LimitInfo share(String name, int most) {
-        return new LimitInfo(name, most, 100, 100, OptionalInt.of(1), Optional.empty());
+        return new LimitInfo(name, most, 100, 100, OptionalInt.of(1), Optional.empty(), Optional.empty());
     }
 
     @Test

@@ -15,7 +15,8 @@ import org.junit.jupiter.api.Test;
 /** What an operator reads before the feature level rises. */
 class UpgradeCheckTest {
     private static String changes(int level, int usedMib) {
-        LimitInfo store = new LimitInfo("store-mib", 160, 160, 1 << 20, OptionalInt.of(usedMib), Optional.empty());
+        LimitInfo store = new LimitInfo(
+                "store-mib", 160, 160, 1 << 20, OptionalInt.of(usedMib), Optional.empty(), Optional.empty());
         return String.join("\n", UpgradeCheck.changes(level, Optional.of(store)).messages());
     }
 
@@ -72,6 +73,7 @@ class UpgradeCheckTest {
 
     private static Node node(String id, String version, int allowedLevel) {
         NodeHealth health = new NodeHealth(true, List.of());
-        return new Node(id, id + ":7401", "FOLLOWER", true, 1, "", 0, version, 9, allowedLevel, "", health);
+        return new Node(
+                id, id + ":7401", "FOLLOWER", true, 1, "", 0, version, 9, allowedLevel, "", health, Optional.empty());
     }
 }

@@ -81,7 +81,10 @@ final class TopOverviewTest {
                 ttl,
                 ttl,
                 Terms.PLAIN,
-                Optional.empty());
+                Optional.empty(),
+                "Python process batch-7 4242",
+                Optional.empty(),
+                false);
         LockInfo lock = new LockInfo("a", "EXCLUSIVE", List.of(holder), 1, List.of(), 0, 0, 0, Duration.ZERO);
 
         assertThat(overview(status(true), List.of(lock), 0).text(Optional.empty(), SMALL))
@@ -89,15 +92,29 @@ final class TopOverviewTest {
     }
 
     private static TopOverview overview(ClusterStatus status, List<LockInfo> locks, int second) {
-        List<LimitInfo> limits =
-                List.of(new LimitInfo("locks", 100, 100, 100, OptionalInt.of(locks.size()), Optional.empty()));
+        List<LimitInfo> limits = List.of(new LimitInfo(
+                "locks", 100, 100, 100, OptionalInt.of(locks.size()), Optional.empty(), Optional.empty()));
         return new TopOverview(status, limits, locks, locks, Optional.empty(), "", Instant.ofEpochSecond(second));
     }
 
     private static LockInfo lock(String name, String owner, int waiters, int heldSeconds) {
         Duration held = Duration.ofSeconds(heldSeconds);
         Duration ttl = Duration.ofMinutes(1);
-        Holder holder = new Holder(name, owner, false, "", 1, 1, ttl, held, ttl, Terms.PLAIN, Optional.empty());
+        Holder holder = new Holder(
+                name,
+                owner,
+                false,
+                "",
+                1,
+                1,
+                ttl,
+                held,
+                ttl,
+                Terms.PLAIN,
+                Optional.empty(),
+                "",
+                Optional.empty(),
+                false);
         return new LockInfo(name, "EXCLUSIVE", List.of(holder), 1, List.of(), waiters, 0, 0, Duration.ZERO);
     }
 
@@ -116,11 +133,38 @@ final class TopOverviewTest {
                         node("n1", "LEADER", index),
                         isComplete
                                 ? node("n2", "FOLLOWER", index)
-                                : new ClusterStatus.Node("n2", second, "UNKNOWN", false, -1, "", 0, "", 0, 0, "", down),
-                        node("n3", "FOLLOWER", index)));
+                                : new ClusterStatus.Node(
+                                        "n2",
+                                        second,
+                                        "UNKNOWN",
+                                        false,
+                                        -1,
+                                        "",
+                                        0,
+                                        "",
+                                        0,
+                                        0,
+                                        "",
+                                        down,
+                                        Optional.empty()),
+                        node("n3", "FOLLOWER", index)),
+                "");
     }
 
     private static ClusterStatus.Node node(String id, String role, long index) {
-        return new ClusterStatus.Node(id, "10.0.0.1:7401", role, true, index, "", 3, "", 4, 4, "");
+        return new ClusterStatus.Node(
+                id,
+                "10.0.0.1:7401",
+                role,
+                true,
+                index,
+                "",
+                3,
+                "",
+                4,
+                4,
+                "",
+                new NodeHealth(true, List.of()),
+                Optional.empty());
     }
 }

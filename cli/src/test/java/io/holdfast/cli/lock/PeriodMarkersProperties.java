@@ -199,7 +199,10 @@ final class PeriodMarkersProperties {
                                 held,
                                 it.ttl().minus(held),
                                 Terms.PLAIN,
-                                Optional.empty());
+                                Optional.empty(),
+                                "",
+                                Optional.empty(),
+                                false);
                     })
                     .filter(it -> it.remaining().isPositive());
         }

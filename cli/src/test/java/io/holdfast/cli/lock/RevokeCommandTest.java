@@ -52,6 +52,20 @@ class RevokeCommandTest {
     }
 
     private static Holder holder(String label, Duration ttl) {
-        return new Holder("job", "a", false, label, 1, 1, ttl, Duration.ZERO, TTL, Terms.PLAIN, Optional.empty());
+        return new Holder(
+                "job",
+                "a",
+                false,
+                label,
+                1,
+                1,
+                ttl,
+                Duration.ZERO,
+                TTL,
+                Terms.PLAIN,
+                Optional.empty(),
+                label,
+                Optional.empty(),
+                false);
     }
 }

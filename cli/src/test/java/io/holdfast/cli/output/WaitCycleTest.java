@@ -29,8 +29,8 @@ class WaitCycleTest {
     @ParameterizedTest
     @CsvSource({"CERTAIN, false", "PROBABLE, true", "NONE,"})
     void a_cycle_is_as_certain_as_its_weakest_edge(WaitEdge.Blocking blocking, @Nullable Boolean isProbable) {
-        WaitGraph graph =
-                new WaitGraph(List.of(edge("a", "b", WaitEdge.Blocking.CERTAIN), edge("b", "a", blocking)), false);
+        WaitGraph graph = new WaitGraph(
+                List.of(edge("a", "b", WaitEdge.Blocking.CERTAIN), edge("b", "a", blocking)), false, List.of());
 
         assertThat(WaitCycle.of(graph).map(WaitCycle::isProbable)).isEqualTo(Optional.ofNullable(isProbable));
     }
@@ -42,6 +42,6 @@ class WaitCycleTest {
     }
 
     private static WaitEdge edge(String waiter, String blocker) {
-        return new WaitEdge(waiter, true, "", "lock of " + blocker, blocker, true, "", true);
+        return edge(waiter, blocker, WaitEdge.Blocking.CERTAIN);
     }
 }

@@ -90,8 +90,6 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoC
      * @return the lock; empty if another host holds it, no node answers, or the thread is interrupted
      * @throws HoldfastException.InvalidArgument if {@code lockAtLeastFor} is longer than 400 days, or the name is
      *     invalid
-     * @throws HoldfastException.FeatureLevelTooLow if {@code lockAtLeastFor} is longer than 24 h, and the cluster is
-     *     below feature level 9. A node of an earlier version causes {@code InvalidArgument} instead
      */
     @Override
     public Optional<SimpleLock> lock(LockConfiguration configuration) {

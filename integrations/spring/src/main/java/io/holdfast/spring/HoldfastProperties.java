@@ -5,7 +5,6 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
-import org.springframework.boot.context.properties.bind.ConstructorBinding;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
@@ -31,34 +30,11 @@ public record HoldfastProperties(
         @DefaultValue Registry registry,
         @DefaultValue Leader leader) {
     /** Refuses two access tokens. */
-    @ConstructorBinding
     public HoldfastProperties {
         if (accessToken != null && accessTokenFile != null) {
             throw new IllegalArgumentException(
                     "holdfast.access-token and holdfast.access-token-file are both set; remove one of them");
         }
-    }
-
-    /**
-     * Creates settings without a file for the access token.
-     *
-     * @param endpoints some nodes
-     * @param timeout how long a call searches for a leader that answers
-     * @param namespace the first part of all lock names
-     * @param accessToken the access token
-     * @param tls encrypted connections
-     * @param registry the locks of Spring Integration
-     * @param leader the leader election
-     */
-    public HoldfastProperties(
-            List<String> endpoints,
-            Duration timeout,
-            String namespace,
-            @Nullable String accessToken,
-            Tls tls,
-            Registry registry,
-            Leader leader) {
-        this(endpoints, timeout, namespace, accessToken, null, tls, registry, leader);
     }
 
     /**
@@ -95,18 +71,5 @@ public record HoldfastProperties(
      * @param value what the application publishes while it is the leader, such as its address; by default a random id
      */
     public record Leader(
-            @DefaultValue("") String role, @DefaultValue("") String value) {
-        /** Called by Spring. */
-        @ConstructorBinding
-        public Leader {}
-
-        /**
-         * Creates an election with the default value.
-         *
-         * @param role the role for which this application is a candidate
-         */
-        public Leader(String role) {
-            this(role, "");
-        }
-    }
+            @DefaultValue("") String role, @DefaultValue("") String value) {}
 }

@@ -23,14 +23,14 @@ public record FinalState(
     public static final FinalState UNKNOWN =
             new FinalState(List.of(), List.of(), List.of(), List.of(), List.of(), List.of());
 
-    /** Copies the lists. Runs of earlier versions did not record late nodes and members. */
+    /** Copies the lists. */
     public FinalState {
         leaks = List.copyOf(leaks);
         replicas = List.copyOf(replicas);
         before = List.copyOf(before);
         complaints = List.copyOf(complaints);
-        late = late == null ? List.of() : List.copyOf(late);
-        members = members == null ? List.of() : List.copyOf(members);
+        late = List.copyOf(late);
+        members = List.copyOf(members);
     }
 
     /**

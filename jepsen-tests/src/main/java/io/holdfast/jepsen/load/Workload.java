@@ -1,6 +1,5 @@
 package io.holdfast.jepsen.load;
 
-import com.fasterxml.jackson.annotation.JsonAlias;
 import io.holdfast.jepsen.history.RecordedMode;
 import java.time.Duration;
 import java.util.Arrays;
@@ -46,8 +45,7 @@ public enum Workload {
             "exclusive locks for which Redis clients (SET NX PX and scripts) and clients of Holdfast compete",
             2,
             RecordedMode.EXCLUSIVE),
-    /** Clients of all protocols. Its earlier name {@code etcd-mixed} is still accepted, also in stored runs. */
-    @JsonAlias("ETCD_MIXED")
+    /** Clients of all protocols. */
     ALL_PROTOCOLS(
             "exclusive locks for which etcd clients (the Lock service, the recipe of Go, single keys), ZooKeeper"
                     + " clients, Redis clients and clients of Holdfast compete",
@@ -107,9 +105,7 @@ public enum Workload {
 
     /** {@return the workload with a title} */
     public static Optional<Workload> of(String title) {
-        return title.equals("etcd-mixed")
-                ? Optional.of(ALL_PROTOCOLS)
-                : Arrays.stream(values()).filter(it -> it.title().equals(title)).findFirst();
+        return Arrays.stream(values()).filter(it -> it.title().equals(title)).findFirst();
     }
 
     /** {@return the start of the names of all its locks} */

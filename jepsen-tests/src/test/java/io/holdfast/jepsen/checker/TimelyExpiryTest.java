@@ -86,6 +86,8 @@ class TimelyExpiryTest {
                 "",
                 "",
                 "",
+                Optional.empty(),
+                "",
                 Optional.empty());
     }
 

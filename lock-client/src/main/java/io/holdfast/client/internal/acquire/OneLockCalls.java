@@ -18,7 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** Acquires one lock with the methods that a cluster at any feature level serves. */
+/** Acquires one lock. */
 final class OneLockCalls implements AcquireCalls {
     private final Router router;
     private final AcquireRequest request;

@@ -367,7 +367,8 @@ public final class ClusterSurvey {
 
     private static ClusterStatus.Node unknown(String id, String endpoint, NodeTrouble why) {
         NodeHealth health = new NodeHealth(false, List.of(why));
-        return new ClusterStatus.Node(id, endpoint, "UNKNOWN", false, -1, "", 0, "", 0, 0, "", health);
+        return new ClusterStatus.Node(
+                id, endpoint, "UNKNOWN", false, -1, "", 0, "", 0, 0, "", health, Optional.empty());
     }
 
     private ClusterStatus.Node node(String endpoint, Answer answer) {
@@ -387,8 +388,8 @@ public final class ClusterSurvey {
                 status.getDigest(),
                 status.getLeases(),
                 status.getVersion(),
-                Math.max(1, status.getFeatureLevel()),
-                Math.max(1, status.getFeatureLevelKnown()),
+                status.getFeatureLevel(),
+                status.getFeatureLevelKnown(),
                 status.getWaiting(),
                 health(status, answer),
                 status.hasPriority() ? Optional.of(priority(status)) : Optional.empty());
@@ -404,11 +405,6 @@ public final class ClusterSurvey {
     }
 
     private static NodeHealth health(GetNodeStatusResponse status, Answer answer) {
-        if (!status.hasServing()) { // an older version, which reports less
-            return status.getWaiting().isEmpty()
-                    ? new NodeHealth(!status.getLeaderId().isEmpty(), List.of())
-                    : new NodeHealth(false, List.of(new NodeTrouble("WAITING", status.getWaiting())));
-        }
         return new NodeHealth(
                 status.getServing(),
                 status.getTroublesList().stream()
@@ -417,7 +413,7 @@ public final class ClusterSurvey {
                 status.getDataFolder(),
                 status.hasDiskFreeBytes() ? OptionalLong.of(status.getDiskFreeBytes()) : OptionalLong.empty(),
                 ResponseReader.time(status.getCertificateExpiresMs()),
-                status.getWallClockMs() == 0 ? Optional.empty() : Optional.of(clock(status, answer)));
+                Optional.of(clock(status, answer)));
     }
 
     /** Assumes that the node read its clocks half way between the request and the response. */

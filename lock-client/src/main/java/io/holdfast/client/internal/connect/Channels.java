@@ -136,9 +136,6 @@ public final class Channels implements Endpoints {
             if (present == null || !present.isFor(headers)) {
                 synchronized (this) {
                     present = streams.get(lane);
-                    if (present != null && present.isUnknown()) {
-                        return null;
-                    }
                     if (present == null || !present.isFor(headers)) {
                         if (present != null) {
                             present.endWhenIdle();
@@ -198,16 +195,7 @@ public final class Channels implements Endpoints {
         Lane lane = CallKind.of(method) == CallKind.RENEWAL ? Lane.RENEWALS : Lane.OTHERS;
         SharedStream stream = connection.stream(lane, token() + " " + clusterId);
         long sentNanos = System.nanoTime();
-        R response = null;
-        if (stream != null) {
-            try {
-                response = stream.call(method, request, limit);
-            } catch (StatusRuntimeException e) {
-                if (!stream.isUnknown()) {
-                    throw e;
-                }
-            }
-        }
+        R response = stream == null ? null : stream.call(method, request, limit);
         if (response == null) {
             response = Endpoints.super.call(endpoint, method, request, limit);
         }

@@ -28,7 +28,7 @@ final class ClusterSelection {
 
     private final List<String> configured;
 
-    // Empty until a node has reported an id. Nodes of older versions never do.
+    // Empty until a node has reported an id.
     private volatile String id = "";
 
     // Guarded by this object's monitor.

@@ -12,8 +12,7 @@ import java.util.Optional;
  * Recognizes the Raft port of a node, which is often configured by mistake instead of the client port.
  *
  * <p>A node sends {@code HFR1} to each connection at its Raft port. If it then receives the start of an HTTP/2
- * connection, it answers with the address for clients: {@code HOLDFAST-CLIENT host:port} and a line end. Older versions
- * do not answer.
+ * connection, it answers with the address for clients: {@code HOLDFAST-CLIENT host:port} and a line end.
  */
 final class RaftPortProbe {
     private static final int TIMEOUT_MILLIS = 500;
@@ -52,7 +51,7 @@ final class RaftPortProbe {
                     ? Optional.of(answer.substring(ANSWER.length()).strip())
                     : Optional.empty();
         } catch (IOException e) {
-            return Optional.empty(); // an older version
+            return Optional.empty();
         }
     }
 }

@@ -69,12 +69,6 @@ final class SharedStream implements StreamObserver<CallAnswers> {
         boolean unused = endIfIdle();
     }
 
-    /** {@return whether the node is too old for such streams, or there is something else at its address} */
-    boolean isUnknown() {
-        Status why = end;
-        return why != null && why.getCode() == Status.Code.UNIMPLEMENTED;
-    }
-
     /**
      * Ends the stream if it has no open calls, so that the connection can be closed.
      *

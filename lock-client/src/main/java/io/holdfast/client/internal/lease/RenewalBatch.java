@@ -130,7 +130,7 @@ final class RenewalBatch {
     void extendLeases(RenewLeasesResponse response) {
         Answers answers = new Answers(response);
         for (int i = 0; i < renewals.size(); i++) {
-            if (answers.isConfirmed(i) && answers.notice(i) == null) {
+            if (!answers.isGone(i) && answers.notice(i) == null) {
                 renewals.get(i).lease().extend(sent);
             }
         }
@@ -155,7 +155,6 @@ final class RenewalBatch {
 
     /** What a response says about each renewal, by its index. */
     private final class Answers {
-        private final boolean knowsSessionHolds;
         private final Set<ByteString> goneSessions;
         private final Set<Integer> goneHolds;
         private final Set<Integer> goneSessionHolds;
@@ -163,7 +162,6 @@ final class RenewalBatch {
         private final Map<Integer, Notice> noticesOfSessionHolds;
 
         Answers(RenewLeasesResponse response) {
-            knowsSessionHolds = response.hasSessionHolds();
             goneSessions = Set.copyOf(response.getGoneSessionsList());
             goneHolds = Set.copyOf(response.getGoneHoldsList());
             goneSessionHolds = Set.copyOf(response.getSessionHolds().getGoneList());
@@ -185,12 +183,6 @@ final class RenewalBatch {
             return subject instanceof RenewalSender.Subject.SessionHold hold
                     ? goneSessions.contains(hold.session()) || goneSessionHolds.contains(positions[index])
                     : goneHolds.contains(positions[index]);
-        }
-
-        boolean isConfirmed(int index) {
-            return !isGone(index)
-                    && (knowsSessionHolds
-                            || !(renewals.get(index).subject() instanceof RenewalSender.Subject.SessionHold));
         }
 
         @Nullable

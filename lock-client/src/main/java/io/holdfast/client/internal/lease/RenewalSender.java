@@ -31,7 +31,7 @@ public interface RenewalSender {
         /** A session. */
         record Session(ByteString id) implements Subject {}
 
-        /** A lock of a session. Nodes of older versions say nothing about it, and then its lease is not extended. */
+        /** A lock of a session. */
         record SessionHold(ByteString session, String name, long token) implements Subject {}
     }
 

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.InsecureServerCredentials;
 import io.grpc.Server;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.okhttp.OkHttpServerBuilder;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.client.Acquisition;
@@ -55,17 +56,21 @@ class ChannelsIT {
     private final FakeCluster locks = new FakeCluster("ChannelsIT");
     private final List<DeadConnections> nodes = new ArrayList<>();
     private final List<Server> servers = new ArrayList<>();
+    private final List<FakeCallService> callServices = new ArrayList<>();
     private HoldfastClient client;
 
     @BeforeEach
     void start() throws IOException {
         for (int i = 1; i <= NODES; i++) {
+            List<ServerServiceDefinition> services =
+                    List.of(locks.bindService(), new Sessions().bindService(), new Cluster("n" + i).bindService());
+            FakeCallService calls = new FakeCallService(services);
+            callServices.add(calls);
             Server server = OkHttpServerBuilder.forPort(
                             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                             InsecureServerCredentials.create())
-                    .addService(locks)
-                    .addService(new Sessions())
-                    .addService(new Cluster("n" + i))
+                    .addServices(services)
+                    .addService(calls)
                     .build()
                     .start();
             servers.add(server);
@@ -79,6 +84,7 @@ class ChannelsIT {
     void stop() throws IOException {
         client.close();
         servers.forEach(Server::shutdownNow);
+        callServices.forEach(FakeCallService::close);
         locks.close();
         for (DeadConnections node : nodes) {
             node.close();
@@ -265,14 +271,5 @@ class ChannelsIT {
                 public void onCompleted() {}
             };
         }
-    }
-
-    /** The server of this test has no service for shared streams. */
-    @Test
-    void a_node_without_shared_streams_gets_single_calls() throws Exception {
-        for (int i = 0; i < 20; i++) {
-            assertThat(client.acquire(LockRequest.of("a"))).isInstanceOf(Acquisition.Granted.class);
-        }
-        assertThat(locks.acquires).hasSize(20);
     }
 }

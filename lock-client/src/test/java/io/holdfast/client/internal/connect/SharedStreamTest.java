@@ -201,7 +201,6 @@ class SharedStreamTest {
         node.client.onError(Status.UNAVAILABLE.asRuntimeException());
         assertThatThrownBy(() -> token(a)).hasCauseInstanceOf(StatusRuntimeException.class);
         assertThat(stream.isFor("")).isFalse();
-        assertThat(stream.isUnknown()).isFalse();
         assertThat(release("b")).isNull();
     }
 

@@ -53,7 +53,7 @@ class HoldRegistryTest {
     }
 
     @Test
-    void the_lock_of_a_session_is_extended_only_by_a_node_that_has_checked_it() {
+    void the_lock_of_a_session_is_extended_unless_the_response_says_that_it_is_gone() {
         LocalHold hold = obtain(SESSION, "");
         clock.passMillis(20_000);
         RenewalSender.Subject subject = new RenewalSender.Subject.SessionHold(ByteString.EMPTY, "a", 5);
@@ -70,7 +70,9 @@ class HoldRegistryTest {
         RenewalBatch batch = RenewalBatch.takeFrom(
                 new ArrayList<>(List.of(new RenewalSender.Due(subject, hold.lease, 0, 0, result))), 1, 1, clock.read());
 
-        batch.extendLeases(RenewLeasesResponse.getDefaultInstance());
+        batch.extendLeases(RenewLeasesResponse.newBuilder()
+                .setSessionHolds(RenewLeasesResponse.SessionHolds.newBuilder().addGone(0))
+                .build());
         assertThat(isHeld(hold)).isFalse();
         batch.extendLeases(RenewLeasesResponse.newBuilder()
                 .setSessionHolds(RenewLeasesResponse.SessionHolds.getDefaultInstance())
