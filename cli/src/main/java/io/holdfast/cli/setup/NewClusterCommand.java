@@ -34,16 +34,22 @@ public final class NewClusterCommand implements Callable<ExitCode> {
 
     @Override
     public ExitCode call() {
-        try {
-            ServerConfig config = ConfigFile.load(file);
-            Printer.result(
-                    DataFolder.allowNewCluster(config)
-                            ? config.node() + " begins the new cluster " + config.cluster()
-                                    + " when all members run, unless one of them has data"
-                            : "unchanged: " + config.node() + " already has the data of a cluster in " + config.data());
-            return ExitCode.YES;
-        } catch (ConfigException | StartException e) {
-            throw CommandFailure.usage("config", String.valueOf(e.getMessage()));
+        Printer.result(Folder.mark(file));
+        return ExitCode.YES;
+    }
+
+    /** A class of its own, because the JVM loads each command also when the jars of the server are left out. */
+    private static final class Folder {
+        static String mark(Path file) {
+            try {
+                ServerConfig config = ConfigFile.load(file);
+                return DataFolder.allowNewCluster(config)
+                        ? config.node() + " begins the new cluster " + config.cluster()
+                                + " when all members run, unless one of them has data"
+                        : "unchanged: " + config.node() + " already has the data of a cluster in " + config.data();
+            } catch (ConfigException | StartException e) {
+                throw CommandFailure.usage("config", String.valueOf(e.getMessage()));
+            }
         }
     }
 }
