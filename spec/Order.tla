@@ -10,8 +10,6 @@ CONSTANTS
     Count,             \* the commands are 1 to Count
     MaxWaiting,        \* limit of the model: the commands that the leader has at a time
     IsReliable,        \* FALSE: calls are lost, late or repeated, and leaders change
-    HasOldLeader,      \* TRUE: the leader has version 0.4.0, which takes each call for that of another client
-    OverlapsCalls,     \* FALSE: the follower waits for each answer, as it does below feature level 10
     NamesPredecessor,  \* FALSE: a mistake. A command does not say that it needs the one before it
     TakesBackLater     \* FALSE: a mistake. The leader takes back a deferred command, but not those behind it
 
@@ -37,7 +35,6 @@ HasRun(number) == \E i \in DOMAIN executed : executed[i] = number
 (* The follower sends or repeats a command without waiting for answers. *)
 Send(number) ==
     /\ number \notin answered
-    /\ OverlapsCalls \/ 1..(number - 1) \subseteq answered
     /\ number > 1 => \E call \in calls : call.number = number - 1
     /\ calls' = calls \cup {[number |-> number,
                              follows |-> NamesPredecessor /\ number > 1 /\ number - 1 \notin answered]}
@@ -61,9 +58,8 @@ Receive(call) ==
 (* returned.                                                               *)
 Take ==
     /\ queue # <<>> /\ returned = <<>>
-    /\ \E i \in IF HasOldLeader THEN DOMAIN queue ELSE {1} :
-          /\ flight' = Append(flight, queue[i])
-          /\ queue' = SubSeq(queue, 1, i - 1) \o SubSeq(queue, i + 1, Len(queue))
+    /\ flight' = Append(flight, Head(queue))
+    /\ queue' = Tail(queue)
     /\ UNCHANGED <<answered, calls, received, returned, executed, refused>>
 
 (* The entry of the oldest command has used its budget. *)

@@ -5,10 +5,10 @@ import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.EndReason;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FinishedRequest;
 import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.Limit;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.model.RequestedLock;
 import io.holdfast.core.view.WaitForEdge;
@@ -75,7 +75,7 @@ final class Acquires {
         }
         if (context.session() != null
                 && !acquire.allowDeadlock()
-                && state.featureLevel() >= FeatureLevel.DEADLOCK_CHECK) {
+                && state.featureLevel() >= ReplayLevels.DEADLOCK_CHECK) {
             List<WaitForEdge> cycle = deadlocks.findCycle(context.session(), List.of(requested));
             if (!cycle.isEmpty()) {
                 return finish(acquire, context, FinishedRequest.Answer.DEADLOCK, new Outcome.Deadlock(cycle));
@@ -147,9 +147,9 @@ final class Acquires {
             return otherMode(acquire, context);
         }
         // The client can count on the TTL that it has asked for. With the usual one, it has probably named none.
-        if (state.featureLevel() >= FeatureLevel.LONGER_TTL_STAYS && acquire.ttlNanos() == Bounds.USUAL_TTL_NANOS) {
+        if (state.featureLevel() >= ReplayLevels.LONGER_TTL_STAYS && acquire.ttlNanos() == Bounds.USUAL_TTL_NANOS) {
             leases.requireTtl(hold.lease, acquire.ttlNanos());
-        } else if (state.featureLevel() >= FeatureLevel.TTL_AFTER_HAND_OFF) {
+        } else if (state.featureLevel() >= ReplayLevels.TTL_AFTER_HAND_OFF) {
             leases.setTtl(hold.lease, acquire.ttlNanos());
         }
         grants.setRequests(hold, List.of(acquire.request()));

@@ -6,11 +6,11 @@ import io.holdfast.core.keyspace.LockChange;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.EndReason;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.FinishedRequest;
 import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.model.RequestedLock;
 import java.util.ArrayDeque;
@@ -106,7 +106,7 @@ final class GrantOperations {
 
     /** {@return the terms with the value that a keyspace has for its request; unchanged for other clients} */
     HoldTerms withValueOfRequest(LockName name, LeaseState lease, HoldTerms terms) {
-        if (!(lease instanceof LeaseState.OfKey key) || state.featureLevel() < FeatureLevel.LEADER_VALUES) {
+        if (!(lease instanceof LeaseState.OfKey key) || state.featureLevel() < ReplayLevels.LEADER_VALUES) {
             return terms;
         }
         Bytes bytes =
@@ -124,7 +124,7 @@ final class GrantOperations {
     }
 
     private void leaderChanged(Lock lock) {
-        if (state.featureLevel() >= FeatureLevel.LEADER_VALUES) {
+        if (state.featureLevel() >= ReplayLevels.LEADER_VALUES) {
             state.tellKeyspaces("", new LockChange.LeaderChanged(lock.name));
         }
     }
@@ -197,7 +197,7 @@ final class GrantOperations {
     }
 
     private int hashOf(List<RequestedLock> locks) {
-        return state.featureLevel() < FeatureLevel.REQUEST_CONTENTS ? 0 : HoldSet.hashOf(locks);
+        return state.featureLevel() < ReplayLevels.REQUEST_CONTENTS ? 0 : HoldSet.hashOf(locks);
     }
 
     /** Sets the requests that a set answers. The last one has asked for these locks. */

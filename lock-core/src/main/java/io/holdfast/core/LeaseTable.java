@@ -6,12 +6,12 @@ import io.holdfast.core.command.Outcome;
 import io.holdfast.core.image.OwnerImage;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.EndReason;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HeapSizes;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.Limit;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.core.model.SessionId;
 import java.util.ArrayList;
 import java.util.List;
@@ -60,7 +60,7 @@ final class LeaseTable {
 
     private Optional<Outcome> refusalOfNewSession(Command.OpenSession open) {
         Optional<Outcome> tooManyLeases = state.refusalOver(Limit.LEASES, state.leaseCount + 1);
-        if (tooManyLeases.isPresent() || state.featureLevel() < FeatureLevel.LIMITS) {
+        if (tooManyLeases.isPresent() || state.featureLevel() < ReplayLevels.LIMITS) {
             return tooManyLeases;
         }
         long inNamespace = state.sessionsByNamespace.of(open.namespace());
@@ -170,7 +170,7 @@ final class LeaseTable {
 
     /** The client of a repeated acquire counts on its TTL, which a renewal can have shortened meanwhile. */
     void requireTtl(LeaseState lease, long ttlNanos) {
-        if (state.featureLevel() >= FeatureLevel.LONGER_TTL_STAYS
+        if (state.featureLevel() >= ReplayLevels.LONGER_TTL_STAYS
                 && !(lease instanceof LeaseState.OfSession)
                 && lease.ttlNanos() < ttlNanos) {
             setTtl(lease, ttlNanos);

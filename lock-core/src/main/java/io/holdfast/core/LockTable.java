@@ -15,7 +15,6 @@ import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.keyspace.KeyspaceEntry;
 import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.KeyspaceType;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.LeaseOwner;
@@ -23,6 +22,7 @@ import io.holdfast.core.model.Limit;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.Position;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.core.model.SessionId;
 import io.holdfast.core.view.HoldAge;
 import io.holdfast.core.view.HoldOrigin;
@@ -177,7 +177,7 @@ public final class LockTable {
             return new Outcome.FeatureLevelTooLow(needed, state.featureLevel());
         }
         Optional<Outcome> refusal =
-                state.featureLevel() < FeatureLevel.LEASE_OWNERSHIP ? Optional.empty() : ownership.refusal(command);
+                state.featureLevel() < ReplayLevels.LEASE_OWNERSHIP ? Optional.empty() : ownership.refusal(command);
         return refusal.isPresent() ? refusal.get() : execute(command, keyspaces);
     }
 
@@ -326,7 +326,7 @@ public final class LockTable {
      */
     public OptionalLong nextDeadlineNanos() {
         long next = state.deadlines.earliest().map(Expirable::deadlineNanos).orElse(KeyspaceLocks.NO_DEADLINE);
-        if (state.featureLevel() >= FeatureLevel.STRICT_KEYS) {
+        if (state.featureLevel() >= ReplayLevels.STRICT_KEYS) {
             for (HostedKeyspace keyspace : state.keyspaces.values()) {
                 next = Math.min(next, keyspace.nextDeadlineNanos().orElse(next));
             }

@@ -6,11 +6,11 @@ import io.holdfast.core.history.ExpiringIdMap;
 import io.holdfast.core.history.FinishedRequests;
 import io.holdfast.core.history.RequestContent;
 import io.holdfast.core.model.EndReason;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.FinishedRequest;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.core.model.RequestId;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.model.RequestedLock;
@@ -79,7 +79,7 @@ final class RequestHistory {
 
     /** Remembers how a command ended, together with what it asked for. */
     void remember(@Nullable LeaseState lease, Command command, RequestIdentity request, FinishedRequest finished) {
-        int content = state.featureLevel() < FeatureLevel.REQUEST_CONTENTS ? 0 : RequestContent.hash(command);
+        int content = state.featureLevel() < ReplayLevels.REQUEST_CONTENTS ? 0 : RequestContent.hash(command);
         remember(lease, request, new FinishedRequest(finished.answer(), finished.token(), content));
     }
 
@@ -133,7 +133,7 @@ final class RequestHistory {
 
     /** The requests of a session have no TTL of their own. Only feature level 9 compares the TTL of other requests. */
     private boolean hasTtl(LeaseState lease, long ttlNanos) {
-        return state.featureLevel() >= FeatureLevel.LONGER_TTL_STAYS
+        return state.featureLevel() >= ReplayLevels.LONGER_TTL_STAYS
                 || lease instanceof LeaseState.OfSession
                 || lease.ttlNanos() == ttlNanos;
     }

@@ -4,7 +4,6 @@ import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.model.EndReason;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.FinishedRequest;
 import io.holdfast.core.model.HeapSizes;
@@ -12,6 +11,7 @@ import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.OwnerKey;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.model.RequestedLock;
 import java.util.List;
@@ -61,7 +61,7 @@ final class Requests {
         if (answer.isPresent()) {
             return answer.get();
         }
-        if (state.featureLevel() >= FeatureLevel.REQUEST_CONTENTS && history.isIdInUse(command)) {
+        if (state.featureLevel() >= ReplayLevels.REQUEST_CONTENTS && history.isIdInUse(command)) {
             return new Outcome.OtherRequest();
         }
         Optional<Outcome> fromBackup = state.restores.count() == 0 ? Optional.empty() : refusalAfterRestore(command);
@@ -368,7 +368,7 @@ final class Requests {
 
     /** A hand-off to a client of another protocol would create a second owner with its name, which nobody renews. */
     private boolean isOfKeyspace(Lock lock, LeaseOwner owner) {
-        return state.featureLevel() >= FeatureLevel.NO_HAND_OFF_TO_KEYSPACES
+        return state.featureLevel() >= ReplayLevels.NO_HAND_OFF_TO_KEYSPACES
                 && state.keyspaces.keySet().stream()
                         .map(keyspace -> new OwnerKey(keyspace, owner))
                         .anyMatch(key -> lock.queue.of(key) != null || lock.holders.of(key) != null);

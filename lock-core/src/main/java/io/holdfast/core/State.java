@@ -23,13 +23,13 @@ import io.holdfast.core.keyspace.StoreShare.Use;
 import io.holdfast.core.model.ClientOrigin;
 import io.holdfast.core.model.CountsByName;
 import io.holdfast.core.model.EndReason;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HeapSizes;
 import io.holdfast.core.model.Limit;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.Position;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.model.RequestedLock;
 import io.holdfast.core.model.SessionId;
@@ -111,7 +111,7 @@ final class State {
 
     final PendingLockChanges lockChanges = new PendingLockChanges();
 
-    /** Stored from {@link FeatureLevel#EVENTS} on. */
+    /** Stored from {@link ReplayLevels#EVENTS} on. */
     final EventHistory events;
 
     /** Not part of the digest, because a restored store has the state of its backup. */
@@ -179,7 +179,7 @@ final class State {
 
     /** The bytes that are left below the memory limit; negative above it. */
     private long freeBytes() {
-        return featureLevel < FeatureLevel.STORE_BYTES
+        return featureLevel < ReplayLevels.STORE_BYTES
                 ? Long.MAX_VALUE
                 : ((long) limits.most(Limit.STORE_MIB) << MIB_SHIFT) - bytes();
     }
@@ -192,7 +192,7 @@ final class State {
 
     /** What a principal, or a client without one, can still use. */
     StoreShare share(String principal) {
-        return featureLevel < FeatureLevel.STORE_SHARES
+        return featureLevel < ReplayLevels.STORE_SHARES
                 ? StoreShare.UNLIMITED
                 : new StoreShare(principal, limits, bytes(), bytesByPrincipal.of(principal));
     }
@@ -295,7 +295,7 @@ final class State {
         }
         appliedIndex = next.index();
         clockNanos = Math.max(clockNanos, next.leaseTimeNanos());
-        if (featureLevel >= FeatureLevel.WALL_TIMES) {
+        if (featureLevel >= ReplayLevels.WALL_TIMES) {
             events.beginEntry(next.wallTimeMillis());
         }
         finished.forgetOld(clockNanos);
@@ -330,18 +330,18 @@ final class State {
 
     /** {@return the new level} */
     int raiseFeatureLevel(int level, int storeMib) {
-        if (featureLevel < FeatureLevel.STORE_BYTES && storeMib != 0) {
+        if (featureLevel < ReplayLevels.STORE_BYTES && storeMib != 0) {
             setLimit(Limit.STORE_MIB, storeMib);
         }
-        if (featureLevel < FeatureLevel.EVENTS && level >= FeatureLevel.EVENTS) {
+        if (featureLevel < ReplayLevels.EVENTS && level >= ReplayLevels.EVENTS) {
             events.skipUpTo(appliedIndex, clockNanos);
         }
         int before = featureLevel;
         featureLevel = Math.max(featureLevel, level);
-        boolean reachesShares = before < FeatureLevel.STORE_SHARES && featureLevel >= FeatureLevel.STORE_SHARES;
+        boolean reachesShares = before < ReplayLevels.STORE_SHARES && featureLevel >= ReplayLevels.STORE_SHARES;
         // A new cluster leaves level 1 as soon as it has a leader.
         boolean keepsRoom =
-                reachesShares && before > FeatureLevel.FIRST && featureLevel >= FeatureLevel.NO_LIMITS_FROM_UPGRADE;
+                reachesShares && before > ReplayLevels.FIRST && featureLevel >= ReplayLevels.NO_LIMITS_FROM_UPGRADE;
         if (keepsRoom) {
             keepRoom();
         }
@@ -402,21 +402,21 @@ final class State {
 
     void emit(Event event) {
         newEvents.add(event);
-        if (featureLevel >= FeatureLevel.EVENTS) {
+        if (featureLevel >= ReplayLevels.EVENTS) {
             events.add(appliedIndex, clockNanos, event);
         }
     }
 
     /** Records a change for the keyspaces. The id is that of the keyspace whose request has changed, or empty. */
     void tellKeyspaces(String keyspace, LockChange change) {
-        if (featureLevel >= FeatureLevel.LOCK_CHANGES) {
+        if (featureLevel >= ReplayLevels.LOCK_CHANGES) {
             lockChanges.add(keyspace, change);
         }
     }
 
     /** Lets the other keyspaces request a lock first. The id is that of the keyspace that uses it, or empty. */
     void beforeUse(String keyspace, LockName name) {
-        if (featureLevel >= FeatureLevel.LEASED_KEYS_ARE_LOCKS) {
+        if (featureLevel >= ReplayLevels.LEASED_KEYS_ARE_LOCKS) {
             keyspaces.forEach((id, other) -> {
                 if (!id.equals(keyspace)) {
                     other.beforeOtherProtocol(name);
@@ -475,7 +475,7 @@ final class State {
     Optional<Outcome> refusalOfNewLocks(List<LockName> names) {
         // A namespace cannot have more locks than the whole store.
         int most = locks.size() + names.size();
-        if (featureLevel < FeatureLevel.LIMITS
+        if (featureLevel < ReplayLevels.LIMITS
                 || (most <= limits.most(Limit.LOCKS) && most <= limits.most(Limit.LOCKS_PER_NAMESPACE))) {
             return Optional.empty();
         }
@@ -681,14 +681,14 @@ final class State {
                 .add(lastSequence)
                 .add(featureLevel)
                 .add(leaseCount);
-        if (featureLevel == FeatureLevel.FIRST) {
+        if (featureLevel == ReplayLevels.FIRST) {
             FirstLevelDigest.addLocksAndSessions(digest, this);
         } else {
             addLocksAndSessions(digest);
         }
         finished.addTo(digest);
         endedSessions.addTo(digest, (d, id, end) -> d.add(id).add(end.name()));
-        if (featureLevel >= FeatureLevel.EVENTS) {
+        if (featureLevel >= ReplayLevels.EVENTS) {
             events.addTo(digest);
             setLimits.forEach((limit, most) -> digest.add(limit.name()).add(most));
         }

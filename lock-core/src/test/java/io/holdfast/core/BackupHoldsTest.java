@@ -10,6 +10,7 @@ import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.core.view.HoldView;
 import io.holdfast.core.view.TokenStatus;
 import java.time.Duration;
@@ -164,7 +165,7 @@ class BackupHoldsTest {
 
     private static TestStore atLevel9() {
         TestStore old = new TestStore();
-        old.run(new Command.RaiseFeatureLevel(FeatureLevel.COUNTED_RESTORES));
+        old.run(new Command.RaiseFeatureLevel(ReplayLevels.COUNTED_RESTORES));
         return old;
     }
 }

@@ -13,11 +13,11 @@ import io.holdfast.core.command.Event;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.EndReason;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.core.model.RequestId;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.model.RequestedLock;
@@ -78,7 +78,7 @@ class ExpiryTest {
 
     @Test
     void etcd_9374_a_ttl_of_up_to_400_days_is_exact_and_a_longer_one_is_refused() {
-        store.run(new Command.RaiseFeatureLevel(FeatureLevel.LONG_LEASES));
+        store.run(new Command.RaiseFeatureLevel(ReplayLevels.LONG_LEASES));
         store.tries("k", "A", Duration.ofDays(400));
         store.pass(Duration.ofDays(400).minusNanos(1));
         assertThat(store.restored().holder("k")).contains("A");
@@ -108,12 +108,12 @@ class ExpiryTest {
                 new Command.AcquireAll(owner, set, request, ttl, 0, "", false, ""),
                 new Command.HandOff(owner, name, request, Optional.empty(), new LeaseOwner.OneShot("B"), ttl, ""),
                 new Command.RenewHold(owner, name, Optional.empty(), ttl));
-        store.run(new Command.RaiseFeatureLevel(FeatureLevel.ZOOKEEPER));
+        store.run(new Command.RaiseFeatureLevel(ReplayLevels.ZOOKEEPER));
 
         assertThat(commands.apply(day)).allMatch(it -> it.featureLevel() <= 2);
         assertThat(commands.apply(day + 1))
                 .extracting(store::run)
-                .containsOnly(new Outcome.FeatureLevelTooLow(FeatureLevel.LONG_LEASES, FeatureLevel.ZOOKEEPER));
+                .containsOnly(new Outcome.FeatureLevelTooLow(ReplayLevels.LONG_LEASES, ReplayLevels.ZOOKEEPER));
     }
 
     @Test

@@ -7,10 +7,10 @@ import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.KeyspaceType;
 import io.holdfast.core.model.Bytes;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.ReplayLevels;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -37,7 +37,7 @@ final class FakeKeyspace implements HostedKeyspace {
 
         @Override
         public int featureLevel() {
-            return FeatureLevel.KEYSPACES;
+            return ReplayLevels.KEYSPACES;
         }
 
         @Override

@@ -14,6 +14,7 @@ import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.Limit;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.core.view.TokenStatus;
 import java.time.Duration;
 import java.util.List;
@@ -159,11 +160,11 @@ class KeyspaceHoldsTest {
     @Test
     void a_store_below_the_feature_level_refuses_commands() {
         TestStore old = new TestStore(Limits.DEFAULT, List.of(FakeKeyspace.TYPE));
-        old.run(new Command.RaiseFeatureLevel(FeatureLevel.KEYSPACES - 1));
+        old.run(new Command.RaiseFeatureLevel(ReplayLevels.KEYSPACES - 1));
         String before = old.table.digest();
 
         assertThat(old.run(new Command.OnKeyspace("fake", new Bytes("set a b"))))
-                .isEqualTo(new Outcome.FeatureLevelTooLow(FeatureLevel.KEYSPACES, FeatureLevel.KEYSPACES - 1));
+                .isEqualTo(new Outcome.FeatureLevelTooLow(ReplayLevels.KEYSPACES, ReplayLevels.KEYSPACES - 1));
         assertThat(old.table.digest()).isEqualTo(before);
     }
 

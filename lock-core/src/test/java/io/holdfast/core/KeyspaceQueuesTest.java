@@ -17,6 +17,7 @@ import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.core.model.RequestIdentity;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -129,7 +130,7 @@ class KeyspaceQueuesTest {
 
     @Test
     void beside_older_nodes_a_keyspace_is_told_nothing() {
-        TestStore old = raised(FeatureLevel.LOCK_CHANGES - 1);
+        TestStore old = raised(ReplayLevels.LOCK_CHANGES - 1);
         Command acquire = store.asking("job", "java", TTL, Duration.ZERO);
 
         assertThat(old.runTogether(List.of(acquire)).messages()).isEmpty();
@@ -166,7 +167,7 @@ class KeyspaceQueuesTest {
 
         @Override
         public int featureLevel() {
-            return FeatureLevel.KEYSPACES;
+            return ReplayLevels.KEYSPACES;
         }
 
         @Override

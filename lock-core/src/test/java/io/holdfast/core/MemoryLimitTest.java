@@ -9,6 +9,7 @@ import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.Limit;
 import io.holdfast.core.model.Limits;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.view.LimitView;
 import java.time.Duration;
@@ -153,11 +154,11 @@ class MemoryLimitTest {
     @Test
     void the_limit_starts_with_its_feature_level_and_the_value_of_that_entry() {
         TestStore old = new TestStore(Limits.DEFAULT.with(Limit.STORE_MIB, 1));
-        old.run(new Command.RaiseFeatureLevel(FeatureLevel.STORE_BYTES - 1));
+        old.run(new Command.RaiseFeatureLevel(ReplayLevels.STORE_BYTES - 1));
         assertThat(fill(old, 200)).isEqualTo(200);
 
-        old.run(new Command.RaiseFeatureLevel(FeatureLevel.STORE_BYTES, 3));
-        old.run(new Command.RaiseFeatureLevel(FeatureLevel.STORE_BYTES, 9));
+        old.run(new Command.RaiseFeatureLevel(ReplayLevels.STORE_BYTES, 3));
+        old.run(new Command.RaiseFeatureLevel(ReplayLevels.STORE_BYTES, 9));
 
         assertThat(old.restored().table.limits())
                 .contains(new LimitView(

@@ -16,6 +16,7 @@ import io.holdfast.core.model.Limit;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.Position;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.core.model.RequestId;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.model.RequestedLock;
@@ -387,7 +388,7 @@ final class ModelComparison {
 
     /** One of two principals, or none. Clients have principals only from a feature level on. */
     private String principal(HistoryStep step) {
-        return table.featureLevel() < FeatureLevel.PRINCIPALS || step.b() % 3 == 0 ? "" : "p" + step.b() % 3;
+        return table.featureLevel() < ReplayLevels.PRINCIPALS || step.b() % 3 == 0 ? "" : "p" + step.b() % 3;
     }
 
     /** Sometimes with a value or a lock-delay. */

@@ -8,7 +8,6 @@ import io.holdfast.core.command.Event;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.EndReason;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.LeaseOwner;
@@ -16,6 +15,7 @@ import io.holdfast.core.model.Limit;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.Position;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.model.RequestedLock;
 import io.holdfast.core.model.SessionId;
@@ -182,7 +182,7 @@ final class NaiveLockService extends NaiveTransfers {
         }
         Optional<Outcome> past =
                 memory.remembered(it.owner(), it.request()).map(answer -> again(answer, it.name(), it.owner()));
-        if (past.isEmpty() && featureLevel >= FeatureLevel.REQUEST_CONTENTS && differsFromItsClaim(it)) {
+        if (past.isEmpty() && featureLevel >= ReplayLevels.REQUEST_CONTENTS && differsFromItsClaim(it)) {
             return new Outcome.OtherRequest();
         }
         return past.orElseGet(() -> switch (it) {
@@ -206,7 +206,7 @@ final class NaiveLockService extends NaiveTransfers {
                 continue;
             }
             boolean hasTtl =
-                    command.owner() instanceof LeaseOwner.OneShot && featureLevel < FeatureLevel.LONGER_TTL_STAYS;
+                    command.owner() instanceof LeaseOwner.OneShot && featureLevel < ReplayLevels.LONGER_TTL_STAYS;
             if (command instanceof Command.Acquire it && mine.answers(it.request())) {
                 return !mine.terms.mode().equals(it.terms().mode()) || (hasTtl && mine.lease.ttl != it.ttlNanos());
             }
@@ -227,7 +227,7 @@ final class NaiveLockService extends NaiveTransfers {
     }
 
     private void lengthenTtl(NaiveClaim mine, long ttlNanos) {
-        if (featureLevel >= FeatureLevel.LONGER_TTL_STAYS && mine.owner() instanceof LeaseOwner.OneShot) {
+        if (featureLevel >= ReplayLevels.LONGER_TTL_STAYS && mine.owner() instanceof LeaseOwner.OneShot) {
             mine.lease.ttl = Math.max(mine.lease.ttl, ttlNanos);
         }
     }
@@ -316,9 +316,9 @@ final class NaiveLockService extends NaiveTransfers {
             return new Outcome.OtherMode(holder(it.name()));
         }
         mine.requests.add(it.request());
-        if (featureLevel >= FeatureLevel.LONGER_TTL_STAYS && it.ttlNanos() == Bounds.USUAL_TTL_NANOS) {
+        if (featureLevel >= ReplayLevels.LONGER_TTL_STAYS && it.ttlNanos() == Bounds.USUAL_TTL_NANOS) {
             lengthenTtl(mine, it.ttlNanos());
-        } else if (featureLevel >= FeatureLevel.TTL_AFTER_HAND_OFF) {
+        } else if (featureLevel >= ReplayLevels.TTL_AFTER_HAND_OFF) {
             mine.lease.ttl = it.ttlNanos();
         }
         renewLease(mine.lease);
@@ -600,7 +600,7 @@ final class NaiveLockService extends NaiveTransfers {
         }
         removeConfirmed(mine.owner(), lockSet.requests);
         lockSet.requests.add(it.request());
-        if (mine.isHeld() && featureLevel >= FeatureLevel.REQUEST_CONTENTS) {
+        if (mine.isHeld() && featureLevel >= ReplayLevels.REQUEST_CONTENTS) {
             lockSet.grantedNames.clear();
             lockSet.grantedNames.addAll(it.names());
         }

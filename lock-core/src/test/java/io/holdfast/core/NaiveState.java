@@ -3,7 +3,6 @@ package io.holdfast.core;
 import io.holdfast.core.command.Event;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.EndReason;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.HoldTerms;
@@ -11,6 +10,7 @@ import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.Limit;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.model.SessionId;
 import io.holdfast.core.view.HoldView;
@@ -260,7 +260,7 @@ abstract class NaiveState {
         lastToken = Math.max(lastToken + 1, index * 65_536);
         for (NaiveClaim claim : all) {
             setToken(claim);
-            if (claim.lockSet != null && featureLevel >= FeatureLevel.REQUEST_CONTENTS) {
+            if (claim.lockSet != null && featureLevel >= ReplayLevels.REQUEST_CONTENTS) {
                 claim.lockSet.grantedNames.add(claim.name);
             }
             events.add(new Event.Acquired(

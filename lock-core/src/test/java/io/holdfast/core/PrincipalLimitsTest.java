@@ -11,6 +11,7 @@ import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.Limit;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.core.model.RequestId;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.model.RequestedLock;
@@ -206,8 +207,8 @@ class PrincipalLimitsTest {
     @Test
     void below_their_feature_level_no_log_entry_has_a_principal() {
         TestStore old = new TestStore(Limits.DEFAULT);
-        old.run(new Command.RaiseFeatureLevel(FeatureLevel.PRINCIPALS - 1));
-        Outcome tooLow = new Outcome.FeatureLevelTooLow(FeatureLevel.PRINCIPALS, FeatureLevel.PRINCIPALS - 1);
+        old.run(new Command.RaiseFeatureLevel(ReplayLevels.PRINCIPALS - 1));
+        Outcome tooLow = new Outcome.FeatureLevelTooLow(ReplayLevels.PRINCIPALS, ReplayLevels.PRINCIPALS - 1);
         RequestIdentity.Identified request = new RequestIdentity.Identified(new RequestId(9, 1), 0);
 
         assertThat(old.run(acquiring("shop", "a", "A"))).isEqualTo(tooLow);

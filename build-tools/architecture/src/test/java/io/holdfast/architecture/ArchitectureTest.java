@@ -26,6 +26,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -138,6 +139,28 @@ class ArchitectureTest {
                 .should()
                 .notDependOnEachOther()
                 .because("the node gives each of them the same way to the leader"));
+    }
+
+    /** The compiler replaces constants by their values, so this test reads the sources. */
+    @Test
+    void only_code_for_stored_data_knows_the_old_feature_levels() throws IOException {
+        Pattern forStoredData = Pattern.compile(".*/holdfast/(core/.*|\\w+/(keyspace|tree|codec)/.*"
+                + "|.*/(AccessKeyspace|EventBuffer|LockStateMachine)\\.java)");
+        List<Path> users = new ArrayList<>();
+        for (Path classes : classFolders()) {
+            try (Stream<Path> sources = Files.walk(classes.resolve("../../src/main/java"))) {
+                for (Path source : sources.filter(Files::isRegularFile).toList()) {
+                    if (Files.readString(source).contains("ReplayLevels.")) {
+                        users.add(source);
+                    }
+                }
+            }
+        }
+
+        assertThat(users)
+                .as("a cluster that serves clients has one behaviour")
+                .isNotEmpty()
+                .allSatisfy(it -> assertThat(it.toString()).matches(forStoredData));
     }
 
     /** A rule that names a package which does not exist cannot fail. */

@@ -5,7 +5,7 @@ import io.holdfast.client.AccessAdmin;
 import io.holdfast.client.ClusterStatus;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
-import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.ReplayLevels;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -23,7 +23,7 @@ final class AccessCheck {
     static Optional<Finding> check(HoldfastClient client, ClusterStatus status, String options, boolean isLocal)
             throws InterruptedException {
         if (status.leader().isEmpty()
-                || status.nodes().stream().noneMatch(node -> node.featureLevel() >= FeatureLevel.LEASE_OWNERSHIP)) {
+                || status.nodes().stream().noneMatch(node -> node.featureLevel() >= ReplayLevels.LEASE_OWNERSHIP)) {
             return Optional.empty();
         }
         AccessAdmin access = client.admin().access();

@@ -57,7 +57,7 @@ public final class DoctorCommand extends ClientCommand {
                         cluster().certificateExpires())
                 .check(status));
         cluster().authorityFile().flatMap(AuthorityCheck::check).ifPresent(findings::add);
-        UpgradeCheck.check(client, status).ifPresent(findings::add);
+        UpgradeCheck.check(status).ifPresent(findings::add);
         print(
                 json(findings, status.cluster(), status.leader().orElse("")),
                 text(findings, status.cluster().isEmpty() ? "the cluster" : "cluster " + status.cluster()));

@@ -10,7 +10,7 @@ import java.util.List;
  * @param isAdministrator whether the caller can do everything
  * @param readable the name prefixes of the locks that the caller can read
  * @param writable the name prefixes of the locks that the caller can acquire and release
- * @param areIdsBound whether only its principal and administrators can end a hold. Never below feature level 9
+ * @param areIdsBound whether only its principal and administrators can end a hold
  */
 public record DoorCaller(
         String name,

@@ -85,8 +85,7 @@ public interface DoorClient {
     /**
      * Answers a command from the state of this node with {@link io.holdfast.core.keyspace.HostedKeyspace#query},
      * without a log entry. The replies to the reads of a connection are in their order, and
-     * {@linkplain #replyInLogOrder in log order}. They have no order with commands that are still under way. Needs
-     * feature level 9.
+     * {@linkplain #replyInLogOrder in log order}. They have no order with commands that are still under way.
      *
      * @param command as for {@link #submit}
      * @param isLinearizable whether the state must contain everything that any node has answered before this call

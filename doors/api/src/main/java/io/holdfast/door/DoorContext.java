@@ -15,9 +15,6 @@ public interface DoorContext {
     /** {@return the size of the largest encoded command that fits into a log entry} */
     int maxCommandBytes();
 
-    /** {@return the feature level in the state of this node} */
-    int featureLevel();
-
     /**
      * {@return a number that no fencing token since the last restore is below, and all earlier ones are} It is 0 if the
      * cluster was never restored, and empty while this node does not know that.

@@ -10,10 +10,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.Limit;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.redis.value.RedisReply;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -30,15 +30,15 @@ class CommandBudgetTest {
     private static final String LARGE = "local s = string.rep('1', 1000000) local t = {} ";
     private static final List<String> READ_LIST = List.of("LRANGE", "jobs", "0", "-1");
 
-    private final RedisTable redis = new RedisTable(FeatureLevel.BUDGETS);
-    private final RedisTable older = new RedisTable(FeatureLevel.KEYSPACES);
+    private final RedisTable redis = new RedisTable(ReplayLevels.BUDGETS);
+    private final RedisTable older = new RedisTable(ReplayLevels.KEYSPACES);
 
     private static void fillList(RedisTable store) {
         store.run(repeating(1_000, "RPUSH", "jobs", "x".repeat(1_000)));
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {FeatureLevel.ZOOKEEPER, FeatureLevel.REDIS_EXPIRY_PER_ENTRY})
+    @ValueSource(ints = {ReplayLevels.ZOOKEEPER, ReplayLevels.REDIS_EXPIRY_PER_ENTRY})
     void the_commands_of_an_entry_do_not_multiply_its_expiry(int featureLevel) {
         RedisTable store = new RedisTable(featureLevel);
         for (int i = 0; i < 5_000; i++) {
@@ -51,7 +51,7 @@ class CommandBudgetTest {
 
         assertThat(RedisTable.reply(outcomes.get(0))).isEqualTo(RedisReply.NULL);
         assertThat(RedisTable.reply(outcomes.get(1)))
-                .isEqualTo(new RedisReply.Int(featureLevel == FeatureLevel.REDIS_EXPIRY_PER_ENTRY ? 4_000 : 2_000));
+                .isEqualTo(new RedisReply.Int(featureLevel == ReplayLevels.REDIS_EXPIRY_PER_ENTRY ? 4_000 : 2_000));
     }
 
     @Test

@@ -10,6 +10,7 @@ import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.core.view.TokenStatus;
 import io.holdfast.redis.keyspace.KeyspaceMessage;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
@@ -22,7 +23,7 @@ import org.junit.jupiter.api.Test;
 
 /** Databases, times of day, watches and notifications, beside the locks of other clients. */
 class KeysAndLocksTest {
-    private final RedisTable redis = new RedisTable(FeatureLevel.REDIS_LIBRARIES);
+    private final RedisTable redis = new RedisTable(ReplayLevels.REDIS_LIBRARIES);
 
     private static String[] inDatabase(int database, String... words) {
         return new RequestOptions(database, "", false).addTo(List.of(words)).toArray(String[]::new);

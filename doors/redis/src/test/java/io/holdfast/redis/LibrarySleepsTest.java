@@ -2,7 +2,7 @@ package io.holdfast.redis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.ReplayLevels;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -20,7 +20,7 @@ class LibrarySleepsTest {
     private static final String LIKE_OLD_FAIR_LOCK = "redis.call('exists', KEYS[1]) local timeout = 100 "
             + "if timeout ~= false then return timeout - tonumber(ARGV[3]) - tonumber(ARGV[4]);end;";
 
-    private final RedisTable redis = new RedisTable(FeatureLevel.LIMITED_REDIS_SLEEPS);
+    private final RedisTable redis = new RedisTable(ReplayLevels.LIMITED_REDIS_SLEEPS);
 
     @BeforeEach
     void holdTheLock() {
@@ -89,7 +89,7 @@ class LibrarySleepsTest {
 
     @Test
     void feature_level_11_limits_no_sleep() {
-        RedisTable older = new RedisTable(FeatureLevel.REDIS_RELEASE_MESSAGES);
+        RedisTable older = new RedisTable(ReplayLevels.REDIS_RELEASE_MESSAGES);
         older.acquire("job", "java");
 
         assertThat(sleep(older, PLAIN, "job")).isEqualTo(60_000);

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.history.Digest;
 import io.holdfast.core.keyspace.Budget;
-import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.redis.keyspace.Keyspace;
 import io.holdfast.redis.keyspace.KeyspaceLimits;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
@@ -89,11 +89,11 @@ class OlderLevelsTest {
 
     @Test
     void a_script_that_was_loaded_before_gets_the_library_with_the_level() {
-        RedisTable redis = new RedisTable(FeatureLevel.BUDGETS);
+        RedisTable redis = new RedisTable(ReplayLevels.BUDGETS);
         String sha1 = ((RedisReply.Bulk) redis.run("SCRIPT", "LOAD", "return ('%d'):format(7)")).value();
         assertThat(error(redis.run("EVALSHA", sha1, "0"))).contains("does not support string.format");
 
-        redis.apply(List.of(new Command.RaiseFeatureLevel(FeatureLevel.REDIS_LIBRARIES)));
+        redis.apply(List.of(new Command.RaiseFeatureLevel(ReplayLevels.REDIS_LIBRARIES)));
 
         assertThat(redis.run("EVALSHA", sha1, "0")).isEqualTo(new RedisReply.Bulk("7"));
     }

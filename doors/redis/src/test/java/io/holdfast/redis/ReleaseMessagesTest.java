@@ -3,8 +3,8 @@ package io.holdfast.redis;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.command.Command;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.redis.keyspace.KeyspaceMessage;
 import io.holdfast.redis.keyspace.RequestOptions;
 import io.holdfast.redis.value.RedisReply;
@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class ReleaseMessagesTest {
     private static final String PTTL = "return redis.call('pttl', KEYS[1])";
 
-    private final RedisTable redis = new RedisTable(FeatureLevel.REDIS_RELEASE_MESSAGES);
+    private final RedisTable redis = new RedisTable(ReplayLevels.REDIS_RELEASE_MESSAGES);
 
     private static KeyspaceMessage ofRedisson(String channel) {
         return new KeyspaceMessage.Published("redisson_lock__channel:" + channel, "0");
@@ -48,14 +48,14 @@ class ReleaseMessagesTest {
     }
 
     private static long bytesOfTheScript() {
-        RedisTable empty = new RedisTable(FeatureLevel.REDIS_RELEASE_MESSAGES);
+        RedisTable empty = new RedisTable(ReplayLevels.REDIS_RELEASE_MESSAGES);
         empty.run("SCRIPT", "LOAD", PTTL);
         return empty.bytes();
     }
 
     @Test
     void feature_level_10_shortens_the_ttl_and_sends_nothing() {
-        RedisTable older = new RedisTable(FeatureLevel.SHORT_TTL_IN_SCRIPTS);
+        RedisTable older = new RedisTable(ReplayLevels.SHORT_TTL_IN_SCRIPTS);
         older.acquire("job", "java");
         assertThat(older.number("EVAL", PTTL, "1", "job")).isEqualTo(1_000);
 

@@ -9,12 +9,12 @@ import io.holdfast.core.image.Changes;
 import io.holdfast.core.image.Image;
 import io.holdfast.core.image.ImageKey;
 import io.holdfast.core.model.Bytes;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.Position;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.core.model.RequestId;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.view.LockView;
@@ -40,7 +40,7 @@ class ReplicatedKeyspaceTest {
     private long requests;
 
     ReplicatedKeyspaceTest() {
-        run(new Command.RaiseFeatureLevel(FeatureLevel.KEYSPACES));
+        run(new Command.RaiseFeatureLevel(ReplayLevels.KEYSPACES));
     }
 
     private Outcome run(Command command) {

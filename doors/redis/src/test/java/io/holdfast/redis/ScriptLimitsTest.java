@@ -3,7 +3,7 @@ package io.holdfast.redis;
 import static io.holdfast.redis.RedisTable.error;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.redis.value.RedisReply;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ScriptLimitsTest {
     private static final String LARGE = "local s = string.rep('a', 1000000) local t = {} ";
 
-    private final RedisTable redis = new RedisTable(FeatureLevel.REDIS_LIBRARIES);
+    private final RedisTable redis = new RedisTable(ReplayLevels.REDIS_LIBRARIES);
 
     /** Runs a script inside {@code pcall} and after a change, and checks that it is refused and undone. */
     private String refusal(String script) {
@@ -106,7 +106,7 @@ class ScriptLimitsTest {
 
     @Test
     void random_numbers_and_members_are_the_same_on_every_node_and_differ_between_calls() {
-        RedisTable other = new RedisTable(FeatureLevel.REDIS_LIBRARIES);
+        RedisTable other = new RedisTable(ReplayLevels.REDIS_LIBRARIES);
         String script =
                 "for i = 1, 99 do redis.call('sadd', 's', i) end return {math.random(1e9), redis.call('spop', 's', 3), tostring({})}";
 

@@ -7,10 +7,10 @@ import static io.holdfast.support.door.KeyspaceTable.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.command.Command;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.Position;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.core.view.TokenStatus;
 import io.holdfast.redis.keyspace.HolderCommands;
 import io.holdfast.redis.value.RedisReply;
@@ -29,7 +29,7 @@ class StrictKeysTest {
     private static final List<String> ORDERS = List.of("orders/");
 
     private static RedisTable table(boolean isStrict) {
-        return new RedisTable(isStrict ? FeatureLevel.STRICT_KEYS : FeatureLevel.KEYSPACES);
+        return new RedisTable(isStrict ? ReplayLevels.STRICT_KEYS : ReplayLevels.KEYSPACES);
     }
 
     @ParameterizedTest

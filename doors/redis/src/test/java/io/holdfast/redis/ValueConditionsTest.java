@@ -3,14 +3,14 @@ package io.holdfast.redis;
 import static io.holdfast.redis.RedisTable.error;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.redis.value.RedisReply;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** The conditional forms of {@code SET} and of deleting, as locks. {@code RedisComparisonIT} checks their replies. */
 class ValueConditionsTest {
-    private final RedisTable redis = new RedisTable(FeatureLevel.REDIS_VALUE_CONDITIONS);
+    private final RedisTable redis = new RedisTable(ReplayLevels.REDIS_VALUE_CONDITIONS);
 
     private long token() {
         return redis.holders("job").getFirst().token().value();

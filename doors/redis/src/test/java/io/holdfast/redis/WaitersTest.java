@@ -4,8 +4,8 @@ import static io.holdfast.redis.RedisTable.error;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.command.Command;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.Limit;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.redis.keyspace.KeyspaceMessage;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
 import io.holdfast.redis.keyspace.store.ListWaiters;
@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /** The replicated queues of blocking commands. */
 class WaitersTest {
-    private final RedisTable redis = new RedisTable(FeatureLevel.REDIS_LIBRARIES);
+    private final RedisTable redis = new RedisTable(ReplayLevels.REDIS_LIBRARIES);
     private final Map<String, Long> tickets = new TreeMap<>();
 
     /** Sends the next attempt of a waiter, as its node does. */

@@ -51,6 +51,14 @@ final class RunOptions {
                             + " clients stay those of this one.")
     private @Nullable Path checkout;
 
+    @Option(
+            names = "--data-of",
+            paramLabel = "DIR",
+            description =
+                    "The nodes of another built checkout serve the clients first. They are then killed, and the faults"
+                            + " meet the new nodes on their data.")
+    private @Nullable Path dataOf;
+
     @Spec(Spec.Target.MIXEE)
     private CommandSpec command;
 
@@ -74,7 +82,8 @@ final class RunOptions {
         Evidence evidence = isRedis ? RedisRun.run(spec, folder, JavaCommand.likeThisJvm()) : holdfast(spec, folder);
         String repeat = spec.command()
                 + (isRedis ? " --against redis" : "")
-                + (checkout == null ? "" : " --checkout " + checkout);
+                + (checkout == null ? "" : " --checkout " + checkout)
+                + (dataOf == null ? "" : " --data-of " + dataOf);
         return verdict.report(spec.title(), repeat, evidence, folder);
     }
 
@@ -83,20 +92,24 @@ final class RunOptions {
         if (hasTraces && !isTraced) {
             Printer.note("--trace is ignored: it is not possible with clock-jumps, disk-full or restore");
         }
-        Optional<JavaCommand> other = Optional.ofNullable(checkout).map(this::javaOf);
+        Optional<JavaCommand> other = Optional.ofNullable(checkout).map(it -> javaOf("--checkout", it));
+        if (dataOf != null) {
+            JavaCommand unused = javaOf("--data-of", dataOf);
+        }
         try (RunProgress progress = new RunProgress(spec)) {
             JavaCommand java = other.map(ClassArchive::quick).orElseGet(ClassArchive::quickJava);
             JavaCommand clientJava = other.isPresent() ? JavaCommand.likeThisJvm() : java;
-            return new FaultRun(spec, folder, isTraced ? FaultRun.tracing(java) : java, clientJava, progress)
+            FaultRun run = new FaultRun(spec, folder, isTraced ? FaultRun.tracing(java) : java, clientJava, progress);
+            return (dataOf == null ? run : run.onDataOf(dataOf))
                     .run(hasNamespaces ? new NamespaceNetwork() : new ProxyNetwork());
         }
     }
 
-    private JavaCommand javaOf(Path other) {
+    private JavaCommand javaOf(String option, Path other) {
         try {
             return JavaCommand.likeThisJvm().ofCheckout(other);
         } catch (IllegalArgumentException e) {
-            throw new ParameterException(command.commandLine(), "--checkout " + e.getMessage(), e);
+            throw new ParameterException(command.commandLine(), option + " " + e.getMessage(), e);
         }
     }
 }

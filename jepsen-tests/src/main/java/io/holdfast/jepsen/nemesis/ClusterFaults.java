@@ -3,6 +3,7 @@ package io.holdfast.jepsen.nemesis;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.client.MemberInfo;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RepeatedAction;
 import io.holdfast.v1.ClusterServiceGrpc;
@@ -84,7 +85,7 @@ final class ClusterFaults {
 
     /**
      * The nodes are restarted one by one with the present version. The first fault upgrades all nodes, because a short
-     * run has only one fault, and some workloads need a feature level above 1. Each later fault restarts one node.
+     * run has only one fault, and some workloads need the newest feature level. Each later fault restarts one node.
      */
     static Nemesis upgrade() {
         return (targets, random) -> {
@@ -100,8 +101,8 @@ final class ClusterFaults {
                     haveStopped &= stopAndUpgrade(next.get());
                     targets.heal();
                 }
-                return haveStopped && awaitHigherLevel(targets)
-                        ? "each node stopped normally and returned, and the cluster has left feature level 1"
+                return haveStopped && awaitNewestLevel(targets)
+                        ? "each node stopped normally and returned, and the cluster has the newest feature level"
                         : "";
             });
         };
@@ -121,13 +122,13 @@ final class ClusterFaults {
     }
 
     /** {@return whether a node has reported a feature level above 1 before the timeout} */
-    private static boolean awaitHigherLevel(FaultTargets targets) {
+    private static boolean awaitNewestLevel(FaultTargets targets) {
         try {
             Awaitility.await()
                     .atMost(TIMEOUT)
                     .until(() -> targets.cluster().nodes().stream()
                             .flatMap(node -> node.status().stream())
-                            .anyMatch(status -> status.getFeatureLevel() > 1));
+                            .anyMatch(status -> status.getFeatureLevel() == FeatureLevel.NEWEST));
             return true;
         } catch (ConditionTimeoutException e) {
             return false;

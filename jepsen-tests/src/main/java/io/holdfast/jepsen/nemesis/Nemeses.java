@@ -9,6 +9,9 @@ import java.util.Set;
 
 /** All nemeses by name. */
 public final class Nemeses {
+    /** Also upgrades a cluster whose nodes have another program installed. */
+    public static final String ALL_KILL = "all-kill";
+
     /** Needs a {@link io.holdfast.jepsen.network.ClockedNetwork}. */
     public static final String CLOCKS = "clock-jumps";
 
@@ -91,7 +94,7 @@ public final class Nemeses {
     static {
         add("leader-kill", "kill -9 of the leader, if no other node is down", ProcessFaults.killLeader());
         add("majority-kill", "kill -9 of a majority", ProcessFaults.kill(Victims.MAJORITY));
-        add("all-kill", "kill -9 of all nodes at once", ProcessFaults.kill(Victims.ALL));
+        add(ALL_KILL, "kill -9 of all nodes at once", ProcessFaults.kill(Victims.ALL));
         add("rolling-kill", "kill -9 of each node in turn", ProcessFaults.killEachInTurn());
         add("leader-pause", "SIGSTOP of the leader", ProcessFaults.pause(Victims.LEADER));
         add("random-pause", "SIGSTOP of any node", ProcessFaults.pause(Victims.ANY));
@@ -131,7 +134,7 @@ public final class Nemeses {
         add("wiped-disk", "a node loses its disk", ProcessFaults.wipe());
         add(
                 UPGRADE,
-                "nodes are restarted one by one, from the first log format to the present one",
+                "nodes are restarted one by one, from the feature level of the last release to the newest one",
                 ClusterFaults.upgrade());
         add(DISK + "stall", "the disk of any node stalls for 1 to 30 s", DiskFaults.stall(), 1, 30);
         add(

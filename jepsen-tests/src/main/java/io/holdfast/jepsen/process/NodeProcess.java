@@ -1,6 +1,7 @@
 package io.holdfast.jepsen.process;
 
 import io.grpc.ChannelCredentials;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.jepsen.network.NodeAddress;
 import io.holdfast.jepsen.network.Site;
 import io.holdfast.jepsen.wire.HarnessToken;
@@ -20,11 +21,8 @@ import org.awaitility.Awaitility;
 
 /** One real node: its folder, and the process that runs it. Each fault returns when it has taken effect. */
 public final class NodeProcess extends ManagedProcess {
-    /**
-     * The configuration of a node that knows only the first log format. It is the present version, but it writes and
-     * requests nothing that the first version did not have.
-     */
-    public static final String OLD_VERSION = "upgrade:\n  max-feature-level: 1\n";
+    /** The configuration that keeps a node of the present version at the feature level of the last release. */
+    public static final String OLD_VERSION = "upgrade:\n  max-feature-level: " + FeatureLevel.OLDEST_SERVED + "\n";
 
     private final Site site;
     private final Extras extras;

@@ -72,7 +72,7 @@ public final class RealCluster implements AutoCloseable {
     private static final int MAX_STARTS = 5;
 
     private final Path folder;
-    private final JavaCommand java;
+    private JavaCommand java;
     private final String settings;
     private final Network network;
     private final List<NodeProcess> nodes = new CopyOnWriteArrayList<>();
@@ -158,6 +158,12 @@ public final class RealCluster implements AutoCloseable {
                 }
             }
         }
+    }
+
+    /** Installs another program on all nodes, which runs from their next start. */
+    public void install(JavaCommand program) {
+        java = program;
+        nodes.forEach(node -> node.install(program));
     }
 
     /** {@return nodes that have not been started yet; {@link #heal} starts them} */

@@ -37,6 +37,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -62,6 +63,9 @@ public final class FaultRun {
     /** The time for which clients continue after all faults. */
     private static final Duration AFTERWARDS = Duration.ofSeconds(3);
 
+    /** The time for which the nodes of a release serve the clients, before all of them are upgraded. */
+    private static final Duration BEFORE_UPGRADE = Duration.ofSeconds(8);
+
     private static final Duration PROBE_PAUSE = Duration.ofMillis(50);
 
     private final RunSpec spec;
@@ -69,6 +73,7 @@ public final class FaultRun {
     private final JavaCommand java;
     private final JavaCommand clientJava;
     private final Progress progress;
+    private Optional<Path> release = Optional.empty();
 
     /** Is told about the progress of a run. */
     public interface Progress {
@@ -103,6 +108,17 @@ public final class FaultRun {
         this.folder = folder.toAbsolutePath();
         this.java = java;
         this.progress = progress;
+    }
+
+    /**
+     * Lets the nodes of a built release serve first. They are all killed, and the faults meet the new nodes on their
+     * data.
+     *
+     * @return this run
+     */
+    public FaultRun onDataOf(Path checkout) {
+        release = Optional.of(checkout);
+        return this;
     }
 
     /**
@@ -145,13 +161,18 @@ public final class FaultRun {
         EvidenceFolder evidence = new EvidenceFolder(folder);
         evidence.writeJson("run.json", spec);
         try (ProtectedResources resources = new ProtectedResources(spec.workloads());
-                RealCluster cluster =
-                        RealCluster.start(folder.resolve("disk/cluster"), spec.nodes(), nodeJava, settings(), network);
+                RealCluster cluster = RealCluster.start(
+                        folder.resolve("disk/cluster"),
+                        spec.nodes(),
+                        release.map(nodeJava::ofCheckout).orElse(nodeJava),
+                        settings(),
+                        network);
                 HoldfastClient operator = HoldfastClient.builder()
                         .accessToken(HarnessToken.VALUE)
                         .endpoints(endpoints(cluster))
                         .build()) {
             try {
+                release.ifPresent(it -> cluster.install(nodeJava));
                 evidence.write(run(network, cluster, operator, resources, evidence));
                 cluster.copyLogs(folder);
                 cluster.copy(TRACE, folder, TraceCheck.SUFFIX);
@@ -203,10 +224,15 @@ public final class FaultRun {
                     ServiceProbe probe = new ServiceProbe("probe", new ClientCaller(operator), PROBE_PAUSE)) {
                 clients.awaitCalls();
                 progress.started();
-                long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(spec.seconds());
                 FaultTargets targets = new FaultTargets(
                         cluster, network, clients.processes(), operator, probe, holds, health, late::add);
-                faults = new FaultSchedule(targets, origin, progress::fault).run(plan);
+                FaultSchedule schedule = new FaultSchedule(targets, origin, progress::fault);
+                if (release.isPresent()) {
+                    var unused = schedule.run(
+                            List.of(new FaultTiming(Nemeses.ALL_KILL, BEFORE_UPGRADE.toMillis(), 1_000, spec.seed())));
+                }
+                long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(spec.seconds());
+                faults = schedule.run(plan);
                 TimeUnit.NANOSECONDS.sleep(end - System.nanoTime());
                 network.clear();
                 cluster.catchUp(FaultTargets.CATCH_UP).ifPresent(late::add);

@@ -20,22 +20,14 @@ import io.holdfast.jepsen.process.Shell;
 import io.holdfast.jepsen.support.MixedLoad;
 import io.holdfast.jepsen.support.Names;
 import io.holdfast.jepsen.support.Scenarios;
-import io.holdfast.jepsen.wire.HarnessToken;
 import io.holdfast.jepsen.wire.WireClient;
 import io.holdfast.jepsen.wire.WireGrant;
-import io.holdfast.support.client.RespClient;
-import io.holdfast.v1.ClusterServiceGrpc;
 import io.holdfast.v1.GetNodeStatusResponse;
-import io.holdfast.v1.Limit;
-import io.holdfast.v1.ListLimitsRequest;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -62,57 +54,7 @@ class UpgradeIT {
     @Test
     @Tag("extended") // CI has the upgrade from the last release
     void nodes_are_upgraded_one_by_one_under_load() throws IOException {
-        upgrade(RealCluster.start(folder, 3, java, NodeProcess.OLD_VERSION), 1);
-    }
-
-    /** The counters that Redisson's fenced lock leaves behind need more than the usual {@code store-mib}. */
-    @Test
-    @Tag("extended") // CI has UpgradeCheckTest
-    void doctor_announces_the_limits_of_a_large_store_and_it_grants_locks_after_the_upgrade() throws IOException {
-        String heldBack = "upgrade:\n  max-feature-level: " + FeatureLevel.KEYSPACES + "\n";
-        String count = "for i = 1, 1000 do redis.call('incr', 'redisson_lock_token:{orders/' .. (ARGV[1] + i) .. '}')"
-                + " end return 1";
-        try (RealCluster cluster = RealCluster.start(folder.resolve("large"), 1, java, heldBack)) {
-            NodeProcess node = cluster.leader();
-            for (int first = 0; first < 125_000; first += 1_000) {
-                List<String> script = List.of("EVAL", count, "0", Integer.toString(first));
-                await().atMost(PATIENCE)
-                        .pollDelay(Duration.ZERO)
-                        .until(() -> redis(node, script).equals(":1"));
-            }
-
-            String announced = await().atMost(PATIENCE)
-                    .until(
-                            () -> shell.run("doctor", "--endpoints", cluster.endpoints())
-                                    .out(),
-                            it -> it.contains("the coming limit store-mib") && it.contains("then begins at"));
-            assertThat(announced).contains("feature level 4 rises to", "HOLDFAST_SERVER_OPTS=-Xmx");
-
-            assertThat(node.terminate(PATIENCE)).isZero();
-            Files.writeString(node.config(), Files.readString(node.config()).replace(heldBack, ""));
-            cluster.heal();
-            await().atMost(PATIENCE).until(() -> levels(cluster).equals(List.of(FeatureLevel.NEWEST)));
-
-            var client = new WireClient(node::wire);
-            assertThat(client.mustAcquire(client.request(Names.fresh("after"), LASTING, Duration.ZERO))
-                            .token())
-                    .isPositive();
-            await().atMost(PATIENCE)
-                    .until(() -> redis(node, List.of("INCR", "new-counter")).startsWith(":"));
-            Map<Limit.Name, Integer> limits = ClusterServiceGrpc.newBlockingStub(
-                            node.wire().channel())
-                    .listLimits(ListLimitsRequest.getDefaultInstance())
-                    .getLimitsList()
-                    .stream()
-                    .collect(Collectors.toMap(Limit::getName, Limit::getMost));
-            assertThat(announced).contains("then begins at " + limits.get(Limit.Name.STORE_MIB) + ",");
-            assertThat(limits).containsEntry(Limit.Name.STORE_PERCENT_FOR_DATA, 100);
-        }
-    }
-
-    private static String redis(NodeProcess node, List<String> command) {
-        return RespClient.lastReply(
-                node.listens().doorAddress("redis"), List.of(List.of("AUTH", HarnessToken.VALUE), command));
+        upgrade(RealCluster.start(folder, 3, java, NodeProcess.OLD_VERSION), FeatureLevel.OLDEST_SERVED);
     }
 
     /** Upgrades a cluster, and closes it. */

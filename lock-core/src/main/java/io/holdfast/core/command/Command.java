@@ -3,7 +3,6 @@ package io.holdfast.core.command;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.ClientOrigin;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.HoldTerms;
@@ -11,6 +10,7 @@ import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.Limit;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.RecordChecks;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.model.RequestedLock;
 import io.holdfast.core.model.SessionId;
@@ -25,39 +25,39 @@ public sealed interface Command {
      */
     default int featureLevel() {
         if (wantedTtlNanos() > Bounds.MAX_TTL_BELOW_LEVEL_9_NANOS) {
-            return FeatureLevel.LONG_LEASES;
+            return ReplayLevels.LONG_LEASES;
         }
         return switch (this) {
-            case Acquire it when it.transactionId != 0 -> FeatureLevel.TRANSACTIONS;
-            case AcquireAll it when it.transactionId != 0 -> FeatureLevel.TRANSACTIONS;
-            case Acquire it when ClientOrigin.isIn(it.label) -> FeatureLevel.CLIENT_ORIGINS;
-            case AcquireAll it when ClientOrigin.isIn(it.label) -> FeatureLevel.CLIENT_ORIGINS;
-            case OpenSession it when ClientOrigin.isIn(it.label) -> FeatureLevel.CLIENT_ORIGINS;
-            case OnKeyspace it when !it.origin.isEmpty() -> FeatureLevel.CLIENT_ORIGINS;
-            case Acquire it when !it.principal.isEmpty() -> FeatureLevel.PRINCIPALS;
-            case AcquireAll it when !it.principal.isEmpty() -> FeatureLevel.PRINCIPALS;
-            case OpenSession it when !it.principal.isEmpty() -> FeatureLevel.PRINCIPALS;
-            case Acquire it when it.allowDeadlock -> FeatureLevel.DEADLOCK_CHECK;
-            case Acquire it -> it.terms.equals(HoldTerms.PLAIN) ? FeatureLevel.FIRST : FeatureLevel.HOLD_TERMS;
-            case Convert it -> FeatureLevel.HOLD_CHANGES;
-            case Proclaim it -> FeatureLevel.HOLD_TERMS;
-            case HandOff it -> FeatureLevel.HOLD_CHANGES;
-            case Revoke it -> it.endsSession ? FeatureLevel.REVOKED_SESSIONS : FeatureLevel.HOLD_CHANGES;
-            case AcquireAll it -> FeatureLevel.LOCK_SETS;
-            case GiveUpAll it -> FeatureLevel.LOCK_SETS;
-            case ReleaseAll it -> FeatureLevel.LOCK_SETS;
-            case GiveUp it -> FeatureLevel.FIRST;
-            case Release it -> it.permits == 0 ? FeatureLevel.FIRST : FeatureLevel.HOLD_TERMS;
-            case RenewHold it -> FeatureLevel.FIRST;
+            case Acquire it when it.transactionId != 0 -> ReplayLevels.TRANSACTIONS;
+            case AcquireAll it when it.transactionId != 0 -> ReplayLevels.TRANSACTIONS;
+            case Acquire it when ClientOrigin.isIn(it.label) -> ReplayLevels.CLIENT_ORIGINS;
+            case AcquireAll it when ClientOrigin.isIn(it.label) -> ReplayLevels.CLIENT_ORIGINS;
+            case OpenSession it when ClientOrigin.isIn(it.label) -> ReplayLevels.CLIENT_ORIGINS;
+            case OnKeyspace it when !it.origin.isEmpty() -> ReplayLevels.CLIENT_ORIGINS;
+            case Acquire it when !it.principal.isEmpty() -> ReplayLevels.PRINCIPALS;
+            case AcquireAll it when !it.principal.isEmpty() -> ReplayLevels.PRINCIPALS;
+            case OpenSession it when !it.principal.isEmpty() -> ReplayLevels.PRINCIPALS;
+            case Acquire it when it.allowDeadlock -> ReplayLevels.DEADLOCK_CHECK;
+            case Acquire it -> it.terms.equals(HoldTerms.PLAIN) ? ReplayLevels.FIRST : ReplayLevels.HOLD_TERMS;
+            case Convert it -> ReplayLevels.HOLD_CHANGES;
+            case Proclaim it -> ReplayLevels.HOLD_TERMS;
+            case HandOff it -> ReplayLevels.HOLD_CHANGES;
+            case Revoke it -> it.endsSession ? ReplayLevels.REVOKED_SESSIONS : ReplayLevels.HOLD_CHANGES;
+            case AcquireAll it -> ReplayLevels.LOCK_SETS;
+            case GiveUpAll it -> ReplayLevels.LOCK_SETS;
+            case ReleaseAll it -> ReplayLevels.LOCK_SETS;
+            case GiveUp it -> ReplayLevels.FIRST;
+            case Release it -> it.permits == 0 ? ReplayLevels.FIRST : ReplayLevels.HOLD_TERMS;
+            case RenewHold it -> ReplayLevels.FIRST;
             case OpenSession it ->
-                it.metadata.isEmpty() && it.namespace.isEmpty() ? FeatureLevel.FIRST : FeatureLevel.SESSION_METADATA;
-            case CloseSession it -> FeatureLevel.FIRST;
-            case RenewSessions it -> FeatureLevel.FIRST;
-            case RaiseFeatureLevel it -> FeatureLevel.FIRST;
+                it.metadata.isEmpty() && it.namespace.isEmpty() ? ReplayLevels.FIRST : ReplayLevels.SESSION_METADATA;
+            case CloseSession it -> ReplayLevels.FIRST;
+            case RenewSessions it -> ReplayLevels.FIRST;
+            case RaiseFeatureLevel it -> ReplayLevels.FIRST;
             case SetLimit it -> it.limit.featureLevel();
-            case FromPrincipal it -> FeatureLevel.LEASE_OWNERSHIP;
-            case OnKeyspace it when it.request.isPresent() -> FeatureLevel.KEYSPACE_REQUEST_IDS;
-            case OnKeyspace it -> FeatureLevel.KEYSPACES; // its keyspace can need more: KeyspaceType.featureLevel
+            case FromPrincipal it -> ReplayLevels.LEASE_OWNERSHIP;
+            case OnKeyspace it when it.request.isPresent() -> ReplayLevels.KEYSPACE_REQUEST_IDS;
+            case OnKeyspace it -> ReplayLevels.KEYSPACES; // its keyspace can need more: KeyspaceType.featureLevel
         };
     }
 
@@ -499,7 +499,7 @@ public sealed interface Command {
      *
      * @param level the new level, ≥ 1. Every node must support it; a node that does not stops at this entry
      * @param storeMib the value for {@link Limit#STORE_MIB} if this command makes the store reach
-     *     {@link FeatureLevel#STORE_BYTES}; 0 for the default, and for lower levels
+     *     {@link ReplayLevels#STORE_BYTES}; 0 for the default, and for lower levels
      */
     record RaiseFeatureLevel(int level, int storeMib) implements Command {
         /** Refuses a level below 1, and a limit that the level does not have. */
@@ -507,7 +507,7 @@ public sealed interface Command {
             RecordChecks.atLeast(1, level, "feature level");
             RecordChecks.limit(Limit.STORE_MIB, storeMib);
             if (storeMib != 0) {
-                RecordChecks.atLeast(FeatureLevel.STORE_BYTES, level, "feature level with a memory limit");
+                RecordChecks.atLeast(ReplayLevels.STORE_BYTES, level, "feature level with a memory limit");
             }
         }
 

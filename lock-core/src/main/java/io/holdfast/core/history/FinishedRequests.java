@@ -5,9 +5,9 @@ import io.holdfast.core.image.ComputedList;
 import io.holdfast.core.image.Image;
 import io.holdfast.core.image.ImageKey;
 import io.holdfast.core.image.StoreImage;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FinishedRequest;
 import io.holdfast.core.model.Limits;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.core.model.RequestId;
 import io.holdfast.core.model.RequestIdentity;
 import java.util.ArrayList;
@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 /**
  * The answers to finished requests that have an id (invariant I6).
  *
- * <p>From {@link FeatureLevel#UNDATED_REQUESTS} on, there are three memories, so that one kind of traffic does not
+ * <p>From {@link ReplayLevels#UNDATED_REQUESTS} on, there are three memories, so that one kind of traffic does not
  * shorten the memory for another: for requests with an issue time, for requests without one, and for commands of
  * keyspaces. A full memory forgets its oldest answers. The issue time then shows which requests must be refused.
  * Requests without one are refused before their memory is full.
@@ -77,7 +77,7 @@ public final class FinishedRequests {
 
     /** {@return whether a request belongs to the memory for those without an issue time} */
     public static boolean isUndated(RequestIdentity.Identified request, int featureLevel) {
-        return featureLevel >= FeatureLevel.UNDATED_REQUESTS
+        return featureLevel >= ReplayLevels.UNDATED_REQUESTS
                 && request.issuedAtNanos() == RequestIdentity.Identified.UNDATED;
     }
 
@@ -88,7 +88,7 @@ public final class FinishedRequests {
 
     /** {@return the memory for commands of keyspaces} */
     public ExpiringIdMap<RequestId, FinishedRequest> ofKeyspaces(int featureLevel) {
-        return featureLevel >= FeatureLevel.KEYSPACE_ANSWER_MEMORY ? ofKeyspaces : dated;
+        return featureLevel >= ReplayLevels.KEYSPACE_ANSWER_MEMORY ? ofKeyspaces : dated;
     }
 
     /** {@return the number of answers to undated requests from which on new ones are refused} */

@@ -3,13 +3,13 @@ package io.holdfast.core.image;
 import io.holdfast.core.command.LoggedEvent;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.EndReason;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.FinishedRequest;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.RecordChecks;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.core.model.RequestId;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.model.RequestedLock;
@@ -286,7 +286,7 @@ public sealed interface Image {
     }
 
     /**
-     * A record of a keyspace. Stored from feature level {@link FeatureLevel#KEYSPACES} on.
+     * A record of a keyspace. Stored from feature level {@link ReplayLevels#KEYSPACES} on.
      *
      * @param keyspace the id of the keyspace
      * @param id the id of the record in the keyspace, with one byte in each character

@@ -1,8 +1,8 @@
 package io.holdfast.core.image;
 
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.Limit;
 import io.holdfast.core.model.RecordChecks;
+import io.holdfast.core.model.ReplayLevels;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.Map;
@@ -19,11 +19,11 @@ import java.util.Map;
  * @param ended the state of the history of ended sessions
  * @param events the state of the history of events
  * @param limits the limits that operators have set
- * @param restores the restores from backups with {@link FeatureLevel#COUNTED_RESTORES} or a higher level
+ * @param restores the restores from backups with {@link ReplayLevels#COUNTED_RESTORES} or a higher level
  * @param finishedUndated the state of the history of finished requests without an issue time
  * @param finishedOfKeyspaces the state of the history of finished commands of keyspaces
  * @param sharesAreOffByDefault whether the store is older than the shares, and reached them together with
- *     {@link FeatureLevel#NO_LIMITS_FROM_UPGRADE}
+ *     {@link ReplayLevels#NO_LIMITS_FROM_UPGRADE}
  */
 public record StoreImage(
         long appliedIndex,
@@ -54,7 +54,7 @@ public record StoreImage(
         limits.forEach(RecordChecks::limit);
     }
 
-    /** Creates the record of a store below feature level {@link FeatureLevel#COUNTED_RESTORES}. */
+    /** Creates the record of a store below feature level {@link ReplayLevels#COUNTED_RESTORES}. */
     public StoreImage(
             long appliedIndex,
             long clockNanos,
@@ -111,7 +111,7 @@ public record StoreImage(
      * @param count how often the store was restored
      * @param lastToken the last fencing token in the latest backup; 0 if there was none
      * @param lastSequence the last sequence in that backup; 0 if there was none
-     * @param endsWaits whether that backup had {@link FeatureLevel#NO_WAITERS_FROM_BACKUP}. An upgrade after the
+     * @param endsWaits whether that backup had {@link ReplayLevels#NO_WAITERS_FROM_BACKUP}. An upgrade after the
      *     restore removes no waiter
      */
     public record Restores(int count, long lastToken, long lastSequence, boolean endsWaits) {
@@ -153,7 +153,7 @@ public record StoreImage(
             RecordChecks.atLeast(0, wallTimesFromMillis, "wall times from");
         }
 
-        /** Creates the state for a store without wall times, as below feature level {@link FeatureLevel#WALL_TIMES}. */
+        /** Creates the state for a store without wall times, as below feature level {@link ReplayLevels#WALL_TIMES}. */
         public Events(long lastOrdinal, long forgottenUpToIndex, long forgottenUpToNanos) {
             this(lastOrdinal, forgottenUpToIndex, forgottenUpToNanos, 0, 0);
         }
@@ -191,13 +191,13 @@ public record StoreImage(
      * @return a copy with one more restore
      */
     public StoreImage restored() {
-        Restores after = featureLevel < FeatureLevel.COUNTED_RESTORES
+        Restores after = featureLevel < ReplayLevels.COUNTED_RESTORES
                 ? restores
                 : new Restores(
                         restores.count() + 1,
                         lastToken,
                         lastSequence,
-                        featureLevel >= FeatureLevel.NO_WAITERS_FROM_BACKUP);
+                        featureLevel >= ReplayLevels.NO_WAITERS_FROM_BACKUP);
         return new StoreImage(
                 appliedIndex,
                 clockNanos,

@@ -1,6 +1,6 @@
 package io.holdfast.core.keyspace;
 
-import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.ReplayLevels;
 
 /**
  * Limits the time and memory that one command of a keyspace can use (invariant I8).
@@ -9,7 +9,7 @@ import io.holdfast.core.model.FeatureLevel;
  * the replicated state, so that every node stops at the same point. If a charge throws {@link OverBudgetException}, the
  * keyspace undoes the command and replies with an error.
  *
- * <p>Below {@link FeatureLevel#BUDGETS}, other nodes have no budget, and all nodes must reach the same state. The
+ * <p>Below {@link ReplayLevels#BUDGETS}, other nodes have no budget, and all nodes must reach the same state. The
  * limits for work and memory are then so high that they only stop a command which would also stop those nodes. Too much
  * output does not stop a command there, because replies and messages are not state.
  */
@@ -42,13 +42,13 @@ public final class Budget {
         this.maxOutput = maxOutput;
     }
 
-    /** {@return the budget of a command from {@link FeatureLevel#BUDGETS} on} */
+    /** {@return the budget of a command from {@link ReplayLevels#BUDGETS} on} */
     public static Budget strict() {
         return new Budget(true, MAX_WORK, MAX_MEMORY, MAX_OUTPUT);
     }
 
     /**
-     * Creates the budget of a command below {@link FeatureLevel#BUDGETS}.
+     * Creates the budget of a command below {@link ReplayLevels#BUDGETS}.
      *
      * @param maxOutput the bytes above which the reply and the messages are dropped
      * @return the budget

@@ -2,7 +2,7 @@ package io.holdfast.core.keyspace;
 
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.Bytes;
-import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.ReplayLevels;
 
 /**
  * Executes the keyspace commands of one log entry until they have used the budget of the entry (invariant I8).
@@ -17,7 +17,7 @@ public final class EntryBudget {
     /** The bytes of replies and messages after which an entry starts no further command of a keyspace. */
     public static final long MAX_OUTPUT = 4L << 20;
 
-    /** Below {@link FeatureLevel#BUDGETS} all commands run, and output above this size is dropped. */
+    /** Below {@link ReplayLevels#BUDGETS} all commands run, and output above this size is dropped. */
     private static final long OUTPUT_CEILING = 32L << 20;
 
     /** A reply of this size is never dropped. */
@@ -41,7 +41,7 @@ public final class EntryBudget {
      * @return the reply of the keyspace, or {@link Outcome.Deferred}
      */
     public Outcome execute(HostedKeyspace keyspace, int featureLevel, long leaseTimeNanos, Bytes command) {
-        boolean isStrict = featureLevel >= FeatureLevel.BUDGETS;
+        boolean isStrict = featureLevel >= ReplayLevels.BUDGETS;
         if (isStrict && isUsedUp()) {
             return new Outcome.Deferred();
         }
@@ -54,7 +54,7 @@ public final class EntryBudget {
         return reply;
     }
 
-    /** {@return whether further commands are deferred, from {@link FeatureLevel#BUDGETS} on} */
+    /** {@return whether further commands are deferred, from {@link ReplayLevels#BUDGETS} on} */
     public boolean isUsedUp() {
         return work >= MAX_WORK || output >= MAX_OUTPUT;
     }

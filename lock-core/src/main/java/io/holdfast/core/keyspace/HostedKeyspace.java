@@ -61,7 +61,7 @@ public interface HostedKeyspace {
 
     /**
      * Removes a limited number of keys whose time is over, also those that are no locks. Called at the start of each
-     * log entry, from {@link io.holdfast.core.model.FeatureLevel#STRICT_KEYS} on.
+     * log entry, from {@link io.holdfast.core.model.ReplayLevels#STRICT_KEYS} on.
      *
      * @param leaseTimeNanos the lease time of the entry
      */
@@ -77,7 +77,7 @@ public interface HostedKeyspace {
 
     /**
      * Receives the changes of the lock table in their order, from
-     * {@link io.holdfast.core.model.FeatureLevel#LOCK_CHANGES} on. Called after each command and after each call of
+     * {@link io.holdfast.core.model.ReplayLevels#LOCK_CHANGES} on. Called after each command and after each call of
      * {@link #expireDue}, never inside another call. It has no budget, so it must do little work for each change.
      *
      * @param leaseTimeNanos the lease time of the entry
@@ -119,7 +119,7 @@ public interface HostedKeyspace {
 
     /**
      * Returns what a {@linkplain KeyspaceQueues request} publishes while it holds its lock, such as the address of a
-     * leader. Called during each grant, from {@link io.holdfast.core.model.FeatureLevel#LEADER_VALUES} on. Changes
+     * leader. Called during each grant, from {@link io.holdfast.core.model.ReplayLevels#LEADER_VALUES} on. Changes
      * nothing, and must not call {@link KeyspaceLocks}.
      *
      * @param name the lock
@@ -192,7 +192,7 @@ public interface HostedKeyspace {
     /**
      * Lets this keyspace request a lock for data from before an upgrade, which the lock table does not know yet. Called
      * before a client outside this keyspace acquires or looks at the lock, also during a command of another keyspace,
-     * from {@link io.holdfast.core.model.FeatureLevel#LEASED_KEYS_ARE_LOCKS} on. Must be quick if there is no such
+     * from {@link io.holdfast.core.model.ReplayLevels#LEASED_KEYS_ARE_LOCKS} on. Must be quick if there is no such
      * data.
      *
      * @param name the lock

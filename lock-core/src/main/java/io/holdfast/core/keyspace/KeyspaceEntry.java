@@ -6,8 +6,8 @@ import io.holdfast.core.command.Outcome;
 import io.holdfast.core.history.ExpiringIdMap;
 import io.holdfast.core.history.FinishedRequests;
 import io.holdfast.core.model.Bytes;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FinishedRequest;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.core.model.RequestId;
 import io.holdfast.core.model.RequestIdentity;
 import java.util.ArrayList;
@@ -41,7 +41,7 @@ public final class KeyspaceEntry {
     /** Lets each keyspace expire what is due. Called after the lock table has done so. */
     public void expireDue(int featureLevel) {
         changes.deliver(keyspaces, clockNanos);
-        if (featureLevel >= FeatureLevel.STRICT_KEYS) {
+        if (featureLevel >= ReplayLevels.STRICT_KEYS) {
             for (HostedKeyspace keyspace : keyspaces.values()) {
                 keyspace.expireDue(clockNanos);
                 changes.deliver(keyspaces, clockNanos);

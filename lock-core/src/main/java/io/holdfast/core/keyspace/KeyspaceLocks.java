@@ -36,7 +36,7 @@ public interface KeyspaceLocks {
 
     /**
      * {@return how often the store was restored from a backup} What a client has done after that backup is lost. Only
-     * backups from {@link io.holdfast.core.model.FeatureLevel#COUNTED_RESTORES} on count.
+     * backups from {@link io.holdfast.core.model.ReplayLevels#COUNTED_RESTORES} on count.
      */
     int restores();
 
@@ -77,7 +77,7 @@ public interface KeyspaceLocks {
 
     /**
      * {@return by how much {@link HostedKeyspace#bytes} can still grow before the store reaches its memory limit} It is
-     * 0 in a full store, and {@link Long#MAX_VALUE} below {@link io.holdfast.core.model.FeatureLevel#STORE_BYTES}.
+     * 0 in a full store, and {@link Long#MAX_VALUE} below {@link io.holdfast.core.model.ReplayLevels#STORE_BYTES}.
      */
     long freeBytes();
 

@@ -23,7 +23,7 @@ public sealed interface LockChange {
 
     /**
      * The {@linkplain KeyspaceQueues#leader leader} of a lock that stays in use, or its value, can have changed. From
-     * {@link io.holdfast.core.model.FeatureLevel#LEADER_VALUES} on.
+     * {@link io.holdfast.core.model.ReplayLevels#LEADER_VALUES} on.
      */
     record LeaderChanged(LockName name) implements LockChange {}
 

@@ -18,7 +18,7 @@ import java.util.Optional;
  * @param principalBytes what the principal uses
  */
 public record StoreShare(String principal, Limits limits, long storeBytes, long principalBytes) {
-    /** The share below {@link io.holdfast.core.model.FeatureLevel#STORE_SHARES}, which refuses nothing. */
+    /** The share below {@link io.holdfast.core.model.ReplayLevels#STORE_SHARES}, which refuses nothing. */
     public static final StoreShare UNLIMITED = new StoreShare("", Limits.DEFAULT, Long.MIN_VALUE / 2, 0);
 
     /** The data of a keyspace counts twice, because a snapshot copies its changed records. */

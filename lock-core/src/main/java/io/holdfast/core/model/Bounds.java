@@ -25,7 +25,7 @@ public final class Bounds {
     /** Maximum TTL: 400 days, in ns. */
     public static final long MAX_TTL_NANOS = 400L * 24 * 3_600 * 1_000_000_000L;
 
-    /** Maximum TTL below {@link FeatureLevel#LONG_LEASES}: 24 h, in ns. */
+    /** Maximum TTL below {@link ReplayLevels#LONG_LEASES}: 24 h, in ns. */
     public static final long MAX_TTL_BELOW_LEVEL_9_NANOS = 24L * 3_600 * 1_000_000_000L;
 
     /** Maximum length of the value of a hold, in bytes of UTF-8. */

@@ -5,7 +5,7 @@ import java.util.Optional;
 /**
  * The connection on which a lease was requested, as the node that received the request saw it. It is only displayed.
  *
- * <p>From {@link FeatureLevel#CLIENT_ORIGINS} on, the stored label of a lease ends with its encoded origin. So the
+ * <p>From {@link ReplayLevels#CLIENT_ORIGINS} on, the stored label of a lease ends with its encoded origin. So the
  * origin is in each event and snapshot that has the label, and counts for the same limits. A separator that clients
  * cannot use in a label precedes each part.
  *

@@ -79,10 +79,10 @@ public enum Limit {
     /** {@return the feature level from which on operators can change the limit} */
     public int featureLevel() {
         return switch (this) {
-            case SESSIONS_PER_PRINCIPAL, LOCKS_PER_PRINCIPAL -> FeatureLevel.PRINCIPALS;
-            case STORE_MIB -> FeatureLevel.STORE_BYTES;
-            case STORE_PERCENT_FOR_DATA, STORE_PERCENT_PER_PRINCIPAL -> FeatureLevel.STORE_SHARES;
-            default -> FeatureLevel.LIMITS;
+            case SESSIONS_PER_PRINCIPAL, LOCKS_PER_PRINCIPAL -> ReplayLevels.PRINCIPALS;
+            case STORE_MIB -> ReplayLevels.STORE_BYTES;
+            case STORE_PERCENT_FOR_DATA, STORE_PERCENT_PER_PRINCIPAL -> ReplayLevels.STORE_SHARES;
+            default -> ReplayLevels.LIMITS;
         };
     }
 

@@ -18,7 +18,7 @@ public record Position(long index, long leaseTimeNanos, long wallTimeMillis) {
         }
     }
 
-    /** Creates the position of an entry without a wall time, as below feature level {@link FeatureLevel#WALL_TIMES}. */
+    /** Creates the position of an entry without a wall time, as below feature level {@link ReplayLevels#WALL_TIMES}. */
     public Position(long index, long leaseTimeNanos) {
         this(index, leaseTimeNanos, 0);
     }

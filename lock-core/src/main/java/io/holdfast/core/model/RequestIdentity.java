@@ -32,7 +32,7 @@ public sealed interface RequestIdentity {
      * @param low the lower 64 bits of the id
      * @param issuedAtNanos a lease time that the store had reached before the client first sent the request: the latest
      *     one that the client received, in ns. The store refuses a request that is older than its history. From
-     *     {@link FeatureLevel#UNDATED_REQUESTS} on it can be {@link #UNDATED}
+     *     {@link ReplayLevels#UNDATED_REQUESTS} on it can be {@link #UNDATED}
      */
     record Identified(long high, long low, long issuedAtNanos) implements RequestIdentity {
         /** The issue time of a request whose client has named none. */

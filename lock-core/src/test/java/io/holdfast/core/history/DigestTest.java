@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.model.Bounds;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.LeaseOwner;
@@ -13,6 +12,7 @@ import io.holdfast.core.model.Limit;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.Position;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.core.model.RequestId;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.model.RequestedLock;
@@ -173,7 +173,7 @@ class DigestTest {
 
     private static List<At> ofPrincipal(String principal) {
         Command open = new Command.OpenSession(S, 0, 10 * SECOND, "", "", "", principal);
-        return List.of(at(0, List.of(raise(FeatureLevel.PRINCIPALS))), at(0, List.of(open)));
+        return List.of(at(0, List.of(raise(ReplayLevels.PRINCIPALS))), at(0, List.of(open)));
     }
 
     private static List<At> timed(long wallTimeMillis, Command... commands) {

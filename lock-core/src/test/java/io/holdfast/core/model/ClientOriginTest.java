@@ -45,7 +45,7 @@ class ClientOriginTest {
                 new SessionId(1, 2), 0, Bounds.MIN_TTL_NANOS, ClientOrigin.attach("a", ORIGIN.encode()));
         Command onKeys = new Command.OnKeyspace("redis", new Bytes(""), Optional.empty(), false, ORIGIN.encode());
 
-        assertThat(open.featureLevel()).isEqualTo(FeatureLevel.CLIENT_ORIGINS);
-        assertThat(onKeys.featureLevel()).isEqualTo(FeatureLevel.CLIENT_ORIGINS);
+        assertThat(open.featureLevel()).isEqualTo(ReplayLevels.CLIENT_ORIGINS);
+        assertThat(onKeys.featureLevel()).isEqualTo(ReplayLevels.CLIENT_ORIGINS);
     }
 }

@@ -14,8 +14,8 @@ import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.KeyspaceType;
 import io.holdfast.core.keyspace.LeaseRights;
 import io.holdfast.core.model.Bytes;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.v1.AccessRule;
 import io.holdfast.v1.ChangeAccessRequest;
 import io.holdfast.v1.ErrorReason;
@@ -42,7 +42,7 @@ public final class AccessKeyspace implements HostedKeyspace {
 
         @Override
         public int featureLevel() {
-            return FeatureLevel.KEYSPACES;
+            return ReplayLevels.KEYSPACES;
         }
 
         @Override
@@ -223,7 +223,7 @@ public final class AccessKeyspace implements HostedKeyspace {
     }
 
     private String addExpiringToken(ChangeAccessRequest.ExpiringToken request, long addedMillis) {
-        return locks.featureLevel() < FeatureLevel.EXPIRING_ACCESS_TOKENS
+        return locks.featureLevel() < ReplayLevels.EXPIRING_ACCESS_TOKENS
                 ? UNKNOWN_CHANGE
                 : addToken(request.getName(), request.getSha256(), addedMillis, request.getExpiresWallTimeMs());
     }
@@ -279,7 +279,7 @@ public final class AccessKeyspace implements HostedKeyspace {
     }
 
     private String bindIds(boolean areBound) {
-        if (locks.featureLevel() < FeatureLevel.LEASE_OWNERSHIP) {
+        if (locks.featureLevel() < ReplayLevels.LEASE_OWNERSHIP) {
             return UNKNOWN_CHANGE;
         }
         areIdsBound = areBound;
@@ -333,7 +333,7 @@ public final class AccessKeyspace implements HostedKeyspace {
 
     /** Below feature level 9, replies must be those of older nodes. */
     private String withoutEndDate() {
-        return locks.featureLevel() < FeatureLevel.EXPIRING_ACCESS_TOKENS ? "" : " that does not expire";
+        return locks.featureLevel() < ReplayLevels.EXPIRING_ACCESS_TOKENS ? "" : " that does not expire";
     }
 
     /** {@return whether requests need a principal, but no principal could change that, now or after an expiry} */

@@ -1,7 +1,6 @@
 package io.holdfast.server.access;
 
 import io.holdfast.core.command.Command;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.v1.AccessRule;
 import io.holdfast.v1.AccessRule.Permission;
 import java.util.List;
@@ -39,15 +38,9 @@ public record Caller(String name, List<AccessRule> rules, boolean isForwarded) {
         return equals(OPERATOR) ? "" : name;
     }
 
-    /**
-     * Names this caller as the sender of a command, so that the lock table checks whose leases it uses.
-     *
-     * @param featureLevel the level of the cluster, as the leader knows it
-     */
-    public Command sends(Command command, int featureLevel) {
-        return isAdministrator() || !command.usesLease() || featureLevel < FeatureLevel.LEASE_OWNERSHIP
-                ? command
-                : new Command.FromPrincipal(name, command);
+    /** Names this caller as the sender of a command, so that the lock table checks whose leases it uses. */
+    public Command sends(Command command) {
+        return isAdministrator() || !command.usesLease() ? command : new Command.FromPrincipal(name, command);
     }
 
     /** {@return the same caller, whose request another node has forwarded} */

@@ -5,7 +5,7 @@ import io.grpc.stub.StreamObserver;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.Bounds;
-import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.server.access.AccessKeyspace;
 import io.holdfast.server.access.CallProperties;
 import io.holdfast.server.access.Caller;
@@ -161,7 +161,7 @@ final class AccessEndpoint extends AccessServiceGrpc.AccessServiceImplBase {
 
     private ChangeAccessResponse changed(ChangeAccessRequest request, Answer<Outcome> answer) {
         int level = store.featureLevel().value();
-        int needed = request.hasAreIdsBound() ? FeatureLevel.LEASE_OWNERSHIP : FeatureLevel.EXPIRING_ACCESS_TOKENS;
+        int needed = request.hasAreIdsBound() ? ReplayLevels.LEASE_OWNERSHIP : ReplayLevels.EXPIRING_ACCESS_TOKENS;
         if ((request.hasAreIdsBound() || request.hasAddExpiringToken()) && level < needed) {
             throw ResponseMapper.failure(new Outcome.FeatureLevelTooLow(needed, level));
         }

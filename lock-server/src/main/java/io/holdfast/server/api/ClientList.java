@@ -146,11 +146,7 @@ final class ClientList {
                         ? here(it)
                         : router.ask(member, InspectServiceGrpc.getListClientsMethod(), it, TIMEOUT))
                 .exceptionally(failure -> ListClientsResponse.newBuilder()
-                        .addGaps(gap(
-                                member.id(),
-                                String.valueOf(failure.getMessage()).contains("UNIMPLEMENTED")
-                                        ? "runs an older version, which does not list its connections"
-                                        : "did not answer, so its connections are missing"))
+                        .addGaps(gap(member.id(), "did not answer, so its connections are missing"))
                         .build());
     }
 

@@ -139,8 +139,12 @@ public final class ConfigKeys {
             With less free space than this, a leader transfers leadership to another node, and the node reports the
             problem in its log, health and metrics. A node with a full disk stops. 0B: no warning before that."""));
 
-    public static final ConfigKey<Integer> MAX_FEATURE_LEVEL =
-            add(count("upgrade.max-feature-level", Integer.toString(FeatureLevel.NEWEST), 1, FeatureLevel.NEWEST, """
+    public static final ConfigKey<Integer> MAX_FEATURE_LEVEL = add(count(
+            "upgrade.max-feature-level",
+            Integer.toString(FeatureLevel.NEWEST),
+            FeatureLevel.OLDEST_SERVED,
+            FeatureLevel.NEWEST,
+            """
             The highest feature level that this node permits. When all members know and permit a higher level, the
             leader raises it, and older versions can no longer read the log. To be able to go back after an upgrade, set
             this to the present level ('holdfast cluster status -o json' shows it) on at least one node before the

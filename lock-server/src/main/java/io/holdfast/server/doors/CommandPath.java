@@ -10,7 +10,6 @@ import io.holdfast.server.routing.Destination;
 import io.holdfast.server.routing.Retries;
 import java.time.Duration;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -20,8 +19,8 @@ import java.util.concurrent.CompletionStage;
 interface CommandPath {
     FrontDoor door();
 
-    /** {@return the lease time for a new request id; empty while the cluster does not support request ids} */
-    OptionalLong issueTimeNanos();
+    /** {@return the lease time for a new request id} */
+    long issueTimeNanos();
 
     /** {@return where the next attempt goes} */
     Destination destination();

@@ -1,7 +1,6 @@
 package io.holdfast.server.doors;
 
 import io.holdfast.core.model.Bytes;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.door.ConnectionLimits;
 import io.holdfast.door.DoorCaller;
 import io.holdfast.door.DoorClient;
@@ -250,9 +249,7 @@ final class DoorConnection implements DoorClient {
 
     /** {@return the origin of the command that has just been admitted} */
     private String origin() {
-        return admitted == null || endpoint.featureLevel() < FeatureLevel.CLIENT_ORIGINS
-                ? ""
-                : connection.origin(admitted.caller.name());
+        return admitted == null ? "" : connection.origin(admitted.caller.name());
     }
 
     @Override

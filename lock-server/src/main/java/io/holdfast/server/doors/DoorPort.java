@@ -220,11 +220,6 @@ public final class DoorPort implements AutoCloseable {
         }
 
         @Override
-        public int featureLevel() {
-            return endpoint.featureLevel();
-        }
-
-        @Override
         public OptionalLong firstToken() {
             return members.firstToken();
         }

@@ -20,7 +20,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.PriorityQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -108,7 +107,7 @@ final class OrderedCommands {
         final boolean isInLogOrder;
         final CompletableFuture<Bytes> reply;
 
-        /** Both are set if the command has a request id. */
+        /** Both are set at the first attempt. */
         RequestIdentity.@Nullable Identified request;
 
         LocalReplies.@Nullable Expected localReply;
@@ -214,24 +213,20 @@ final class OrderedCommands {
 
     /** Called with the lock held. The issue time stays the same once the command may have had an effect. */
     private Command.OnKeyspace attempt(Pending pending, boolean followsPrevious) {
-        OptionalLong now = pending.mayHaveHadEffect ? OptionalLong.empty() : path.issueTimeNanos();
-        if (now.isPresent()) {
-            RequestId id = new RequestId(firstId.high(), firstId.low() + pending.number);
-            if (pending.request == null) {
-                pending.localReply = path.localReplies().expect(id, pending.isInLogOrder, buffers, pending.reply);
-                var unused = pending.localReply.kept().thenRun(() -> appliedNanos = path.nanoTime());
-            }
-            pending.request = new RequestIdentity.Identified(id, now.getAsLong());
-        }
+        RequestId id = new RequestId(firstId.high(), firstId.low() + pending.number);
         if (pending.attempts == null) {
-            pending.attempts =
-                    path.retries().begin(pending.request == null ? Repetition.WITHOUT_EFFECT : Repetition.PERSISTENT);
+            pending.attempts = path.retries().begin(Repetition.PERSISTENT);
+            pending.localReply = path.localReplies().expect(id, pending.isInLogOrder, buffers, pending.reply);
+            var unused = pending.localReply.kept().thenRun(() -> appliedNanos = path.nanoTime());
+        }
+        if (pending.request == null || !pending.mayHaveHadEffect) {
+            pending.request = new RequestIdentity.Identified(id, path.issueTimeNanos());
         }
         return new Command.OnKeyspace(
                 path.door().keyspace().id(),
                 pending.command,
-                Optional.ofNullable(pending.request),
-                followsPrevious && pending.request != null,
+                Optional.of(pending.request),
+                followsPrevious,
                 pending.origin);
     }
 
@@ -246,7 +241,7 @@ final class OrderedCommands {
         if (outcome instanceof Outcome.KeyspaceReply) {
             lastExecuted = Math.max(lastExecuted, pending.number);
         }
-        if (outcome instanceof Outcome.KeyspaceReply it && !(needsLocalApply && pending.request != null)) {
+        if (outcome instanceof Outcome.KeyspaceReply it && !needsLocalApply) {
             return () -> pending.reply.complete(it.reply());
         }
         if (outcome instanceof Outcome.KeyspaceReply || outcome instanceof Outcome.AlreadyAnswered) {

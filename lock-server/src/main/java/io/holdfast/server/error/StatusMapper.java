@@ -48,7 +48,7 @@ public final class StatusMapper {
                         refused.why() == OperationRefusedException.Why.CANNOT_LEAD
                                 ? Map.of(TRANSFER, NOT_STARTED)
                                 : Map.of()));
-            case StatusRuntimeException relayed -> fitting(relayed);
+            case StatusRuntimeException relayed -> relayed;
             case Throwable bug -> {
                 String id =
                         HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt());
@@ -155,16 +155,6 @@ public final class StatusMapper {
             status.addDetails(Any.pack(bad.build()));
         }
         return StatusProto.toStatusRuntimeException(ErrorTrailers.fitting(status.build()));
-    }
-
-    /** Shortens an error of another node, which can have an older version that sends longer ones. */
-    private static StatusRuntimeException fitting(StatusRuntimeException relayed) {
-        com.google.rpc.Status status = StatusProto.fromThrowable(relayed);
-        if (status == null) {
-            return relayed;
-        }
-        com.google.rpc.Status shorter = ErrorTrailers.fitting(status);
-        return shorter.equals(status) ? relayed : StatusProto.toStatusRuntimeException(shorter);
     }
 
     private static Status.Code code(ApiException refused) {

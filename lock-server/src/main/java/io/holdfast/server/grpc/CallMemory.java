@@ -251,7 +251,7 @@ final class CallMemory implements ServerInterceptor {
             }
         }
 
-        /** The connection of a follower carries the calls of many clients. Version 0.4.0 does not name them. */
+        /** The connection of a follower carries the calls of many clients. */
         private void setForwardedClient(@Nullable String client) {
             if (follower != null && client != null && !client.isEmpty()) {
                 // Only a hash, because fair queues remember the result, and the sender chooses the length.

@@ -20,8 +20,7 @@ import org.slf4j.LoggerFactory;
  * Decides on the leader whether a follower could serve the cluster in its place. Each transfer asks it. Thread safe.
  *
  * <p>The follower must answer at its client port, be ready, and have applied the log. It must reach the Raft ports of
- * the members that the leader reaches, and those of them that serve clients must reach its client port. A node of an
- * older version cannot try ports, so only its status counts.
+ * the members that the leader reaches, and those of them that serve clients must reach its client port.
  */
 public final class Successors {
     private static final Logger LOG = LoggerFactory.getLogger(Successors.class);
@@ -115,7 +114,7 @@ public final class Successors {
             return Optional.of(
                     "the leader " + leaderId + " gets no answer at the client port of " + nodeId + ": " + cause(e));
         }
-        return unreachablePorts(nodeId, state, ofTarget, ofOthers);
+        return unreachablePorts(nodeId, ofTarget, ofOthers);
     }
 
     /**
@@ -141,18 +140,13 @@ public final class Successors {
     }
 
     private static Optional<String> unreachablePorts(
-            String nodeId,
-            MemberState state,
-            CompletionStage<List<String>> ofTarget,
-            List<CompletionStage<List<String>>> ofOthers)
+            String nodeId, CompletionStage<List<String>> ofTarget, List<CompletionStage<List<String>>> ofOthers)
             throws InterruptedException {
         List<String> failures = new ArrayList<>();
-        if (state.canTryPorts()) {
-            try {
-                failures.addAll(await(ofTarget));
-            } catch (ExecutionException e) {
-                failures.add(nodeId + " has not said which members it reaches: " + cause(e));
-            }
+        try {
+            failures.addAll(await(ofTarget));
+        } catch (ExecutionException e) {
+            failures.add(nodeId + " has not said which members it reaches: " + cause(e));
         }
         if (failures.isEmpty()) {
             answers(ofOthers).forEach(failures::addAll);
@@ -160,7 +154,7 @@ public final class Successors {
         return failures.isEmpty() ? Optional.empty() : Optional.of(String.join(", and ", failures));
     }
 
-    /** {@return the answers that arrive} A further member that is silent or too old is no objection. */
+    /** {@return the answers that arrive} A further member that is silent is no objection. */
     private static <T> List<T> answers(List<CompletionStage<T>> asked) throws InterruptedException {
         List<T> answers = new ArrayList<>();
         for (CompletionStage<T> question : asked) {

@@ -9,10 +9,7 @@ public final class CallClassification {
     public static final Metadata.Key<String> CLIENT_HEADER =
             Metadata.Key.of("holdfast-client", Metadata.ASCII_STRING_MARSHALLER);
 
-    /**
-     * Takes {@link Classification#isRenewal} to the leader. A leader of version 0.4.0 knows this header, and admits
-     * such calls also when its memory is full.
-     */
+    /** Takes {@link Classification#isRenewal} to the leader, which admits such calls also when its memory is full. */
     public static final Metadata.Key<String> RENEWAL_HEADER =
             Metadata.Key.of("holdfast-own-request", Metadata.ASCII_STRING_MARSHALLER);
 

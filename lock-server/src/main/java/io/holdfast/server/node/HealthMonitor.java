@@ -39,6 +39,7 @@ final class HealthMonitor {
     private final RaftConnector cluster;
     private final DoorSecurity security;
     private final List<DoorPort> doorPorts;
+    private final FeatureLevelRaiser levels;
     private final BooleanSupplier isStopping;
     private final RequestProbe probe;
     private final MemberPorts memberPorts;
@@ -66,12 +67,14 @@ final class HealthMonitor {
             DoorSecurity security,
             List<DoorPort> doorPorts,
             NodeRequests path,
+            FeatureLevelRaiser levels,
             BooleanSupplier isStopping) {
         this.config = config;
         this.raft = raft;
         this.cluster = cluster;
         this.security = security;
         this.doorPorts = doorPorts;
+        this.levels = levels;
         this.isStopping = isStopping;
         this.probe = new RequestProbe(path, HealthRule.MAX_AGE, System::nanoTime);
         this.memberPorts = new MemberPorts(path::connectTo, System::nanoTime);
@@ -90,7 +93,8 @@ final class HealthMonitor {
         conflicts.update(cluster.conflicts());
 
         stalledPorts.poll();
-        probe.poll(cluster.view().leader().isPresent() && !isStopping.getAsBoolean(), isUpToDate());
+        probe.poll(
+                cluster.view().leader().isPresent() && levels.isServed() && !isStopping.getAsBoolean(), isUpToDate());
         memberPorts.poll(answeringFollowers());
         security.access().audit().poll();
         ProcessOutput.installed().ifPresent(ProcessOutput::poll);
@@ -116,6 +120,7 @@ final class HealthMonitor {
                         raft.catchUp().failure(),
                         security.certificates()
                                 .flatMap(it -> it.notValidYet(now))
+                                .or(levels::trouble)
                                 .or(probe::trouble),
                         config.data().toString(),
                         raft.disk(),
@@ -156,7 +161,7 @@ final class HealthMonitor {
      * an answer, so it turns false only if their commands really fail.
      */
     boolean canServeDoors() {
-        return !isStopping.getAsBoolean() && isUpToDate() && !probe.isFailing();
+        return !isStopping.getAsBoolean() && isUpToDate() && levels.isServed() && !probe.isFailing();
     }
 
     List<Trouble> encryptionProblems() {
@@ -187,6 +192,7 @@ final class HealthMonitor {
     private boolean breaksPath(Trouble trouble, Health health) {
         return switch (trouble.kind()) {
             case REQUESTS_FAIL, PORT_STALLED -> true;
+            case WAITING -> levels.trouble().equals(Optional.of(trouble));
             case CERTIFICATE_EXPIRES ->
                 health.certificateExpires().filter(Instant.now()::isAfter).isPresent();
             case CERTIFICATE_INVALID ->

@@ -173,7 +173,7 @@ public final class Node implements AutoCloseable {
                 watchers,
                 limits);
         doorEndpoints = config.doors().stream()
-                .map(door -> new DoorEndpoint(door, proposer, path.router(), timer, limits.memory()))
+                .map(door -> new DoorEndpoint(door, proposer, path.router(), timer))
                 .toList();
         doorMembers = new DoorMembers(config.node(), cluster, proposer, path.router());
         questions = new SuccessorQuestions(
@@ -237,12 +237,13 @@ public final class Node implements AutoCloseable {
     private void open() throws StartException {
         RaftNode started = startRaft();
         raft = started;
-        PermissionKnowledge permissions = new PermissionKnowledge(started, cluster, security.access());
+        PermissionKnowledge permissions =
+                new PermissionKnowledge(started, cluster, security.access(), levels::isServed);
         security.access().closeUntil(permissions, config.get(ConfigKeys.LEADER_WAIT));
         NodeRequests requests = new NodeRequests(
                 path.router(), cluster, () -> operations.commits().count());
         HealthMonitor health =
-                new HealthMonitor(config, started, cluster, security, doorPorts, requests, isStopping::get);
+                new HealthMonitor(config, started, cluster, security, doorPorts, requests, levels, isStopping::get);
         security.certificates().ifPresent(it -> it.acceptMembers(this::memberAddresses));
         started.usePriorities(health::priorityOf);
         leaderReturn = new LeaderReturn(

@@ -1,5 +1,6 @@
 package io.holdfast.server.node;
 
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.server.access.AccessControl;
 import io.holdfast.server.access.AccessKeyspace;
 import io.holdfast.server.routing.Cluster;
@@ -19,6 +20,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A node that loses contact keeps the permissions that it has, for the same reason. But if it then finds a leader,
  * and needs long for what it has missed, other nodes serve its clients better. It is closed until it has caught up.
+ *
+ * <p>A node below {@link FeatureLevel#OLDEST_SERVED} is closed too, so that its requests wait in the same way.
  */
 final class PermissionKnowledge implements BooleanSupplier {
     private static final Logger LOG = LoggerFactory.getLogger(PermissionKnowledge.class);
@@ -31,13 +34,15 @@ final class PermissionKnowledge implements BooleanSupplier {
     private final RaftNode raft;
     private final Cluster cluster;
     private final AccessControl access;
+    private final BooleanSupplier isLevelServed;
     private final long startNanos = System.nanoTime();
 
     // The end of the log at the last search, and at the last one that found no change of permissions.
     private volatile long searchedUpTo = NONE;
     private volatile long freeOfPermissionsUpTo = NONE;
 
-    PermissionKnowledge(RaftNode raft, Cluster cluster, AccessControl access) {
+    PermissionKnowledge(RaftNode raft, Cluster cluster, AccessControl access, BooleanSupplier isLevelServed) {
+        this.isLevelServed = isLevelServed;
         this.raft = raft;
         this.cluster = cluster;
         this.access = access;
@@ -46,6 +51,9 @@ final class PermissionKnowledge implements BooleanSupplier {
     /** {@return whether the node knows the permissions} Thread safe. */
     @Override
     public boolean getAsBoolean() {
+        if (!isLevelServed.getAsBoolean()) {
+            return false;
+        }
         if (raft.catchUp().isComplete()) {
             return !(raft.catchUp().lagsAfterOutage() && access.hasHadPrincipals());
         }

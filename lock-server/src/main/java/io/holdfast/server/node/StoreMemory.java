@@ -1,7 +1,6 @@
 package io.holdfast.server.node;
 
 import io.holdfast.core.LockTable;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.Limit;
 import io.holdfast.core.view.LimitView;
 import io.holdfast.server.health.Trouble;
@@ -15,11 +14,10 @@ import java.util.stream.Stream;
  *
  * @param bytes what the store uses
  * @param limitMib the limit {@code store-mib}
- * @param isLimited whether the feature level of the cluster has that limit
- * @param shares the limits for data and principals; empty if the feature level lacks them
+ * @param shares the limits for data and principals
  */
-record StoreMemory(long bytes, int limitMib, boolean isLimited, List<LimitView> shares) {
-    static final StoreMemory EMPTY = new StoreMemory(0, Limit.STORE_MIB.usual(), false, List.of());
+record StoreMemory(long bytes, int limitMib, List<LimitView> shares) {
+    static final StoreMemory EMPTY = new StoreMemory(0, Limit.STORE_MIB.usual(), List.of());
 
     private static final int MIB_SHIFT = 20;
 
@@ -32,11 +30,10 @@ record StoreMemory(long bytes, int limitMib, boolean isLimited, List<LimitView> 
     private static final int NEARLY_FULL_PERCENT = 90;
 
     static StoreMemory of(LockTable table) {
-        List<LimitView> shares = table.featureLevel() < FeatureLevel.STORE_SHARES
-                ? List.of()
-                : Limit.SHARES.stream().map(table::limit).toList();
         return new StoreMemory(
-                table.bytes(), table.storeMib(), table.featureLevel() >= FeatureLevel.STORE_BYTES, shares);
+                table.bytes(),
+                table.storeMib(),
+                Limit.SHARES.stream().map(table::limit).toList());
     }
 
     /** {@return the maximum heap of this process} */
@@ -77,18 +74,16 @@ record StoreMemory(long bytes, int limitMib, boolean isLimited, List<LimitView> 
     }
 
     Optional<Trouble> heapTooSmall(long heapMib) {
-        long comingMib = isLimited ? 0 : firstLimit(0);
-        long neededMib = BASE_MIB + HEAP_PER_MIB * Math.max(Math.max(limitMib, comingMib), usedMib());
+        long neededMib = BASE_MIB + HEAP_PER_MIB * Math.max(limitMib, usedMib());
         // Some collectors report a little less than -Xmx.
         if (heapMib >= neededMib - neededMib / 16) {
             return Optional.empty();
         }
-        boolean isData = Math.max(comingMib, usedMib()) > limitMib;
+        boolean isData = usedMib() > limitMib;
         return Optional.of(new Trouble(
                 Kind.HEAP_TOO_SMALL,
                 "the heap of " + heapMib + " MiB is too small for "
                         + (isData ? "the " + usedMib() + " MiB in the store" : "the limit store-mib of " + limitMib)
-                        + (comingMib > limitMib ? " and the coming limit store-mib of " + comingMib : "")
                         + ": start the node with HOLDFAST_SERVER_OPTS=-Xmx" + neededMib + "m"
                         + (isData ? "" : ", or lower the limit")));
     }
@@ -108,7 +103,7 @@ record StoreMemory(long bytes, int limitMib, boolean isLimited, List<LimitView> 
     }
 
     private Optional<Trouble> nearlyFull() {
-        if (!isLimited || bytes < limitBytes() / 100 * NEARLY_FULL_PERCENT) {
+        if (bytes < limitBytes() / 100 * NEARLY_FULL_PERCENT) {
             return Optional.empty();
         }
         return Optional.of(new Trouble(

@@ -334,6 +334,9 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
     }
 
     private long nanosUntilTick(LeaseClock leases) {
+        if (level.value < FeatureLevel.OLDEST_SERVED) {
+            return Long.MAX_VALUE; // nobody can renew yet, and the entry that raises the level comes first
+        }
         // An entry in flight that reaches the deadline ends the lease, and shows the next deadline.
         return nextDeadlineNanos.isEmpty() || pipeline.reaches(nextDeadlineNanos.getAsLong())
                 ? Long.MAX_VALUE
@@ -361,10 +364,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         Entry entry = isBarrier
                 ? null
                 : new Entry(
-                        ++lastProposalId,
-                        leases.stamp(),
-                        level.value < FeatureLevel.WALL_TIMES ? 0 : Math.max(0, wallTimeMillis.getAsLong()),
-                        batch.commands());
+                        ++lastProposalId, leases.stamp(), Math.max(0, wallTimeMillis.getAsLong()), batch.commands());
         InFlightEntry next = new InFlightEntry(now, batch, entry);
         next.readNanos = leaseTimeNanos;
         pipeline.add(next);

@@ -40,9 +40,6 @@ public final class ForwardConnections {
 
     private static final int MAX_RESPONSE_BYTES = 16 << 20;
 
-    /** Released versions send errors that are larger than gRPC's default limit. */
-    private static final int MAX_ERROR_BYTES = 1 << 20;
-
     private final String endpoint;
     private final EventLoop thread;
     private final DoorSecurity security;
@@ -125,7 +122,6 @@ public final class ForwardConnections {
                     .proxyDetector(address -> null)
                     .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
                     .maxInboundMessageSize(MAX_RESPONSE_BYTES)
-                    .maxInboundMetadataSize(MAX_ERROR_BYTES)
                     .keepAliveTime(10, TimeUnit.SECONDS)
                     .keepAliveTimeout(pingTimeout.toSeconds(), TimeUnit.SECONDS)
                     // Clients whose own connection to the leader is dead come here, so this one must work.

@@ -97,9 +97,7 @@ public final class LeaderPath implements AutoCloseable {
      * @return the answer; fails if the node does not answer within a second
      */
     public CompletionStage<NodeSupport> supportOf(Cluster.Member member) {
-        // Versions without the field know only the first level.
-        return peers.status(member)
-                .thenApply(it -> new NodeSupport(Math.max(1, it.getFeatureLevelKnown()), it.getHeapMib()));
+        return peers.status(member).thenApply(it -> new NodeSupport(it.getFeatureLevelKnown(), it.getHeapMib()));
     }
 
     /** Closes the connections to the other nodes. The ports must be closed before. */

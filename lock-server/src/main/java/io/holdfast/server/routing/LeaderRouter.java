@@ -11,6 +11,7 @@ import io.grpc.stub.StreamObserver;
 import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.door.UnlessStopped;
 import io.holdfast.server.access.AccessControl;
 import io.holdfast.server.access.CallProperties;
@@ -120,7 +121,7 @@ public final class LeaderRouter {
 
     /** {@return a command that names the caller of a request} Must be called just before the command is submitted. */
     public Command fromCaller(Command command, RequestProperties properties) {
-        return properties.caller().sends(command, store.featureLevel().value());
+        return properties.caller().sends(command);
     }
 
     /** Reads the lock table on the leader. The first function checks the request, as for {@link #submit}. */
@@ -245,6 +246,7 @@ public final class LeaderRouter {
     /** Makes one attempt at {@link Destination#HERE}, if the request still has its permission. */
     public <A> CompletionStage<A> runHere(RequestProperties properties, Supplier<CompletionStage<A>> run) {
         try {
+            requireServedLevel();
             var unused = access.confirm(properties);
             return run.get();
         } catch (RuntimeException e) {
@@ -260,6 +262,7 @@ public final class LeaderRouter {
     private <Q, A> CompletionStage<A> forward(ForwardedRequest<Q, A> request, Duration wait, Context context) {
         Context before = context.attach();
         try {
+            requireServedLevel();
             RequestProperties properties = request.properties();
             CallOptions onBehalf = access.confirm(properties);
             Cluster.Member leader = otherLeader(properties);
@@ -275,6 +278,17 @@ public final class LeaderRouter {
             return CompletableFuture.failedFuture(e);
         } finally {
             context.detach(before);
+        }
+    }
+
+    /** The rules of lower levels only replay stored data. */
+    private void requireServedLevel() {
+        int level = store.featureLevel().value();
+        if (level < FeatureLevel.OLDEST_SERVED) {
+            throw ApiException.because(
+                    ErrorReason.NO_LEADER,
+                    "node " + nodeId + " serves when it has a leader and feature level " + FeatureLevel.OLDEST_SERVED
+                            + ", and it has level " + level + "; 'holdfast cluster status' shows what it waits for");
         }
     }
 

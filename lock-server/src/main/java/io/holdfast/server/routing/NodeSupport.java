@@ -4,7 +4,7 @@ package io.holdfast.server.routing;
  * What a node, or each of several nodes, can do.
  *
  * @param level the highest feature level that it knows and permits
- * @param heapMib its maximum heap; 0 if it does not say
+ * @param heapMib its maximum heap
  */
 public record NodeSupport(int level, long heapMib) {
     /** {@return what both can do} */

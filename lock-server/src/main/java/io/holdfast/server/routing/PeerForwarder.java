@@ -52,7 +52,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Forwards requests to other nodes and returns their responses. Thread safe. */
 public final class PeerForwarder implements AutoCloseable {
-    /** The node for which a request is meant, and the id of the sender's cluster. Older versions send neither. */
+    /** The node for which a request is meant, and the id of the sender's cluster. */
     private static final Metadata.Key<String> TO_NODE =
             Metadata.Key.of("holdfast-to-node", Metadata.ASCII_STRING_MARSHALLER);
 

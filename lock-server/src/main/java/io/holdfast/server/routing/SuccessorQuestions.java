@@ -80,12 +80,9 @@ public final class SuccessorQuestions implements Successors.Questions, BindableS
                 .toList();
         return new MemberState(
                 status.getAppliedIndex(),
-                status.hasServing()
-                        ? status.getServing()
-                        : status.getWaiting().isEmpty() && !status.getLeaderId().isEmpty(),
+                status.getServing(),
                 troubles,
-                status.getCertificateExpiresMs() != 0 && status.getCertificateExpiresMs() < status.getWallClockMs(),
-                status.hasPriority()); // the same version has added both
+                status.getCertificateExpiresMs() != 0 && status.getCertificateExpiresMs() < status.getWallClockMs());
     }
 
     @Override

@@ -6,6 +6,7 @@ import io.holdfast.core.command.LoggedEvent;
 import io.holdfast.core.history.EventRing;
 import io.holdfast.core.history.EventsAfter;
 import io.holdfast.core.model.Position;
+import io.holdfast.core.model.ReplayLevels;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -19,9 +20,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safe: the thread that applies entries adds events and never waits for a watcher.
  */
 final class EventBuffer {
-    /** Below this feature level a lock table has no history. */
-    private static final int HISTORY_LEVEL = 2;
-
     /** The bytes that the buffer has for each of its slots. Usual events are smaller; of larger ones it keeps fewer. */
     private static final long BYTES_PER_SLOT = 512;
 
@@ -92,7 +90,7 @@ final class EventBuffer {
             bytes = 0;
             ring = new EventRing(events.length);
             Arrays.fill(events, null);
-            completeAfter = table.featureLevel() < HISTORY_LEVEL ? applied : firstIndex(table) - 1;
+            completeAfter = table.featureLevel() < ReplayLevels.EVENTS ? applied : firstIndex(table) - 1;
             restarts++;
             boolean unused = addHistory(table, completeAfter);
         }
@@ -108,7 +106,7 @@ final class EventBuffer {
      * them.
      */
     private boolean addHistory(LockTable table, long after) {
-        if (table.featureLevel() < HISTORY_LEVEL) {
+        if (table.featureLevel() < ReplayLevels.EVENTS) {
             return after == table.appliedIndex();
         }
         if (!(table.eventsAfter(after, Integer.MAX_VALUE) instanceof EventsAfter.Some history)) {

@@ -11,6 +11,7 @@ import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.Position;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.server.doors.NodeKeyspaces;
 import io.holdfast.v1.AccessRule;
 import io.holdfast.v1.AccessRule.Permission;
@@ -87,7 +88,7 @@ class AccessKeyspaceTest {
         var unused = upgraded.apply(
                 new Position(1, 0, 0),
                 List.of(
-                        new Command.RaiseFeatureLevel(FeatureLevel.ZOOKEEPER),
+                        new Command.RaiseFeatureLevel(ReplayLevels.ZOOKEEPER),
                         first,
                         bind,
                         new Command.RaiseFeatureLevel(FeatureLevel.NEWEST),
@@ -243,7 +244,7 @@ class AccessKeyspaceTest {
     @Test
     void a_token_with_an_end_is_not_added_below_feature_level_9() {
         LockTable old = new LockTable(Limits.DEFAULT, NodeKeyspaces.ALL);
-        List<Command> commands = new ArrayList<>(List.of(new Command.RaiseFeatureLevel(FeatureLevel.ZOOKEEPER)));
+        List<Command> commands = new ArrayList<>(List.of(new Command.RaiseFeatureLevel(ReplayLevels.ZOOKEEPER)));
         for (ChangeAccessRequest.Builder change :
                 List.of(rules("a", Permission.READ, ""), expiring("a", HASH, 5_000))) {
             commands.add(new Command.OnKeyspace(

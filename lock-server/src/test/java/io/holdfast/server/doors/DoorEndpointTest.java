@@ -4,17 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import com.google.protobuf.ListValue;
-import com.google.protobuf.Value;
-import io.grpc.CallOptions;
-import io.grpc.MethodDescriptor;
-import io.grpc.StatusRuntimeException;
-import io.grpc.protobuf.ProtoUtils;
-import io.grpc.stub.ClientCalls;
 import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.RequestId;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
@@ -32,7 +24,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -54,10 +45,6 @@ class DoorEndpointTest {
         leader.close();
     }
 
-    private void raiseFeatureLevel() {
-        var unused = leader.store.submit(new Command.RaiseFeatureLevel(FeatureLevel.KEYSPACES));
-    }
-
     private static List<RedisReply> execute(TestDoor node, List<List<String>> commands) {
         return node
                 .doorEndpoints
@@ -77,7 +64,6 @@ class DoorEndpointTest {
 
     @Test
     void a_follower_forwards_commands_to_the_leader_in_their_order() {
-        raiseFeatureLevel();
         String bytes = "\u0000\u0080\u00ff\r\n";
 
         assertThat(execute(follower, List.of(List.of("SET", "a", bytes), List.of("GET", "a"))))
@@ -86,7 +72,7 @@ class DoorEndpointTest {
         assertThat(follower.store.commandCount()).isZero();
     }
 
-    /** {@return the outcome of a command that the follower sends in the form of the newest feature level} */
+    /** {@return the outcome of a command that the follower sends with a request id} */
     private CompletableFuture<List<Outcome>> sendTyped(String... command) {
         RequestIdentity.Identified id = new RequestIdentity.Identified(new RequestId(1, ++lastId), 0);
         return follower.doorEndpoints
@@ -99,17 +85,8 @@ class DoorEndpointTest {
                 .toCompletableFuture();
     }
 
-    private void raiseToNewest() {
-        Stream.of(leader, follower)
-                .forEach(node -> node.store
-                        .submit(new Command.RaiseFeatureLevel(FeatureLevel.NEWEST))
-                        .toCompletableFuture()
-                        .join());
-    }
-
     @Test
     void the_typed_form_keeps_all_bytes_and_leaves_a_large_reply_to_the_follower() {
-        raiseToNewest();
         String bytes = "\u0000\u0080\u00ff\r\n";
         sendTyped("SET", "a", bytes).join();
         sendTyped("SET", "b", "x".repeat(DoorEndpoint.MAX_REPLY_BYTES)).join();
@@ -122,23 +99,15 @@ class DoorEndpointTest {
     }
 
     @Test
-    void a_distant_follower_overlaps_its_calls_only_if_no_leader_can_have_version_0_4() {
+    void a_distant_follower_overlaps_its_calls() {
         DoorEndpoint endpoint = follower.doorEndpoints.getFirst();
         follower.cluster.forwardTrip = Duration.ofMillis(80);
-        follower.store
-                .submit(new Command.RaiseFeatureLevel(FeatureLevel.FORWARDED_CLIENTS - 1))
-                .toCompletableFuture()
-                .join();
-        assertThat(endpoint.overlapsCalls()).isFalse();
-
-        raiseToNewest();
 
         assertThat(endpoint.overlapsCalls()).isTrue();
     }
 
     @Test
     void a_follower_gets_the_index_for_a_read_without_a_command() {
-        raiseToNewest();
         sendTyped("SET", "a", "1").join();
         int commands = leader.store.commandCount();
 
@@ -167,32 +136,16 @@ class DoorEndpointTest {
 
     @Test
     void a_follower_that_is_a_majority_with_the_leader_reads_without_a_round() {
-        raiseToNewest();
-
         assertThat(needsRound(0)).isFalse();
     }
 
     @Test
     void a_leader_that_has_not_applied_its_commits_takes_no_shortcut_for_a_read() {
-        raiseToNewest();
-
         assertThat(needsRound(1)).isTrue();
     }
 
     @Test
-    void a_follower_does_not_name_its_term_while_the_leader_can_be_older() {
-        Stream.of(leader, follower)
-                .forEach(node -> node.store
-                        .submit(new Command.RaiseFeatureLevel(FeatureLevel.READS_WITH_TERM - 1))
-                        .toCompletableFuture()
-                        .join());
-
-        assertThat(needsRound(0)).isTrue();
-    }
-
-    @Test
     void a_read_that_the_old_leader_did_not_answer_outlasts_a_slow_election() {
-        raiseToNewest();
         leader.store.failNext(new NoAnswerException(NoAnswerException.Why.OUTCOME_UNKNOWN, "test"));
         leader.store.beforeFailure = leader.cluster::hasNoLeader;
 
@@ -212,16 +165,7 @@ class DoorEndpointTest {
     }
 
     @Test
-    void a_cluster_that_is_being_upgraded_replies_like_redis_while_it_starts() {
-        assertThat(execute(follower, List.of(List.of("GET", "a"))))
-                .singleElement()
-                .asString()
-                .contains("LOADING the cluster is being upgraded");
-    }
-
-    @Test
     void a_call_has_no_effect_only_if_none_of_its_commands_had_one() {
-        raiseFeatureLevel();
         List<List<String>> commands = List.of(List.of("INCR", "a"), List.of("INCR", "a"));
 
         leader.store.failNext(new NoAnswerException(NoAnswerException.Why.NOT_LEADER, "test"));
@@ -232,29 +176,5 @@ class DoorEndpointTest {
         leader.store.failNext(new NoAnswerException(NoAnswerException.Why.NOT_LEADER, "test"));
         assertThatThrownBy(() -> execute(leader, commands.subList(0, 1)))
                 .matches(failure -> StatusMapper.reason(failure).orElseThrow() == ErrorReason.NO_LEADER);
-    }
-
-    @Test
-    void the_method_that_released_nodes_call_keeps_its_name_and_refuses_invalid_characters() {
-        raiseFeatureLevel();
-
-        assertThat(forward("3:GET1:a").getValues(0).getStringValue()).isEqualTo("_");
-        assertThatThrownBy(() -> forward("3:GET1:工"))
-                .isInstanceOf(StatusRuntimeException.class)
-                .hasMessageContaining("invalid Redis command");
-    }
-
-    private ListValue forward(String command) {
-        MethodDescriptor.Marshaller<ListValue> list = ProtoUtils.marshaller(ListValue.getDefaultInstance());
-        return ClientCalls.blockingUnaryCall(
-                leader.status().getChannel(),
-                MethodDescriptor.newBuilder(list, list)
-                        .setType(MethodDescriptor.MethodType.UNARY)
-                        .setFullMethodName("holdfast.internal.RedisService/Execute")
-                        .build(),
-                CallOptions.DEFAULT,
-                ListValue.newBuilder()
-                        .addValues(Value.newBuilder().setStringValue(command))
-                        .build());
     }
 }

@@ -14,7 +14,6 @@ import io.grpc.MethodDescriptor;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.protobuf.ProtoUtils;
 import io.grpc.stub.ClientCalls;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.ConfigText;
 import io.holdfast.server.config.HostPort;
@@ -69,12 +68,11 @@ class EtcdPortIT {
         return ports.computeIfAbsent(node + name, unused -> address());
     }
 
-    private void start(int featureLevel, String firstAnswer) throws Exception {
+    private void start() throws Exception {
         for (MemberConfig member : members) {
             String id = member.id();
-            String text = ConfigText.of("test", id, root.resolve(id), members)
-                    + "bind:\n  http: " + port(id, "http") + "\n  etcd: " + port(id, "etcd")
-                    + "\nupgrade:\n  max-feature-level: " + featureLevel + "\n";
+            String text = ConfigText.of("test", id, root.resolve(id), members) + "bind:\n  http: " + port(id, "http")
+                    + "\n  etcd: " + port(id, "etcd") + "\n";
             nodes.add(Node.start(
                     ConfigFile.load(Files.writeString(root.resolve(id + ".yaml"), text)),
                     it -> fatalErrors.add(it.toString())));
@@ -83,7 +81,7 @@ class EtcdPortIT {
             await().atMost(MAX_WAIT)
                     .ignoreExceptions()
                     .until(() ->
-                            etcd(member.id(), "lease/leases", "{}").toString().contains(firstAnswer));
+                            etcd(member.id(), "lease/leases", "{}").toString().contains("header"));
         }
     }
 
@@ -102,10 +100,8 @@ class EtcdPortIT {
     }
 
     @Test
-    void locks_and_watches_continue_at_another_node_after_an_upgrade_and_a_restart_from_a_snapshot() throws Exception {
-        start(FeatureLevel.ETCD - 1, "the cluster is being upgraded");
-        stopNodes();
-        start(FeatureLevel.NEWEST, "header");
+    void locks_and_watches_continue_at_another_node_after_a_restart_from_a_snapshot() throws Exception {
+        start();
         etcd("n1", "lease/grant", "{'ID': 10, 'TTL': 9000000000}");
         etcd("n1", "lease/grant", "{'ID': 11, 'TTL': 600}");
         long token = revision(etcd("n1", "lock/lock", "{'name': '" + base64("job") + "', 'lease': 10}"));
@@ -120,7 +116,7 @@ class EtcdPortIT {
         assertThat(event(first)).isEqualTo("PUT job-state");
         stopNodes();
         assertThat(first.next()).contains("etcdserver: server stopped");
-        start(FeatureLevel.NEWEST, "header");
+        start();
 
         Iterator<String> resumed = watch("n2", token + 1);
         assertThat(event(resumed)).isEqualTo("PUT job-state");
@@ -143,7 +139,7 @@ class EtcdPortIT {
 
     @Test
     void parallel_reads_whose_replies_exceed_the_memory_of_the_port_wait_for_their_client() throws Exception {
-        start(FeatureLevel.NEWEST, "header");
+        start();
         etcd("n1", "kv/put", "{'key': '" + base64("large") + "', 'value': '" + base64("v".repeat(200_000)) + "'}");
         // The key is the first field of a range request. The fields of the response are kept as unknown ones.
         var range = MethodDescriptor.newBuilder(

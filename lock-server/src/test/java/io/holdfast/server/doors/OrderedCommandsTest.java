@@ -24,7 +24,6 @@ import io.holdfast.v1.ErrorReason;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -41,7 +40,7 @@ class OrderedCommandsTest {
 
     @Test
     void commands_do_not_wait_for_earlier_answers_until_many_calls_are_under_way() {
-        FakePath path = new FakePath(FeatureLevel.NEWEST);
+        FakePath path = new FakePath();
         path.increment(OrderedCommands.MAX_CALLS + 2);
         CompletableFuture<RedisReply> last = path.increment();
         assertThat(path.calls).hasSize(OrderedCommands.MAX_CALLS);
@@ -55,7 +54,7 @@ class OrderedCommandsTest {
 
     @Test
     void a_large_backlog_waits_until_all_calls_have_ended() {
-        FakePath path = new FakePath(FeatureLevel.NEWEST);
+        FakePath path = new FakePath();
         path.increment(OrderedCommands.MAX_CALLS + 100);
 
         for (int i = 0; i < OrderedCommands.MAX_CALLS; i++) {
@@ -70,7 +69,7 @@ class OrderedCommandsTest {
 
     @Test
     void a_command_that_has_passed_another_is_repeated_after_it() {
-        FakePath path = new FakePath(FeatureLevel.NEWEST);
+        FakePath path = new FakePath();
         List<CompletableFuture<RedisReply>> replies = List.of(path.increment(), path.increment(), path.increment());
 
         path.calls.removeLast().answer();
@@ -82,8 +81,9 @@ class OrderedCommandsTest {
     }
 
     @Test
-    void beside_older_nodes_later_commands_wait_and_are_sent_together() {
-        FakePath path = new FakePath(FeatureLevel.FORWARDED_CLIENTS - 1);
+    void near_the_leader_later_commands_wait_and_are_sent_together() {
+        FakePath path = new FakePath();
+        path.isDistant = false;
         List<CompletableFuture<RedisReply>> replies = List.of(path.increment(), path.increment(), path.increment());
 
         assertThat(path.next().answer().commands).hasSize(1);
@@ -94,7 +94,7 @@ class OrderedCommandsTest {
 
     @Test
     void commands_that_arrive_together_share_a_call_but_a_renewal_leaves_at_once() {
-        FakePath path = new FakePath(FeatureLevel.NEWEST);
+        FakePath path = new FakePath();
         path.isReading = true;
         path.renew();
         assertThat(path.next().answer().commands).hasSize(1);
@@ -108,7 +108,7 @@ class OrderedCommandsTest {
 
     @Test
     void a_follower_offers_no_command_to_its_own_store() {
-        FakePath path = new FakePath(FeatureLevel.NEWEST);
+        FakePath path = new FakePath();
 
         path.increment(1);
 
@@ -117,7 +117,7 @@ class OrderedCommandsTest {
 
     @Test
     void a_command_is_not_forwarded_while_the_store_of_this_node_has_an_earlier_one() {
-        FakePath path = new FakePath(FeatureLevel.KEYSPACE_REQUEST_IDS - 1);
+        FakePath path = new FakePath();
         path.isLeader = true;
         path.increment(1);
         path.isLeader = false;
@@ -133,7 +133,7 @@ class OrderedCommandsTest {
     @Test
     void renewals_and_other_commands_are_never_under_way_together() {
         for (boolean isLeader : new boolean[] {true, false}) {
-            FakePath path = new FakePath(FeatureLevel.NEWEST);
+            FakePath path = new FakePath();
             path.isLeader = isLeader;
             path.renew();
             path.increment(1);
@@ -154,7 +154,7 @@ class OrderedCommandsTest {
 
     @Test
     void a_leader_gets_each_command_at_once() {
-        FakePath path = new FakePath(FeatureLevel.NEWEST);
+        FakePath path = new FakePath();
         path.isLeader = true;
         List<CompletableFuture<RedisReply>> replies = List.of(path.increment(), path.increment());
 
@@ -167,7 +167,7 @@ class OrderedCommandsTest {
 
     @Test
     void a_command_whose_reply_was_lost_has_one_effect_and_gets_the_reply_of_this_node() {
-        FakePath path = new FakePath(FeatureLevel.NEWEST);
+        FakePath path = new FakePath();
         CompletableFuture<RedisReply> first = path.increment();
         CompletableFuture<RedisReply> second = path.increment();
 
@@ -185,7 +185,7 @@ class OrderedCommandsTest {
     /** A node that applies nothing sends no events, so it must not confirm the sessions of its clients. */
     @Test
     void a_command_of_the_door_is_answered_when_this_node_has_applied_it() {
-        FakePath path = new FakePath(FeatureLevel.NEWEST);
+        FakePath path = new FakePath();
         CompletableFuture<Bytes> reply = path.submit(RequestProperties.OF_NODE, false);
 
         path.next().answer();
@@ -198,7 +198,7 @@ class OrderedCommandsTest {
     /** A thread that adds a listener while the future completes can run all its listeners, out of log order. */
     @Test
     void the_answer_of_the_leader_adds_no_listener_to_a_reply_in_log_order() {
-        FakePath path = new FakePath(FeatureLevel.NEWEST);
+        FakePath path = new FakePath();
         CompletableFuture<Bytes> reply = path.submit(CLIENT, true);
         int listeners = reply.getNumberOfDependents();
 
@@ -213,7 +213,7 @@ class OrderedCommandsTest {
     @Test
     void the_outcome_stays_unknown_if_this_node_skips_the_entry_or_no_leader_answers() {
         for (boolean hasLeader : new boolean[] {true, false}) {
-            FakePath path = new FakePath(FeatureLevel.NEWEST);
+            FakePath path = new FakePath();
             CompletableFuture<RedisReply> reply = path.increment();
             path.next().apply().fail(unknown);
             path.pass(Retries.PERSISTENCE);
@@ -236,7 +236,7 @@ class OrderedCommandsTest {
 
     @Test
     void commands_are_repeated_for_as_long_as_this_node_applies_some_of_them() {
-        FakePath path = new FakePath(FeatureLevel.NEWEST);
+        FakePath path = new FakePath();
         path.isDistant = false;
         path.increment(1);
         List<CompletableFuture<RedisReply>> replies = List.of(path.increment(), path.increment());
@@ -256,7 +256,7 @@ class OrderedCommandsTest {
 
     @Test
     void a_command_is_not_repeated_after_the_permissions_of_its_client_have_changed() {
-        FakePath path = new FakePath(FeatureLevel.NEWEST);
+        FakePath path = new FakePath();
         CompletableFuture<RedisReply> reply = path.increment();
         path.next().fail(unknown);
         path.pass(Retries.PAUSE);
@@ -268,7 +268,7 @@ class OrderedCommandsTest {
 
     @Test
     void a_command_without_effect_gets_an_error_that_clients_retry() {
-        FakePath path = new FakePath(FeatureLevel.NEWEST);
+        FakePath path = new FakePath();
         CompletableFuture<RedisReply> first = path.increment();
 
         path.next().fail(noLeader);
@@ -284,7 +284,7 @@ class OrderedCommandsTest {
 
     @Test
     void a_new_command_waits_for_the_pause_of_one_that_is_repeated() {
-        FakePath path = new FakePath(FeatureLevel.NEWEST);
+        FakePath path = new FakePath();
         path.increment(1);
         path.next().fail(noLeader);
 
@@ -297,7 +297,7 @@ class OrderedCommandsTest {
 
     @Test
     void a_command_with_an_unknown_outcome_outlasts_the_wait_for_a_leader() {
-        FakePath path = new FakePath(FeatureLevel.NEWEST);
+        FakePath path = new FakePath();
         CompletableFuture<RedisReply> reply = path.increment();
         path.next().fail(unknown);
         path.pass(Retries.PAUSE);
@@ -311,7 +311,7 @@ class OrderedCommandsTest {
 
     @Test
     void a_command_that_a_paused_leader_refuses_late_is_still_sent_to_the_next_leader() {
-        FakePath path = new FakePath(FeatureLevel.NEWEST);
+        FakePath path = new FakePath();
         CompletableFuture<RedisReply> reply = path.increment();
         path.pass(LEADER_WAIT.multipliedBy(2));
 
@@ -324,28 +324,16 @@ class OrderedCommandsTest {
     }
 
     @Test
-    void beside_older_nodes_nothing_is_executed_after_a_command_with_an_unknown_outcome() {
-        FakePath path = new FakePath(FeatureLevel.KEYSPACE_REQUEST_IDS - 1);
-        CompletableFuture<RedisReply> first = path.increment();
-        CompletableFuture<RedisReply> second = path.increment();
-
-        path.next().fail(unknown);
-
-        assertThat(first).isCompletedExceptionally();
-        assertThat(second).isCompletedExceptionally();
-        assertThat(path.increment()).isCompletedExceptionally();
-        assertThat(path.calls).isEmpty();
-    }
-
-    @Test
-    void beside_older_nodes_a_command_is_not_executed_after_a_later_one() {
-        FakePath path = new FakePath(FeatureLevel.KEYSPACE_REQUEST_IDS - 1);
+    void a_command_is_not_executed_after_a_later_one() {
+        FakePath path = new FakePath();
         path.isLeader = true;
         CompletableFuture<RedisReply> first = path.increment();
         CompletableFuture<RedisReply> second = path.increment();
         Call lost = path.next();
+        Call later = path.next();
 
-        path.next().answer();
+        later.result.complete(path.apply(List.of(
+                new Command.OnKeyspace("redis", later.commands.getFirst().command()))));
         lost.fail(noLeader);
         path.pass(Retries.PAUSE);
 
@@ -356,10 +344,12 @@ class OrderedCommandsTest {
 
     @Test
     void a_leader_executes_nothing_after_a_command_whose_outcome_stays_unknown() {
-        FakePath path = new FakePath(FeatureLevel.KEYSPACE_REQUEST_IDS - 1);
+        FakePath path = new FakePath();
         path.isLeader = true;
         CompletableFuture<RedisReply> first = path.increment();
 
+        path.next().fail(unknown);
+        path.pass(Retries.PERSISTENCE);
         path.next().fail(unknown);
 
         assertThat(List.of(first, path.increment())).allMatch(CompletableFuture::isCompletedExceptionally);
@@ -368,7 +358,7 @@ class OrderedCommandsTest {
 
     @Test
     void a_leader_does_not_get_a_command_while_an_earlier_one_waits_to_be_repeated() {
-        FakePath path = new FakePath(FeatureLevel.NEWEST);
+        FakePath path = new FakePath();
         path.isLeader = true;
         CompletableFuture<RedisReply> first = path.increment();
         CompletableFuture<RedisReply> second = path.increment();
@@ -386,7 +376,7 @@ class OrderedCommandsTest {
     /** With a later time, the store could execute it again after it has forgotten the id. */
     @Test
     void a_repeated_command_keeps_its_issue_time() {
-        FakePath path = new FakePath(FeatureLevel.NEWEST);
+        FakePath path = new FakePath();
         var unused = path.increment();
         Call first = path.next().fail(unknown);
 
@@ -399,7 +389,8 @@ class OrderedCommandsTest {
 
     @Test
     void commands_with_different_permissions_are_not_sent_together() {
-        FakePath path = new FakePath(FeatureLevel.FORWARDED_CLIENTS - 1);
+        FakePath path = new FakePath();
+        path.isDistant = false;
         var unused = List.of(
                 path.increment(),
                 path.increment(),
@@ -416,7 +407,7 @@ class OrderedCommandsTest {
         long answered = 0;
         for (int seed = 0; seed < 300; seed++) {
             Random random = new Random(seed);
-            FakePath path = new FakePath(FeatureLevel.NEWEST);
+            FakePath path = new FakePath();
             List<CompletableFuture<RedisReply>> replies = new ArrayList<>();
             List<Call> late = new ArrayList<>();
             for (int step = 0; step < 100 || !path.calls.isEmpty() || !path.timers.isEmpty(); step++) {
@@ -470,18 +461,13 @@ class OrderedCommandsTest {
 
         Call(FakePath path, List<Command.OnKeyspace> commands) {
             this.path = path;
-            this.commands = commands.stream()
-                    .map(it -> ValueCommands.decodeCommand("redis", ValueCommands.encode(it)))
-                    .toList();
+            this.commands = TypedCommands.decodeCommands("redis", TypedCommands.encodeCommands(commands, ""));
             path.calls.add(this);
         }
 
         Call apply() {
             List<Outcome> applied = path.apply(List.copyOf(commands));
-            outcomes = IntStream.range(0, applied.size())
-                    .mapToObj(i -> ValueCommands.decodeOutcome(
-                            ValueCommands.encode(path.door(), commands.get(i), applied.get(i))))
-                    .toList();
+            outcomes = TypedCommands.decodeOutcomes(TypedCommands.encodeOutcomes(applied));
             for (int i = 0; i < applied.size(); i++) {
                 Command.OnKeyspace command = commands.get(i);
                 if (applied.get(i) instanceof Outcome.KeyspaceReply it) {
@@ -520,8 +506,8 @@ class OrderedCommandsTest {
         boolean isDistant = true;
         long nanos;
 
-        FakePath(int level) {
-            apply(List.of(new Command.RaiseFeatureLevel(level)));
+        FakePath() {
+            apply(List.of(new Command.RaiseFeatureLevel(FeatureLevel.NEWEST)));
         }
 
         List<Outcome> apply(List<Command> entry) {
@@ -594,10 +580,8 @@ class OrderedCommandsTest {
         }
 
         @Override
-        public OptionalLong issueTimeNanos() {
-            return table.featureLevel() < FeatureLevel.KEYSPACE_REQUEST_IDS
-                    ? OptionalLong.empty()
-                    : OptionalLong.of(table.clockNanos());
+        public long issueTimeNanos() {
+            return table.clockNanos();
         }
 
         @Override
@@ -620,7 +604,7 @@ class OrderedCommandsTest {
 
         @Override
         public boolean overlapsCalls() {
-            return isDistant && table.featureLevel() >= FeatureLevel.FORWARDED_CLIENTS;
+            return isDistant;
         }
 
         @Override

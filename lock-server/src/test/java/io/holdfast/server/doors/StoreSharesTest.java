@@ -16,6 +16,7 @@ import io.holdfast.core.model.Limit;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.Position;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.core.model.RequestId;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.view.LimitView;
@@ -139,12 +140,12 @@ class StoreSharesTest {
     @ParameterizedTest
     @EnumSource
     void there_are_no_shares_at_level_8_and_they_start_above_what_is_used(Port port) {
-        start(FeatureLevel.ZOOKEEPER);
+        start(ReplayLevels.ZOOKEEPER);
         Door door = open(port, "shop");
         fill(name -> percentUsed() < 80 && door.put(name, "v".repeat(2_000)));
         assertThat(percentUsed()).isGreaterThan(80);
 
-        run(new Command.RaiseFeatureLevel(FeatureLevel.STORE_SHARES));
+        run(new Command.RaiseFeatureLevel(ReplayLevels.STORE_SHARES));
 
         assertThat(table.limit(Limit.STORE_PERCENT_PER_PRINCIPAL).most()).isEqualTo(91);
         assertThat(clients("shop")).allMatch(it -> it.lock(name(), "v"));
@@ -155,7 +156,7 @@ class StoreSharesTest {
     @ParameterizedTest
     @EnumSource
     void after_an_upgrade_from_level_8_to_the_newest_one_a_principal_can_still_fill_the_store(Port port) {
-        start(FeatureLevel.ZOOKEEPER);
+        start(ReplayLevels.ZOOKEEPER);
 
         run(new Command.RaiseFeatureLevel(FeatureLevel.NEWEST));
 
@@ -165,7 +166,7 @@ class StoreSharesTest {
 
     @Test
     void an_upgrade_changes_the_default_of_the_shares_so_that_only_set_limits_differ_from_theirs() {
-        start(FeatureLevel.ZOOKEEPER);
+        start(ReplayLevels.ZOOKEEPER);
         run(new Command.RaiseFeatureLevel(FeatureLevel.NEWEST));
         setLimit(Limit.STORE_PERCENT_FOR_DATA, 60);
 

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.ReplayLevels;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
@@ -63,7 +64,7 @@ class ApplyFuzzIT {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {FeatureLevel.ZOOKEEPER, FeatureLevel.NEWEST})
+    @ValueSource(ints = {ReplayLevels.ZOOKEEPER, FeatureLevel.NEWEST})
     @Tag("extended") // CI has KeyspaceSnapshotTest and CommandBudgetTest
     void the_whole_store_can_be_loaded_after_random_entries(int featureLevel) throws Exception {
         String result = fuzz(
@@ -75,7 +76,7 @@ class ApplyFuzzIT {
     /** The hashes are those that the same run gives with the last release that has only feature level 4. */
     @Test
     void at_feature_level_4_state_and_replies_are_those_of_older_nodes() throws Exception {
-        assertThat(fuzz(1, 400, FeatureLevel.KEYSPACES, 2_000, 50))
+        assertThat(fuzz(1, 400, ReplayLevels.KEYSPACES, 2_000, 50))
                 .contains("state fe3e65412d37649f, replies 4bc2534d");
     }
 }

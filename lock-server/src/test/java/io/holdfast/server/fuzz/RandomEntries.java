@@ -2,11 +2,11 @@ package io.holdfast.server.fuzz;
 
 import com.google.protobuf.ByteString;
 import io.holdfast.core.command.Command;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.core.model.RequestId;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.model.RequestedLock;
@@ -81,7 +81,7 @@ final class RandomEntries {
 
     /** Creates a generator whose scripts make strings of up to {@code size} bytes. Other sizes follow from it. */
     RandomEntries(long seed, int size, int featureLevel) {
-        this.isLater = featureLevel >= FeatureLevel.REDIS_LIBRARIES;
+        this.isLater = featureLevel >= ReplayLevels.REDIS_LIBRARIES;
         this.commands = CommandTable.COMMANDS.values().stream()
                 .filter(it -> isLater || OLDER_COMMANDS.contains(it.name()))
                 .toList();
@@ -90,7 +90,7 @@ final class RandomEntries {
         this.scripts = new RandomScripts(random, size, isLater);
         this.etcd = new RandomEtcdCommands(random, size);
         this.zooKeeper = new RandomZooKeeperCommands(random, size);
-        this.hasAllDoors = featureLevel >= FeatureLevel.ZOOKEEPER;
+        this.hasAllDoors = featureLevel >= ReplayLevels.ZOOKEEPER;
     }
 
     /** {@return the lease time of the last entry} */

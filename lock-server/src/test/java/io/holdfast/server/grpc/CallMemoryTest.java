@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.ListValue;
 import com.google.protobuf.UnknownFieldSet;
 import com.google.rpc.ErrorInfo;
 import io.grpc.Attributes;
@@ -26,6 +25,8 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.protobuf.ProtoUtils;
 import io.grpc.stub.ClientCalls;
 import io.holdfast.door.NodeMemory;
+import io.holdfast.internal.v1.DoorCommands;
+import io.holdfast.internal.v1.DoorOutcomes;
 import io.holdfast.server.access.CallProperties;
 import io.holdfast.server.access.DoorSecurity;
 import io.holdfast.server.api.StrictRequests;
@@ -92,7 +93,6 @@ class CallMemoryTest {
     void lead() {
         door.cluster.add(door.member());
         door.cluster.isLedBy("n1");
-        door.store.raiseFeatureLevel();
     }
 
     @AfterEach
@@ -219,7 +219,7 @@ class CallMemoryTest {
         RenewRequest renew =
                 RenewRequest.newBuilder().setName("job").setOwnerId("A").build();
         assertThat(door.locks().renew(renew).hasRenewed()).isTrue();
-        assertThat(forwardRedisCommands()).isEqualTo(ListValue.getDefaultInstance());
+        assertThat(forwardRedisCommands().getAppliedIndex()).isPositive();
         assertThat(otherClient().acquire(Requests.acquire("free", "B").build()).hasGranted())
                 .isTrue();
     }
@@ -564,14 +564,15 @@ class CallMemoryTest {
     }
 
     /** Makes the call in which a follower sends the commands of a Redis client, also its renewals. */
-    private ListValue forwardRedisCommands() {
-        MethodDescriptor.Marshaller<ListValue> list = ProtoUtils.marshaller(ListValue.getDefaultInstance());
-        MethodDescriptor<ListValue, ListValue> execute = MethodDescriptor.newBuilder(list, list)
+    private DoorOutcomes forwardRedisCommands() {
+        MethodDescriptor<DoorCommands, DoorOutcomes> submit = MethodDescriptor.newBuilder(
+                        ProtoUtils.marshaller(DoorCommands.getDefaultInstance()),
+                        ProtoUtils.marshaller(DoorOutcomes.getDefaultInstance()))
                 .setType(MethodDescriptor.MethodType.UNARY)
-                .setFullMethodName("holdfast.internal.RedisService/Execute")
+                .setFullMethodName("holdfast.internal.RedisService/Submit")
                 .build();
         return ClientCalls.blockingUnaryCall(
-                door.channel, execute, CallOptions.DEFAULT, ListValue.getDefaultInstance());
+                door.channel, submit, CallOptions.DEFAULT, DoorCommands.getDefaultInstance());
     }
 
     private static Calls lists(int count) {

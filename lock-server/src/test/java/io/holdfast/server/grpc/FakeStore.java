@@ -3,12 +3,11 @@ package io.holdfast.server.grpc;
 import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
-import io.holdfast.core.model.FeatureLevel;
-import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.Position;
 import io.holdfast.server.doors.NodeKeyspaces;
 import io.holdfast.server.overload.Classification;
 import io.holdfast.server.proposer.ReplicatedStore;
+import io.holdfast.support.door.ServedTable;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,7 +26,7 @@ public final class FakeStore implements ReplicatedStore {
     /** Runs before a read gets the failure of {@link #failNext}. */
     public volatile Runnable beforeFailure = () -> {};
 
-    private final LockTable table = new LockTable(Limits.DEFAULT, NodeKeyspaces.ALL);
+    private final LockTable table = ServedTable.with(NodeKeyspaces.ALL);
     private @Nullable Outcome nextOutcome;
     private @Nullable RuntimeException nextFailure;
     private @Nullable CompletableFuture<Answer<Outcome>> nextAnswer;
@@ -54,11 +53,6 @@ public final class FakeStore implements ReplicatedStore {
     /** Executes all further commands at once, but answers them only after a signal. */
     public synchronized void answerAfter(CompletableFuture<?> signal) {
         this.signal = signal;
-    }
-
-    /** From now on, the store executes commands that older versions do not support. */
-    synchronized void raiseFeatureLevel() {
-        apply(List.of(new Command.RaiseFeatureLevel(FeatureLevel.NEWEST)));
     }
 
     public synchronized void passTo(long nanos) {

@@ -21,6 +21,7 @@ import io.grpc.stub.StreamObserver;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.Bounds;
+import io.holdfast.core.model.ClientOrigin;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.RequestId;
 import io.holdfast.core.model.RequestIdentity;
@@ -67,7 +68,7 @@ class GrpcDoorTest {
         Command.Acquire acquire = (Command.Acquire) door.store.last();
         assertThat(acquire.owner()).isEqualTo(new io.holdfast.core.model.LeaseOwner.OneShot("A"));
         assertThat(acquire.name().value()).isEqualTo("a");
-        assertThat(acquire.label()).isEqualTo("host-a");
+        assertThat(ClientOrigin.labelOf(acquire.label())).isEqualTo("host-a");
         assertThat(acquire.ttlNanos()).isEqualTo(10_000_000_000L);
         assertThat(acquire.waitNanos()).isEqualTo(Bounds.WAIT_FOREVER);
         assertThat(acquire.request())
@@ -87,15 +88,13 @@ class GrpcDoorTest {
     }
 
     @Test
-    void a_request_without_an_issue_time_counts_as_issued_now() {
-        door.store.passTo(123_456_789);
-
+    void a_request_without_an_issue_time_is_undated() {
         acquire(it -> it);
 
         assertThat(((Command.Acquire) door.store.last()).request())
                 .isInstanceOfSatisfying(
                         RequestIdentity.Identified.class,
-                        it -> assertThat(it.issuedAtNanos()).isEqualTo(123_456_789));
+                        it -> assertThat(it.issuedAtNanos()).isEqualTo(RequestIdentity.Identified.UNDATED));
     }
 
     @Test
@@ -260,7 +259,7 @@ class GrpcDoorTest {
         assertThat(status.getTerm()).isEqualTo(7);
         assertThat(status.getLeaderId()).isEqualTo("n1");
         assertThat(status.getLeaderReady()).isTrue();
-        assertThat(status.getFeatureLevel()).isOne();
+        assertThat(status.getFeatureLevel()).isEqualTo(FeatureLevel.NEWEST);
         assertThat(status.getFeatureLevelKnown()).isEqualTo(FeatureLevel.NEWEST);
         assertThat(status.getAppliedIndex()).isOne();
         assertThat(status.getLeases()).isOne();

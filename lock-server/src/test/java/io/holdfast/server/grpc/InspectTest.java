@@ -29,18 +29,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the requests that inspect locks and sessions, with a real lock table. */
 class InspectTest {
     private final TestDoor door = TestDoor.leading();
-
-    @BeforeEach
-    void raise() {
-        door.store.raiseFeatureLevel();
-    }
 
     @AfterEach
     void close() {

@@ -10,17 +10,11 @@ import io.holdfast.v1.ListLimitsRequest;
 import io.holdfast.v1.SetLimitRequest;
 import java.util.Arrays;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Operators set the limits of the store. */
 class LimitsTest {
     private final TestDoor door = TestDoor.leading();
-
-    @BeforeEach
-    void raise() {
-        door.store.raiseFeatureLevel();
-    }
 
     @AfterEach
     void close() {

@@ -1,10 +1,8 @@
 package io.holdfast.server.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.google.protobuf.ByteString;
-import io.grpc.StatusRuntimeException;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.EndReason;
@@ -38,7 +36,6 @@ import io.holdfast.v1.WaitEdge;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests modes, values, lock-delays and tokens as a client sees them, with a real lock table. */
@@ -48,26 +45,9 @@ class ModesTest {
 
     private final TestDoor door = TestDoor.leading();
 
-    @BeforeEach
-    void raise() {
-        door.store.raiseFeatureLevel();
-    }
-
     @AfterEach
     void close() {
         door.close();
-    }
-
-    @Test
-    void a_store_of_an_older_version_refuses_unsupported_commands() {
-        try (TestDoor old = TestDoor.leading()) {
-            AcquireRequest shared = Requests.acquire("a", "A").setTerms(SHARED).build();
-
-            StatusRuntimeException failure = catchThrowableOfType(
-                    StatusRuntimeException.class, () -> old.locks().acquire(shared));
-
-            assertThat(TestDoor.infoOf(failure).getReason()).isEqualTo("FEATURE_LEVEL_TOO_LOW");
-        }
     }
 
     @Test

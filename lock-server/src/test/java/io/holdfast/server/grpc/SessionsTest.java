@@ -82,7 +82,6 @@ class SessionsTest {
 
     @Test
     void holds_are_renewed_together_and_ended_ones_are_named_by_their_positions() {
-        door.store.raiseFeatureLevel();
         open(ONE, 10_000);
         long first = hold("a", "A");
         door.store.passTo(9_000_000_000L);
@@ -103,7 +102,6 @@ class SessionsTest {
 
     @Test
     void the_holder_of_a_lock_that_is_revoked_learns_it_with_its_renewal() {
-        door.store.raiseFeatureLevel();
         long token = hold("a", "A");
         var unused = door.locks()
                 .revoke(RevokeRequest.newBuilder()

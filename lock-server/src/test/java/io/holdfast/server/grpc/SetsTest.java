@@ -19,17 +19,11 @@ import io.holdfast.v1.Terms;
 import io.holdfast.v1.Want;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests sets of locks as a client sees them, with a real lock table. */
 class SetsTest {
     private final TestDoor door = TestDoor.leading();
-
-    @BeforeEach
-    void raise() {
-        door.store.raiseFeatureLevel();
-    }
 
     @AfterEach
     void close() {

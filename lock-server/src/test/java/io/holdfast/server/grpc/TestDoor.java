@@ -86,7 +86,7 @@ public final class TestDoor implements AutoCloseable {
         this.api = new ApiServices(
                 config, identity, store, cluster, path.router(), path.reads(), path.peers(), operations, hub, limits);
         this.doorEndpoints = Doors.ALL.stream()
-                .map(it -> new DoorEndpoint(it, store, path.router(), timer, limits.memory()))
+                .map(it -> new DoorEndpoint(it, store, path.router(), timer))
                 .toList();
         this.doorMembers = new DoorMembers(nodeId, cluster, store, path.router());
         this.services = new GuardedServices(

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 /** The leader n2 examines n1. The other follower is n3. */
 class SuccessorsTest implements Successors.Questions {
     private static final long APPLIED = 100;
-    private static final MemberState READY = new MemberState(APPLIED, true, List.of(), false, true);
+    private static final MemberState READY = new MemberState(APPLIED, true, List.of(), false);
 
     private final Map<String, MemberState> states = new HashMap<>(Map.of("n1", READY, "n3", READY));
 
@@ -58,20 +58,20 @@ class SuccessorsTest implements Successors.Questions {
 
     private CompletionStage<List<String>> tryPorts(String nodeId, Stream<String> ports) {
         MemberState state = states.get(nodeId);
-        return state != null && state.canTryPorts()
+        return state != null
                 ? CompletableFuture.completedFuture(
                         ports.filter(blocked::contains).toList())
-                : CompletableFuture.failedFuture(new IOException("no such method"));
+                : CompletableFuture.failedFuture(new IOException("no answer"));
     }
 
     private static MemberState behind(long appliedIndex) {
-        return new MemberState(appliedIndex, true, List.of(), false, true);
+        return new MemberState(appliedIndex, true, List.of(), false);
     }
 
     private static MemberState unready(Kind... kinds) {
         List<Trouble> troubles =
                 Stream.of(kinds).map(it -> new Trouble(it, it.name())).toList();
-        return new MemberState(APPLIED, false, troubles, false, true);
+        return new MemberState(APPLIED, false, troubles, false);
     }
 
     private Optional<String> objection(String... otherFollowers) throws InterruptedException {
@@ -136,16 +136,6 @@ class SuccessorsTest implements Successors.Questions {
 
         states.remove("n3");
         assertThat(objection("n3")).isEmpty();
-    }
-
-    @Test
-    void an_older_version_is_judged_by_its_status() throws Exception {
-        blocked.add("n1 raft n3");
-        states.put("n1", new MemberState(APPLIED, true, List.of(), false, false));
-        assertThat(objection("n3")).isEmpty();
-
-        states.put("n1", new MemberState(APPLIED, false, List.of(), false, false));
-        assertThat(objection("n3")).contains("n1 is not ready");
     }
 
     @Test

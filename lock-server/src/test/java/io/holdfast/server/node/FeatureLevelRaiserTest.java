@@ -1,12 +1,13 @@
 package io.holdfast.server.node;
 
+import static io.holdfast.core.model.FeatureLevel.OLDEST_SERVED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.Limits;
-import io.holdfast.core.model.Position;
+import io.holdfast.server.health.Trouble;
 import io.holdfast.server.overload.Classification;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.routing.Cluster;
@@ -24,9 +25,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** When the leader raises the cluster's feature level, and when it waits. */
 class FeatureLevelRaiserTest {
+    private static final int NEXT = OLDEST_SERVED + 1;
     private static final Cluster.Member N1 = member("n1");
     private static final Cluster.Member N2 = member("n2");
     private static final Cluster.Member N3 = member("n3");
@@ -38,28 +42,28 @@ class FeatureLevelRaiserTest {
     private boolean isLeading = true;
     private long nanos;
     private final FeatureLevelRaiser levels =
-            new FeatureLevelRaiser("n1", new NodeSupport(2, 512), new Seen(), store, this::ask, () -> nanos);
+            new FeatureLevelRaiser("n1", new NodeSupport(NEXT, 512), new Seen(), store, this::ask, () -> nanos);
 
     @BeforeEach
     void all_members_support_the_newest_level() {
-        knows(N2, 2);
-        knows(N3, 2);
+        knows(N2, NEXT);
+        knows(N3, NEXT);
     }
 
     @Test
     void the_level_is_raised_when_all_members_know_a_higher_one() {
         levels.poll();
 
-        assertThat(store.submitted).containsExactly(new Command.RaiseFeatureLevel(2));
+        assertThat(store.submitted).containsExactly(new Command.RaiseFeatureLevel(NEXT));
     }
 
     @Test
     void the_leader_waits_for_a_member_that_supports_no_higher_level() {
-        knows(N3, 1);
+        knows(N3, OLDEST_SERVED);
         levels.poll();
         assertThat(store.submitted).isEmpty();
 
-        knows(N3, 2);
+        knows(N3, NEXT);
         passSecond();
         levels.poll();
         assertThat(store.submitted).hasSize(1);
@@ -67,29 +71,27 @@ class FeatureLevelRaiserTest {
 
     @Test
     void the_leader_waits_for_a_member_that_does_not_answer() {
-        known.put(N3, CompletableFuture.failedFuture(new IllegalStateException("no answer")));
-        levels.poll();
-        known.put(N3, new CompletableFuture<>());
-        passSecond();
-        levels.poll();
+        isSilent(N3);
+
+        pollForLong();
 
         assertThat(store.submitted).isEmpty();
     }
 
     @Test
     void a_newer_member_does_not_raise_the_level_above_what_this_node_supports() {
-        knows(N2, 7);
-        knows(N3, 9);
+        knows(N2, NEXT + 1);
+        knows(N3, NEXT + 2);
 
         levels.poll();
 
-        assertThat(store.submitted).containsExactly(new Command.RaiseFeatureLevel(2));
+        assertThat(store.submitted).containsExactly(new Command.RaiseFeatureLevel(NEXT));
     }
 
     @Test
     void a_node_that_holds_the_level_back_does_not_raise_it() {
-        FeatureLevelRaiser held =
-                new FeatureLevelRaiser("n1", new NodeSupport(1, 512), new Seen(), store, this::ask, () -> nanos);
+        FeatureLevelRaiser held = new FeatureLevelRaiser(
+                "n1", new NodeSupport(OLDEST_SERVED, 512), new Seen(), store, this::ask, () -> nanos);
 
         held.poll();
 
@@ -103,7 +105,7 @@ class FeatureLevelRaiserTest {
         levels.poll();
         members = List.of(N1, N2, N3, member("n4"));
 
-        slow.complete(2);
+        slow.complete(NEXT);
 
         assertThat(store.submitted).isEmpty();
     }
@@ -130,7 +132,7 @@ class FeatureLevelRaiserTest {
 
     @Test
     void members_are_asked_at_most_once_a_second() {
-        knows(N3, 1);
+        knows(N3, OLDEST_SERVED);
         levels.poll();
         levels.poll();
         assertThat(asked).containsExactly(N2, N3);
@@ -149,19 +151,68 @@ class FeatureLevelRaiserTest {
         levels.poll();
 
         assertThat(store.submitted).hasSize(2);
-        assertThat(store.table.featureLevel()).isEqualTo(2);
+        assertThat(store.level).isEqualTo(NEXT);
     }
 
     @Test
     void the_first_memory_limit_fits_the_smallest_heap() {
         FeatureLevelRaiser large =
-                new FeatureLevelRaiser("n1", new NodeSupport(5, 4_096), new Seen(), store, this::ask, () -> nanos);
-        knows(N2, 5);
-        knows(N3, 5);
+                new FeatureLevelRaiser("n1", new NodeSupport(NEXT, 4_096), new Seen(), store, this::ask, () -> nanos);
+        store.level = 1;
 
         large.poll();
 
-        assertThat(store.submitted).containsExactly(new Command.RaiseFeatureLevel(5, 928));
+        assertThat(store.submitted).containsExactly(new Command.RaiseFeatureLevel(NEXT, 928));
+    }
+
+    @Test
+    void old_data_reaches_the_served_level_without_a_silent_member_but_no_higher_one() {
+        store.level = 1;
+        isSilent(N3);
+        levels.poll();
+        assertThat(store.submitted).as("while the member may be starting").isEmpty();
+        assertThat(levels.trouble()).map(Trouble::kind).contains(Trouble.Kind.CATCHING_UP);
+
+        pollForLong();
+
+        assertThat(store.submitted).containsExactly(new Command.RaiseFeatureLevel(OLDEST_SERVED));
+        assertThat(levels.trouble()).isEmpty();
+    }
+
+    @Test
+    void old_data_stays_as_it_is_while_no_majority_is_known_to_read_the_next_level() {
+        store.level = OLDEST_SERVED - 1;
+        isSilent(N2);
+        isSilent(N3);
+
+        pollForLong();
+
+        assertThat(store.submitted).isEmpty();
+        assertThat(levels.trouble().orElseThrow().message()).contains("no answer at the client port of n2 and n3");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void leader_and_follower_name_a_member_that_is_too_old(boolean leads) {
+        isLeading = leads;
+        store.level = OLDEST_SERVED - 1;
+        knows(N3, OLDEST_SERVED - 1);
+
+        pollForLong();
+
+        assertThat(store.submitted).isEmpty();
+        assertThat(levels.trouble().orElseThrow().message()).contains("node n3", "stop all nodes");
+    }
+
+    private void pollForLong() {
+        for (long second = 0; second <= FeatureLevelRaiser.WAIT_FOR_SILENT.toSeconds() + 1; second++) {
+            levels.poll();
+            passSecond();
+        }
+    }
+
+    private void isSilent(Cluster.Member member) {
+        known.put(member, CompletableFuture.failedFuture(new IllegalStateException("no answer")));
     }
 
     private CompletionStage<NodeSupport> ask(Cluster.Member member) {
@@ -195,11 +246,17 @@ class FeatureLevelRaiserTest {
         }
     }
 
-    /** A store with one table, which records its commands. */
+    /** A store that records its commands, and accepts any level. */
     private static final class OneTable implements ReplicatedStore {
         final List<Command> submitted = new ArrayList<>();
         final LockTable table = new LockTable(Limits.DEFAULT);
         boolean refuses;
+        int level = OLDEST_SERVED;
+
+        @Override
+        public Answer<Integer> featureLevel() {
+            return new Answer<>(level, 0, 0);
+        }
 
         @Override
         public CompletionStage<Answer<Outcome>> submit(Command command, Classification classification) {
@@ -207,10 +264,8 @@ class FeatureLevelRaiserTest {
             if (refuses) {
                 return CompletableFuture.failedFuture(new IllegalStateException("not now"));
             }
-            Outcome outcome = table.apply(new Position(table.appliedIndex() + 1, 0), List.of(command))
-                    .outcomes()
-                    .get(0);
-            return CompletableFuture.completedFuture(new Answer<>(outcome, table.appliedIndex(), 0));
+            level = ((Command.RaiseFeatureLevel) command).level();
+            return CompletableFuture.completedFuture(new Answer<>(new Outcome.FeatureLevel(level), 1, 0));
         }
 
         @Override
@@ -231,7 +286,7 @@ class FeatureLevelRaiserTest {
 
         @Override
         public OptionalLong staleMillis() {
-            return OptionalLong.empty();
+            return OptionalLong.of(0);
         }
     }
 }

@@ -16,13 +16,12 @@ class StoreMemoryTest {
     @Test
     void the_default_heap_carries_the_default_limit() {
         assertThat(StoreMemory.limitFor(512)).isEqualTo(Limit.STORE_MIB.usual());
-        assertThat(new StoreMemory(100 * MIB, 160, true, List.of()).troubles(512))
-                .isEmpty();
+        assertThat(new StoreMemory(100 * MIB, 160, List.of()).troubles(512)).isEmpty();
     }
 
     @Test
     void a_heap_below_the_limit_names_the_option() {
-        assertThat(new StoreMemory(0, 400, true, List.of()).troubles(512))
+        assertThat(new StoreMemory(0, 400, List.of()).troubles(512))
                 .containsExactly(new Trouble(
                         Trouble.Kind.HEAP_TOO_SMALL,
                         "the heap of 512 MiB is too small for the limit store-mib of 400: start the node with"
@@ -30,21 +29,17 @@ class StoreMemoryTest {
     }
 
     @Test
-    void data_above_the_limit_counts_also_before_the_cluster_has_the_limit() {
-        assertThat(new StoreMemory(174 * MIB, 160, false, List.of()).troubles(512))
-                .singleElement()
-                .extracting(Trouble::message)
-                .asString()
-                .endsWith("the 174 MiB in the store and the coming limit store-mib of 218: start the node with"
-                        + " HOLDFAST_SERVER_OPTS=-Xmx628m");
+    void data_above_the_limit_counts() {
+        assertThat(new StoreMemory(200 * MIB, 160, List.of()).heapTooSmall(512))
+                .map(Trouble::message)
+                .contains("the heap of 512 MiB is too small for the 200 MiB in the store: start the node with"
+                        + " HOLDFAST_SERVER_OPTS=-Xmx592m");
     }
 
     @Test
     void the_first_limit_leaves_room_above_what_is_stored() {
-        assertThat(new StoreMemory(174 * MIB, 160, false, List.of()).firstLimit(512))
-                .isEqualTo(218);
-        assertThat(new StoreMemory(174 * MIB, 160, false, List.of()).firstLimit(2_048))
-                .isEqualTo(928);
+        assertThat(new StoreMemory(174 * MIB, 160, List.of()).firstLimit(512)).isEqualTo(218);
+        assertThat(new StoreMemory(174 * MIB, 160, List.of()).firstLimit(2_048)).isEqualTo(928);
     }
 
     @Test
@@ -61,7 +56,7 @@ class StoreMemoryTest {
                 Limit.STORE_PERCENT_PER_PRINCIPAL.usual(),
                 OptionalInt.of(46),
                 Optional.of("shop"));
-        StoreMemory memory = new StoreMemory(112 * MIB, 160, true, List.of(data, shop));
+        StoreMemory memory = new StoreMemory(112 * MIB, 160, List.of(data, shop));
 
         assertThat(memory.troubles(512))
                 .extracting(Trouble::message)
@@ -76,12 +71,12 @@ class StoreMemoryTest {
 
     @Test
     void a_store_is_reported_before_it_is_full() {
-        assertThat(new StoreMemory(150 * MIB, 160, true, List.of())
+        assertThat(new StoreMemory(150 * MIB, 160, List.of())
                         .troubles(512)
                         .getFirst()
                         .message())
                 .contains("will soon be refused");
-        assertThat(new StoreMemory(161 * MIB, 160, true, List.of()).troubles(512))
+        assertThat(new StoreMemory(161 * MIB, 160, List.of()).troubles(512))
                 .singleElement()
                 .extracting(Trouble::message)
                 .asString()

@@ -5,7 +5,6 @@ import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.LeaseOwner;
-import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.Position;
 import io.holdfast.core.model.RequestId;
@@ -16,6 +15,7 @@ import io.holdfast.server.overload.Classification;
 import io.holdfast.server.overload.Reservation;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import io.holdfast.statemachine.codec.Entry;
+import io.holdfast.support.door.ServedTable;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -36,7 +36,7 @@ final class Bench implements EntryLog, Replica {
 
     private record Planned(long atNanos, Runnable action) {}
 
-    final LockTable table = new LockTable(Limits.DEFAULT, NodeKeyspaces.ALL);
+    final LockTable table;
     final List<Entry> log = new ArrayList<>();
     final List<CompletableFuture<Fate>> fates = new ArrayList<>();
     final List<CompletableFuture<Boolean>> rounds = new ArrayList<>();
@@ -54,6 +54,11 @@ final class Bench implements EntryLog, Replica {
     }
 
     Bench(ProposerConfig config) {
+        this(config, ServedTable.with(NodeKeyspaces.ALL));
+    }
+
+    Bench(ProposerConfig config, LockTable table) {
+        this.table = table;
         proposer = new Proposer(
                 config, this, this, () -> now, () -> wallTimeMillis, 100, task -> answers.execute(task), this::plan);
     }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
-import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import java.time.Duration;
@@ -25,7 +25,7 @@ class DeferredCommandsTest {
     @BeforeEach
     void lead() {
         bench.lead();
-        commitUntil(bench.submit(new Command.RaiseFeatureLevel(FeatureLevel.BUDGETS)));
+        commitUntil(bench.submit(new Command.RaiseFeatureLevel(ReplayLevels.BUDGETS)));
         commitUntil(send("setup", "SET", "v", "x".repeat(900_000)));
     }
 

@@ -2,11 +2,14 @@ package io.holdfast.server.proposer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.LoggedEvent;
 import io.holdfast.core.command.Outcome;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.HoldTerms;
+import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
 import io.holdfast.door.NodeMemory;
 import io.holdfast.server.overload.Classification;
@@ -159,6 +162,8 @@ class ProposerTest {
 
     @Test
     void a_command_of_a_higher_feature_level_is_not_proposed_before_the_level_is_raised() {
+        Bench bench = new Bench(Bench.CONFIG, new LockTable(Limits.DEFAULT));
+        bench.lead();
         Command.Acquire plain = bench.acquire("a", "A", TTL, NO_WAIT);
         Command shared = new Command.Acquire(
                 plain.owner(), plain.name(), plain.request(), plain.ttlNanos(), 0, "", HoldTerms.SHARED, false, "");
@@ -176,20 +181,27 @@ class ProposerTest {
     }
 
     @Test
-    void an_entry_has_a_wall_time_only_once_all_members_can_read_it() {
-        bench.send(new Command.RaiseFeatureLevel(2));
-        bench.settle();
-        bench.commit();
-        bench.hold("a", "A", TTL);
-        assertThat(bench.log).extracting(Entry::wallTimeMillis).containsOnly(0L);
+    void no_lease_expires_below_the_oldest_level_that_is_served() {
+        Bench old = new Bench(Bench.CONFIG, new LockTable(Limits.DEFAULT));
+        old.lead();
+        old.hold("a", "A", TTL);
 
-        bench.send(new Command.RaiseFeatureLevel(3));
-        bench.settle();
-        assertThat(bench.lastEntry().wallTimeMillis()).isZero();
-        bench.commit();
+        old.pass(Duration.ofHours(1));
+        assertThat(old.log).hasSize(1);
+
+        old.send(new Command.RaiseFeatureLevel(FeatureLevel.OLDEST_SERVED));
+        old.settle();
+        old.commit();
+        assertThat(old.table.lock(new LockName("a"), 0)).isPresent();
+        assertThat(old.settle()).as("time until the next tick").isLessThan(Long.MAX_VALUE);
+    }
+
+    @Test
+    void an_entry_has_the_wall_time_of_the_leader() {
         bench.wallTimeMillis = 12_345;
+
         bench.hold("b", "B", TTL);
-        assertThat(bench.lastEntry().wallTimeMillis()).isEqualTo(12_345);
+
         assertThat(bench.table.history(new LockName("b"), 1).events())
                 .extracting(LoggedEvent::wallTimeMillis)
                 .containsExactly(12_345L);
@@ -219,9 +231,6 @@ class ProposerTest {
 
     @Test
     void a_lock_delay_ends_even_without_holders_and_waiters() {
-        bench.send(new Command.RaiseFeatureLevel(2));
-        bench.settle();
-        bench.commit();
         Command.Acquire plain = bench.acquire("a", "A", Duration.ofMillis(900), NO_WAIT);
         bench.send(new Command.Acquire(
                 plain.owner(),
@@ -371,9 +380,6 @@ class ProposerTest {
 
     @Test
     void an_acquire_of_several_locks_is_answered_when_it_has_them_all() {
-        bench.send(new Command.RaiseFeatureLevel(2));
-        bench.settle();
-        bench.commit();
         bench.hold("a", "A", TTL);
         bench.hold("b", "B", TTL);
         var ask = bench.ask(bench.acquireAll("C", TTL, LONG, "a", "b"), Duration.ofSeconds(3));

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.node.BackupRestorer;
@@ -65,7 +66,7 @@ class ReleasedDataIT {
                     .isEqualTo(level);
             var unused = BackupRestorer.run(data.files.resolve("backup.zip"), config, OptionalLong.empty());
 
-            data.assertOpensCompletely(config, level < FeatureLevel.NO_WAITERS_FROM_BACKUP);
+            data.assertOpensCompletely(config, level < ReplayLevels.NO_WAITERS_FROM_BACKUP);
         }
     }
 
@@ -87,11 +88,7 @@ class ReleasedDataIT {
         }
 
         private ServerConfig config() throws Exception {
-            return config("");
-        }
-
-        private ServerConfig config(String settings) throws Exception {
-            return ConfigFile.load(Files.writeString(folder.resolve("n1.yaml"), probe.configuration() + settings));
+            return ConfigFile.load(Files.writeString(folder.resolve("n1.yaml"), probe.configuration()));
         }
 
         private void assertOpensCompletely(ServerConfig config, boolean keepsWaiters) throws Exception {
@@ -100,14 +97,8 @@ class ReleasedDataIT {
                 written = withoutWaiters(written);
             }
             probe.zooKeeper.useSessionsOf(written);
-            if (level >= FeatureLevel.ETCD && level < FeatureLevel.LEASED_KEYS_ARE_LOCKS) {
-                try (Node node = Node.start(config("upgrade: {max-feature-level: " + level + "}\n"), reason -> {})) {
-                    assertPermissionsApply();
-                    assertThat(probe.missing(written))
-                            .as("at its own feature level")
-                            .isEmpty();
-                }
-                // The next level gives gates new values.
+            if (level >= ReplayLevels.ETCD && level < ReplayLevels.LEASED_KEYS_ARE_LOCKS) {
+                // Level 9 gives gates new values.
                 written = written.stream()
                         .filter(line -> !line.startsWith("gate of "))
                         .toList();
@@ -132,7 +123,7 @@ class ReleasedDataIT {
                     assertTransactionsAreKnown();
                 }
                 assertNextHoldersGetNewTokens(written, keepsWaiters);
-                if (level >= FeatureLevel.ETCD) {
+                if (level >= ReplayLevels.ETCD) {
                     probe.etcd.renewLeases();
                     assertThat(probe.call(LockServiceGrpc.getListLocksMethod(), "prefix: '%s'", EtcdProbe.LEASED_KEYS)
                                     .getLocksList())

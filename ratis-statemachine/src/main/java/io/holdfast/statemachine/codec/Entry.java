@@ -10,7 +10,7 @@ import java.util.List;
  *     number and has no effect on the state
  * @param leaseTimeNanos lease time at which the leader created the entry, in ns, 0 or more
  * @param wallTimeMillis wall clock of the leader at that moment, in ms since 1970-01-01T00:00Z; 0 if unknown, as always
- *     below feature level {@link io.holdfast.core.model.FeatureLevel#WALL_TIMES}
+ *     below feature level {@link io.holdfast.core.model.ReplayLevels#WALL_TIMES}
  * @param commands the commands, in the order in which they take effect; a tick has none
  */
 public record Entry(long proposalId, long leaseTimeNanos, long wallTimeMillis, List<Command> commands) {

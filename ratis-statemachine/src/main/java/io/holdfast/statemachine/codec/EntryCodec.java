@@ -8,6 +8,7 @@ import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.log.v1.BodyRecord;
 import io.holdfast.log.v1.CommandRecord;
 import io.holdfast.log.v1.EntryRecord;
@@ -43,7 +44,7 @@ public final class EntryCodec {
      * @throws IllegalArgumentException if the entry raises the feature level to one that this version does not know
      */
     public static byte[] encode(Entry entry) {
-        int format = entry.wallTimeMillis() == 0 ? FIRST_FORMAT : FeatureLevel.WALL_TIMES;
+        int format = entry.wallTimeMillis() == 0 ? FIRST_FORMAT : ReplayLevels.WALL_TIMES;
         BodyRecord.Builder body = BodyRecord.newBuilder()
                 .setProposalId(entry.proposalId())
                 .setLeaseTimeNanos(entry.leaseTimeNanos())
@@ -120,7 +121,7 @@ public final class EntryCodec {
     }
 
     private static Entry read(int format, BodyRecord body) {
-        if (body.getWallTimeMillis() > 0 && format < FeatureLevel.WALL_TIMES) {
+        if (body.getWallTimeMillis() > 0 && format < ReplayLevels.WALL_TIMES) {
             throw new IllegalArgumentException("log format " + format + " does not support a wall time");
         }
         List<Command> commands = new ArrayList<>(body.getCommandsCount());

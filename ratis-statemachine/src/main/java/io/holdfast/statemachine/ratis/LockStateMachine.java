@@ -2,8 +2,8 @@ package io.holdfast.statemachine.ratis;
 
 import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Command;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.Limits;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.statemachine.codec.Entry;
 import io.holdfast.statemachine.codec.UnreadableRecordException;
 import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
@@ -377,7 +377,7 @@ public final class LockStateMachine extends BaseStateMachine {
     }
 
     /**
-     * Makes the cluster id from the entry that raises the feature level to {@link FeatureLevel#CLUSTER_ID}, because all
+     * Makes the cluster id from the entry that raises the feature level to {@link ReplayLevels#CLUSTER_ID}, because all
      * members check ids from then on. It is saved before the entry is applied, so no snapshot contains the entry
      * earlier.
      */
@@ -387,8 +387,8 @@ public final class LockStateMachine extends BaseStateMachine {
                 && node.clusterId().isEmpty()
                 && entry.commands().stream()
                         .anyMatch(it -> it instanceof Command.RaiseFeatureLevel raise
-                                && raise.level() >= FeatureLevel.CLUSTER_ID)
-                && read(LockTable::featureLevel) < FeatureLevel.CLUSTER_ID) {
+                                && raise.level() >= ReplayLevels.CLUSTER_ID)
+                && read(LockTable::featureLevel) < ReplayLevels.CLUSTER_ID) {
             try {
                 byte[] bytes = logged.getStateMachineLogEntry().getLogData().toByteArray();
                 node.learn(ClusterId.ofEntry(logged.getIndex(), bytes));

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.holdfast.core.command.Command;
-import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.statemachine.disk.DamagedDataException;
 import io.holdfast.statemachine.disk.Folders;
 import io.holdfast.statemachine.ratis.Replicas.Replica;
@@ -43,7 +43,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Real nodes get the id of their cluster, and refuse nodes of other clusters with the same name. */
 @Tag("faults")
 class ClusterIdIT {
-    private static final Command RAISE = new Command.RaiseFeatureLevel(FeatureLevel.CLUSTER_ID);
+    private static final Command RAISE = new Command.RaiseFeatureLevel(ReplayLevels.CLUSTER_ID);
 
     @TempDir
     Path folder;
@@ -51,7 +51,7 @@ class ClusterIdIT {
     @Test
     void all_members_get_the_same_id_also_one_that_was_down_and_one_that_lost_its_disk() throws IOException {
         try (Replicas replicas = Replicas.start(folder, 3)) {
-            replicas.commit(new Command.RaiseFeatureLevel(FeatureLevel.CLUSTER_ID - 1));
+            replicas.commit(new Command.RaiseFeatureLevel(ReplayLevels.CLUSTER_ID - 1));
             replicas.agreement();
             assertThat(replicas.all()).allMatch(it -> it.node().clusterId().isEmpty());
             Replica down = replicas.followers().get(0);

@@ -66,11 +66,6 @@ public abstract class FakeNode<S extends KeyspaceTable> implements DoorContext {
     }
 
     @Override
-    public synchronized int featureLevel() {
-        return store.table.featureLevel();
-    }
-
-    @Override
     public OptionalLong firstToken() {
         return firstToken;
     }

@@ -15,10 +15,10 @@ import io.holdfast.core.keyspace.StoreShare;
 import io.holdfast.core.keyspace.StoreShare.Use;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.Bytes;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.etcd.v1.DeleteRangeRequest;
 import io.holdfast.etcd.v1.EmptyResponse;
 import io.holdfast.etcd.v1.EtcdCommand;
@@ -61,7 +61,7 @@ public final class EtcdKeyspace implements HostedKeyspace {
 
         @Override
         public int featureLevel() {
-            return FeatureLevel.ETCD;
+            return ReplayLevels.ETCD;
         }
 
         @Override
@@ -317,10 +317,10 @@ public final class EtcdKeyspace implements HostedKeyspace {
 
     @Override
     public void onLevelRaised(int from, int to) {
-        if (from < FeatureLevel.HIDDEN_OWNERS && to >= FeatureLevel.HIDDEN_OWNERS) {
+        if (from < ReplayLevels.HIDDEN_OWNERS && to >= ReplayLevels.HIDDEN_OWNERS) {
             lockKeys.gates().hideOwners();
         }
-        if (from < FeatureLevel.LEASED_KEYS_ARE_LOCKS && to >= FeatureLevel.LEASED_KEYS_ARE_LOCKS) {
+        if (from < ReplayLevels.LEASED_KEYS_ARE_LOCKS && to >= ReplayLevels.LEASED_KEYS_ARE_LOCKS) {
             dormantKeys.onUpgrade();
         }
     }

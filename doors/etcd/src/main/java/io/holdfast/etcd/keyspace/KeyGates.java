@@ -4,8 +4,8 @@ import com.google.protobuf.ByteString;
 import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.KeyspaceQueues.Participant;
 import io.holdfast.core.model.Bounds;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.door.GateValues;
 import io.holdfast.door.OwnerPseudonyms;
 import io.holdfast.etcd.keyspace.EtcdState.Place;
@@ -69,7 +69,7 @@ final class KeyGates {
         if (role == Role.SINGLE_GATE && hidesContenders()) {
             stored.addContenders(EtcdState.hash(lock, ofContender));
         }
-        ByteString value = locks.featureLevel() < FeatureLevel.HIDDEN_OWNERS
+        ByteString value = locks.featureLevel() < ReplayLevels.HIDDEN_OWNERS
                 ? valueOfEarlierLevels(lock, request.sender())
                 : firstValue(lock, stored.build(), ofContender);
         KeyValue.Builder gate = KeyValue.newBuilder()
@@ -94,7 +94,7 @@ final class KeyGates {
     }
 
     private boolean hidesContenders() {
-        return locks.featureLevel() >= FeatureLevel.HIDDEN_CONTENDER_VALUES;
+        return locks.featureLevel() >= ReplayLevels.HIDDEN_CONTENDER_VALUES;
     }
 
     /**

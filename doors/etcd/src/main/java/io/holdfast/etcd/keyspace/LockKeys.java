@@ -4,11 +4,11 @@ import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.KeyspaceQueues.Participant;
 import io.holdfast.core.keyspace.LockChange;
 import io.holdfast.core.model.Bytes;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.etcd.keyspace.EtcdState.Place;
 import io.holdfast.etcd.keyspace.KeyWrites.Write;
 import io.holdfast.etcd.v1.StoredKeyValue;
@@ -51,21 +51,21 @@ final class LockKeys {
 
     /** {@return whether each key with a lease is a request} */
     boolean everyLeasedKeyIsLock() {
-        return locks.featureLevel() >= FeatureLevel.LEASED_KEYS_ARE_LOCKS;
+        return locks.featureLevel() >= ReplayLevels.LEASED_KEYS_ARE_LOCKS;
     }
 
     /** {@return whether a single key and the queue keys of the same name ignore each other, as in etcd} */
     boolean areKeysIndependent() {
-        return locks.featureLevel() >= FeatureLevel.INDEPENDENT_ETCD_KEYS;
+        return locks.featureLevel() >= ReplayLevels.INDEPENDENT_ETCD_KEYS;
     }
 
     /** {@return whether a waiting call receives the deadline of its lease} */
     boolean reportsLeaseDeadlines() {
-        return locks.featureLevel() >= FeatureLevel.ETCD_LEASE_DEADLINES;
+        return locks.featureLevel() >= ReplayLevels.ETCD_LEASE_DEADLINES;
     }
 
     KeyTokenRule tokenRule() {
-        return locks.featureLevel() >= FeatureLevel.RENEWABLE_ETCD_TOKENS
+        return locks.featureLevel() >= ReplayLevels.RENEWABLE_ETCD_TOKENS
                 ? new KeyTokenRule.Renewable(state)
                 : new KeyTokenRule.Fixed();
     }
@@ -185,7 +185,7 @@ final class LockKeys {
         }
         FencingToken token = locks.nextToken();
         KeyWrites ofGates = new KeyWrites(state, locks);
-        if (!handOver(stored, principal, token, ofGates) && locks.featureLevel() >= FeatureLevel.EARLY_ETCD_TOKENS) {
+        if (!handOver(stored, principal, token, ofGates) && locks.featureLevel() >= ReplayLevels.EARLY_ETCD_TOKENS) {
             state.setKey(
                     KeyRange.latin1(stored.getKv().getKey()),
                     stored.toBuilder().setEarlyToken(token.value()).build());
@@ -196,7 +196,7 @@ final class LockKeys {
 
     /** After a takeover or another grant of its lock, an early token is too low for a grant (invariant I2). */
     private void dropEarlyToken(String lock) {
-        if (locks.featureLevel() >= FeatureLevel.EARLY_ETCD_TOKENS
+        if (locks.featureLevel() >= ReplayLevels.EARLY_ETCD_TOKENS
                 && !state.queue(lock).isEmpty()) {
             String first = state.queue(lock).first().key();
             StoredKeyValue stored = state.existing(first);

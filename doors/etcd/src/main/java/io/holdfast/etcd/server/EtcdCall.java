@@ -5,7 +5,6 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import io.holdfast.core.model.Bytes;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.door.DoorCaller;
 import io.holdfast.door.DoorClient;
 import io.holdfast.door.DoorCluster;
@@ -404,12 +403,10 @@ final class EtcdCall {
      */
     void submit(EtcdCommand.Builder command, Consumer<EtcdReply> onReply, Consumer<EtcdError> onError) {
         EtcdCommand built = command.build();
-        boolean isRead =
-                EtcdKeyspace.isQuery(built) && connection.node().featureLevel() >= FeatureLevel.READS_WITHOUT_ENTRY;
-        execute(built, isRead ? Source.CURRENT_STATE : Source.LOG, onReply, onError);
+        execute(built, EtcdKeyspace.isQuery(built) ? Source.CURRENT_STATE : Source.LOG, onReply, onError);
     }
 
-    /** Answers a query from the state of this node, which can be out of date. Needs feature level 9. */
+    /** Answers a query from the state of this node, which can be out of date. */
     void readHere(EtcdCommand.Builder query, Consumer<EtcdReply> onReply, Consumer<EtcdError> onError) {
         execute(query.build(), Source.ANY_STATE, onReply, onError);
     }

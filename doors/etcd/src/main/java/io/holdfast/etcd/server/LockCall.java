@@ -46,7 +46,7 @@ final class LockCall {
     /** Whether the call can have a place in the queue of which its client does not know. */
     private boolean mustLeave;
 
-    /** Null until the call is in the queue, and below feature level 9. */
+    /** Null until the call is in the queue. */
     private @Nullable StateAge age;
 
     private LockCall(EtcdCall call, Enqueue.Builder enqueue, Function<Turn, Message> response) {

@@ -17,6 +17,7 @@ import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.Limit;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.etcd.v1.Sender;
 import io.holdfast.etcd.v1.Turn;
 import java.util.List;
@@ -34,7 +35,7 @@ class DormantKeysTest {
     }
 
     private void upgrade() {
-        store.apply(new Command.RaiseFeatureLevel(FeatureLevel.LEASED_KEYS_ARE_LOCKS));
+        store.apply(new Command.RaiseFeatureLevel(ReplayLevels.LEASED_KEYS_ARE_LOCKS));
         store.restart();
     }
 

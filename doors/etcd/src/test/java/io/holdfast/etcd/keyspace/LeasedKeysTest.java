@@ -15,12 +15,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.Limit;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.core.view.HoldView;
 import io.holdfast.etcd.v1.Compare;
 import io.holdfast.etcd.v1.EtcdCommand;
@@ -186,7 +186,7 @@ class LeasedKeysTest {
 
     @Test
     void at_level_10_a_call_beside_a_single_key_gets_another_token_with_the_grant() {
-        EtcdTable store = new EtcdTable(FeatureLevel.INDEPENDENT_ETCD_KEYS);
+        EtcdTable store = new EtcdTable(ReplayLevels.INDEPENDENT_ETCD_KEYS);
         List.of(10L, 11L).forEach(id -> store.grant(id, 60));
         store.run(createIfMissing("job", 10));
         long told = store.run(enqueue("job", 11, 1), Turn.parser()).getToken();
@@ -198,7 +198,7 @@ class LeasedKeysTest {
 
     @Test
     void at_level_9_a_single_key_and_a_queue_key_of_two_lock_clients_exclude_each_other() {
-        EtcdTable store = new EtcdTable(FeatureLevel.LEASED_KEYS_ARE_LOCKS);
+        EtcdTable store = new EtcdTable(ReplayLevels.LEASED_KEYS_ARE_LOCKS);
         List.of(10L, 11L).forEach(id -> store.grant(id, 60));
         store.run(createIfMissing("job", 10));
         Turn waiting = store.run(enqueue("job", 11, 1), Turn.parser());

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.door.DoorCaller;
 import io.holdfast.etcd.keyspace.EtcdError;
 import io.holdfast.etcd.keyspace.EtcdTable;
@@ -205,23 +204,6 @@ class EtcdEntriesTest {
                 txn.addFailure(RequestOp.newBuilder().setRequestTxn(nested)).build());
         assertThat(node.entries()).isEqualTo(before + 2);
         assertThat(node.linearizableReads).hasValue(2);
-    }
-
-    @Test
-    void below_feature_level_9_the_log_answers_everything_and_a_release_ends_at_its_own_revision() {
-        close();
-        node = new InMemoryNode(FeatureLevel.READS_WITHOUT_ENTRY - 1);
-        client = new EtcdTestClient(Protocol.GRPC, node.port);
-        Responses lock = waitingLock();
-        node.dropsMessages = true;
-        long before = node.entries();
-
-        long released = revision(unlock());
-        assertThat(revision(client.call("kv/range", range().build()))).isEqualTo(released);
-        node.door().onMessagesLost();
-
-        assertThat(revision(lock.next())).isEqualTo(token());
-        assertThat(node.entries()).isEqualTo(before + 3);
     }
 
     /** Real time passes, but the node applies the entries of that time only when it asks the leader. */

@@ -77,11 +77,7 @@ final class InMemoryNode extends FakeNode<EtcdTable> implements DoorCluster, Aut
     private final OpenDoor door = new EtcdPort(this, nanoTime::get);
 
     InMemoryNode() {
-        this(FeatureLevel.NEWEST);
-    }
-
-    InMemoryNode(int featureLevel) {
-        super(new EtcdTable(featureLevel), EtcdKeyspace.TYPE);
+        super(new EtcdTable(FeatureLevel.NEWEST), EtcdKeyspace.TYPE);
         Channel server = new ServerBootstrap()
                 .group(threads)
                 .channel(NioServerSocketChannel.class)

@@ -1,6 +1,6 @@
 package io.holdfast.redis.keyspace;
 
-import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.redis.keyspace.RedisCommand.Handler;
 import io.holdfast.redis.keyspace.RedisCommand.Kind;
 import io.holdfast.redis.value.CommandException;
@@ -13,7 +13,6 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** All commands on data, by name, and the names of the other commands of Redis 7.0. */
@@ -48,10 +47,10 @@ public final class CommandTable {
     private static final SortedSet<String> FORBIDDEN_IN_SCRIPTS =
             words("blpop brpop brpoplpush blmove bzpopmin bzpopmax holdfast.wait holdfast.leave");
 
-    /** The commands below {@link FeatureLevel#REDIS_LIBRARIES}. */
+    /** The commands below {@link ReplayLevels#REDIS_LIBRARIES}. */
     private static final SortedMap<String, RedisCommand> BASIC = basicCommands();
 
-    /** The commands below {@link FeatureLevel#REDIS_VALUE_CONDITIONS}. */
+    /** The commands below {@link ReplayLevels#REDIS_VALUE_CONDITIONS}. */
     private static final SortedMap<String, RedisCommand> FOR_LIBRARIES = commandsForLibraries();
 
     /** The commands of the newest feature level, by name. */
@@ -109,30 +108,19 @@ public final class CommandTable {
 
     /** {@return the command with a name in lower case; null if a feature level does not have it} */
     static @Nullable RedisCommand find(String name, int featureLevel) {
-        if (featureLevel >= FeatureLevel.REDIS_VALUE_CONDITIONS) {
+        if (featureLevel >= ReplayLevels.REDIS_VALUE_CONDITIONS) {
             return COMMANDS.get(name);
         }
-        return (featureLevel >= FeatureLevel.REDIS_LIBRARIES ? FOR_LIBRARIES : BASIC).get(name);
+        return (featureLevel >= ReplayLevels.REDIS_LIBRARIES ? FOR_LIBRARIES : BASIC).get(name);
     }
 
-    /**
-     * Finds a command that a client has sent. Below {@link FeatureLevel#REDIS_VALUE_CONDITIONS}, the commands of that
-     * level are unknown, as in an older Redis. Libraries recognize that error, and use a script instead.
-     *
-     * @param name the name in lower case
-     * @param featureLevel returns the feature level of the cluster
-     * @return the command; null if the client cannot send it
-     */
-    public static @Nullable RedisCommand findForClient(String name, IntSupplier featureLevel) {
-        if (INTERNAL.contains(name) || !COMMANDS.containsKey(name)) {
-            return null;
-        }
-        RedisCommand found = FOR_LIBRARIES.get(name);
-        return found != null ? found : find(name, featureLevel.getAsInt());
+    /** {@return the command with a name in lower case; null if a client cannot send it} */
+    public static @Nullable RedisCommand findForClient(String name) {
+        return INTERNAL.contains(name) ? null : COMMANDS.get(name);
     }
 
-    /** {@return whether a command does not exist below {@link FeatureLevel#REDIS_LIBRARIES}} */
-    public static boolean isLater(String name) {
+    /** {@return whether a command does not exist below {@link ReplayLevels#REDIS_LIBRARIES}} */
+    static boolean isLater(String name) {
         return COMMANDS.containsKey(name) && !BASIC.containsKey(name);
     }
 

@@ -1,6 +1,6 @@
 package io.holdfast.redis.keyspace;
 
-import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.redis.keyspace.library.LibrarySleeps;
 import io.holdfast.redis.script.LuaDialect;
 
@@ -11,7 +11,7 @@ import io.holdfast.redis.script.LuaDialect;
 record LevelRules(int featureLevel) {
     /** {@return whether a request is undone if it exceeds the limit of a value or of the store} */
     boolean hasBudgets() {
-        return featureLevel >= FeatureLevel.BUDGETS;
+        return featureLevel >= ReplayLevels.BUDGETS;
     }
 
     /**
@@ -19,12 +19,12 @@ record LevelRules(int featureLevel) {
      * permission}
      */
     boolean hasStrictKeys() {
-        return featureLevel >= FeatureLevel.STRICT_KEYS;
+        return featureLevel >= ReplayLevels.STRICT_KEYS;
     }
 
     /** {@return whether there are databases, {@link RequestOptions} and the libraries of Lua} */
     boolean hasLibraries() {
-        return featureLevel >= FeatureLevel.REDIS_LIBRARIES;
+        return featureLevel >= ReplayLevels.REDIS_LIBRARIES;
     }
 
     /**
@@ -32,7 +32,7 @@ record LevelRules(int featureLevel) {
      * commands must not repeat it for each (invariant I8).
      */
     boolean expiresOncePerEntry() {
-        return featureLevel >= FeatureLevel.REDIS_EXPIRY_PER_ENTRY;
+        return featureLevel >= ReplayLevels.REDIS_EXPIRY_PER_ENTRY;
     }
 
     /**
@@ -46,22 +46,22 @@ record LevelRules(int featureLevel) {
         if (limitsSleeps()) {
             return hasFoundLock ? LibrarySleeps.longestTtlMillis(source, expectsHash) : Long.MAX_VALUE;
         }
-        return featureLevel == FeatureLevel.SHORT_TTL_IN_SCRIPTS ? LibrarySleeps.POLL_MILLIS : Long.MAX_VALUE;
+        return featureLevel == ReplayLevels.SHORT_TTL_IN_SCRIPTS ? LibrarySleeps.POLL_MILLIS : Long.MAX_VALUE;
     }
 
     /** {@return whether {@link LibrarySleeps} applies} */
     boolean limitsSleeps() {
-        return featureLevel >= FeatureLevel.LIMITED_REDIS_SLEEPS;
+        return featureLevel >= ReplayLevels.LIMITED_REDIS_SLEEPS;
     }
 
     /** {@return whether waiting clients get a message when another protocol frees their lock} */
     boolean hasReleaseMessages() {
-        return featureLevel >= FeatureLevel.REDIS_RELEASE_MESSAGES;
+        return featureLevel >= ReplayLevels.REDIS_RELEASE_MESSAGES;
     }
 
     /** {@return whether {@code SET} can compare the value of its key} */
     boolean hasValueConditions() {
-        return featureLevel >= FeatureLevel.REDIS_VALUE_CONDITIONS;
+        return featureLevel >= ReplayLevels.REDIS_VALUE_CONDITIONS;
     }
 
     LuaDialect dialect() {

@@ -10,10 +10,10 @@ import io.holdfast.core.keyspace.NamePrefixes;
 import io.holdfast.core.keyspace.StoreShare;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.Bytes;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.door.OwnerPseudonyms;
 import io.holdfast.redis.keyspace.store.KeyRecord;
 import io.holdfast.redis.value.RedisReply;
@@ -35,7 +35,7 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
 
         @Override
         public int featureLevel() {
-            return FeatureLevel.KEYSPACES;
+            return ReplayLevels.KEYSPACES;
         }
 
         @Override

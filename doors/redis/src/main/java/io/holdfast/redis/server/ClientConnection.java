@@ -2,7 +2,6 @@ package io.holdfast.redis.server;
 
 import static io.holdfast.redis.server.ServerCommands.bulk;
 
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.door.ConnectionLimits;
 import io.holdfast.door.ListedClient;
 import io.holdfast.door.NodeMemory.Counted;
@@ -341,7 +340,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
                     close();
                     return;
                 }
-                then.accept(explainLevel(command, known.get()));
+                then.accept(known.get());
                 if (!running) { // if it is running, the command ended at once, and the caller proceeds
                     advanceLater();
                 }
@@ -352,15 +351,6 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
                 context().executor().execute(end);
             }
         });
-    }
-
-    /** The store does not know a command or prefix that this server knows, so its feature level is lower. */
-    private static RedisReply explainLevel(List<String> command, RedisReply reply) {
-        return reply instanceof RedisReply.ErrorReply error
-                        && error.text().startsWith("ERR unknown command '" + command.getFirst() + "'")
-                ? new RedisReply.ErrorReply("ERR this command, option or database needs feature level "
-                        + FeatureLevel.REDIS_LIBRARIES + "; upgrade all nodes, and remove upgrade.max-feature-level")
-                : reply;
     }
 
     private void submit(List<String> command) {
@@ -382,8 +372,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
         return new RequestOptions(database, tracking.name(), tracking.tracksNextReads());
     }
 
-    /** Adds no prefix if none is needed, because a store below feature level 6 would refuse it. */
-    private List<String> withOptions(List<String> command) {
+    List<String> withOptions(List<String> command) {
         RequestOptions options = options();
         return options.equals(RequestOptions.NONE) ? command : options.addTo(command);
     }
@@ -444,7 +433,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
 
     /** Refuses an unknown command and a wrong number of words. In a transaction, that makes all of it fail. */
     private void checkWords(String command, List<String> words) {
-        RedisCommand found = CommandTable.findForClient(command, commands::featureLevel);
+        RedisCommand found = CommandTable.findForClient(command);
         Integer arity = found != null
                 ? (Integer) found.arity()
                 : ServerCommands.contains(command)

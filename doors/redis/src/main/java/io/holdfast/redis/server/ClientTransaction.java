@@ -159,18 +159,16 @@ final class ClientTransaction {
             return;
         }
         RequestOptions options = connection.options();
-        // A store with a lower feature level has no SELECT, and needs none if everything stays in database 0.
+        // The store needs no SELECT if everything stays in database 0.
         boolean selects = commands.stream()
                 .anyMatch(it -> nameOf(it).equals("select")
                         && (options.database() != 0 || !it.get(1).equals("0")));
         Predicate<List<String>> isLocal = it ->
                 ServerCommands.contains(nameOf(it)) && !(selects && nameOf(it).equals("select"));
-        boolean needsPrefix = !options.equals(RequestOptions.NONE);
         for (List<String> command : commands) {
             if (!isLocal.test(command)) {
                 request.add(Integer.toString(command.size()));
                 request.addAll(command);
-                needsPrefix |= CommandTable.isLater(nameOf(command)); // so that such a store refuses all of it
             }
         }
         Function<RedisReply, RedisReply> complete = reply -> reply instanceof RedisReply.Array array
@@ -182,8 +180,7 @@ final class ClientTransaction {
             connection.submitAndBlock(options.addTo(request), complete);
         } else {
             PendingReply result = replies.reserve();
-            connection.submit(
-                    needsPrefix ? options.addTo(request) : request, reply -> result.set(complete.apply(reply)));
+            connection.submit(connection.withOptions(request), reply -> result.set(complete.apply(reply)));
         }
     }
 

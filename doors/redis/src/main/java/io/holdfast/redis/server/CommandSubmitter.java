@@ -1,6 +1,5 @@
 package io.holdfast.redis.server;
 
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.door.ListedClient;
 import io.holdfast.redis.failover.Replication;
 import io.holdfast.redis.value.RedisReply;
@@ -51,11 +50,6 @@ public interface CommandSubmitter {
     /** {@return whether this node has caught up since its start, so that the messages that it sends are new} */
     default boolean hasCaughtUp() {
         return true;
-    }
-
-    /** {@return the feature level of the cluster, as far as this node knows it} */
-    default int featureLevel() {
-        return FeatureLevel.NEWEST;
     }
 
     /** {@return whether the node does not know yet who may do what, so that it must refuse all commands} */

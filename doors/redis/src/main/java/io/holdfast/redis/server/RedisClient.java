@@ -22,7 +22,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.IntSupplier;
 
 /** The credentials of one Redis connection, and its commands with their permissions. Only its thread uses it. */
 final class RedisClient implements CommandSubmitter {
@@ -34,12 +33,10 @@ final class RedisClient implements CommandSubmitter {
     private final Optional<String> password;
 
     private final NodeReplication replication;
-    private final IntSupplier featureLevel;
     private boolean hasLoggedIn;
 
-    RedisClient(DoorClient node, Optional<String> password, NodeReplication replication, IntSupplier featureLevel) {
+    RedisClient(DoorClient node, Optional<String> password, NodeReplication replication) {
         this.replication = replication;
-        this.featureLevel = featureLevel;
         this.node = node;
         this.password = password;
     }
@@ -48,11 +45,6 @@ final class RedisClient implements CommandSubmitter {
         // Before a login, only a client certificate gives the caller a name.
         return node.caller()
                 .filter(it -> password.isEmpty() || hasLoggedIn || !it.name().isEmpty());
-    }
-
-    @Override
-    public int featureLevel() {
-        return featureLevel.getAsInt();
     }
 
     @Override

@@ -53,11 +53,7 @@ final class RedisConnections implements OpenDoor {
                 channel,
                 maxRequestBytes,
                 client.limits(),
-                new RedisClient(
-                        client,
-                        password,
-                        new NodeReplication(node.cluster(), node.timer(), sentinel),
-                        node::featureLevel),
+                new RedisClient(client, password, new NodeReplication(node.cluster(), node.timer(), sentinel)),
                 subscriptions);
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.redis.value.RedisReply;
 import java.util.ArrayList;
 import java.util.List;
@@ -141,7 +142,7 @@ class KeyspaceTest {
 
     @Test
     void a_script_with_an_unsupported_function_or_command_changes_nothing() {
-        holds.level = FeatureLevel.BUDGETS;
+        holds.level = ReplayLevels.BUDGETS;
         run("SET", "lock", "a", "PX", "500");
         run("RPUSH", "queue", "1", "2");
         String changes = "redis.call('del', 'lock') redis.call('lpop', 'queue') redis.call('set', 'new', 1)"
@@ -204,7 +205,7 @@ class KeyspaceTest {
 
     @Test
     void commands_that_need_memory_are_refused_above_the_limit_of_an_older_cluster() {
-        holds.level = FeatureLevel.KEYSPACES;
+        holds.level = ReplayLevels.KEYSPACES;
         run("SET", "big", "x".repeat(100_000));
         assertThat(run("SET", "more", "x")).isEqualTo(error(CommandTable.OUT_OF_MEMORY));
         assertThat(run("EVAL", "return redis.call('set', 'more', 'x')", "0").toString())

@@ -3,13 +3,9 @@ package io.holdfast.redis.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.holdfast.core.keyspace.Budget;
 import io.holdfast.door.ConnectionLimits;
 import io.holdfast.door.NodeMemory;
 import io.holdfast.redis.RespConnection;
-import io.holdfast.redis.TokenCounter;
-import io.holdfast.redis.keyspace.Keyspace;
-import io.holdfast.redis.keyspace.KeyspaceLimits;
 import io.holdfast.redis.value.RedisReply;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -66,33 +62,6 @@ class RedisDoorTest {
     private static RedisReply confirmation(String command, String channel, long count) {
         return new RedisReply.Array(
                 List.of(new RedisReply.Bulk(command), new RedisReply.Bulk(channel), new RedisReply.Int(count)));
-    }
-
-    /** Spring Integration tries the new commands first, and uses scripts after these errors. */
-    @Test
-    void below_their_feature_level_the_conditional_commands_are_unknown() throws IOException {
-        Keyspace older = new Keyspace(KeyspaceLimits.DEFAULT, new TokenCounter(0).atLevel(10));
-        door.close();
-        door = start(new CommandSubmitter() {
-            @Override
-            public CompletionStage<RedisReply> submit(List<String> command) {
-                return CompletableFuture.completedFuture(
-                        older.execute(0, command, Budget.strict()).reply());
-            }
-
-            @Override
-            public int featureLevel() {
-                return 10;
-            }
-        });
-        try (RespConnection client = connect()) {
-            RedisReply unknown = error("ERR unknown command 'DELEX', with args beginning with: 'a' ");
-            assertThat(client.call("DELEX", "a")).isEqualTo(unknown);
-            assertThat(client.call("SET", "a", "b", "IFEQ", "b")).isEqualTo(error("ERR syntax error"));
-            client.call("MULTI");
-            assertThat(client.call("DELEX", "a")).isEqualTo(unknown);
-            assertThat(client.call("EXEC").toString()).contains("EXECABORT");
-        }
     }
 
     @Test

@@ -2,13 +2,8 @@ package io.holdfast.redis.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.core.keyspace.Budget;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.door.NodeMemory;
 import io.holdfast.redis.RespConnection;
-import io.holdfast.redis.TokenCounter;
-import io.holdfast.redis.keyspace.Keyspace;
-import io.holdfast.redis.keyspace.KeyspaceLimits;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
 import io.holdfast.redis.value.RedisReply;
 import io.netty.buffer.ByteBuf;
@@ -18,7 +13,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 
@@ -131,21 +125,6 @@ class WaitingClientsTest {
         writer.call("RPUSH signal a");
         assertThat(client.call("RESET", "SET lock b")).isEqualTo("*2 signal a +RESET +OK");
         assertThat(writer.call("EXISTS lock")).isEqualTo(":0");
-    }
-
-    @Test
-    void a_store_with_a_lower_level_refuses_a_whole_transaction_and_other_databases() {
-        Keyspace older = new Keyspace(KeyspaceLimits.DEFAULT, new TokenCounter(0).atLevel(FeatureLevel.BUDGETS));
-        Client client = new Client(command -> CompletableFuture.completedFuture(
-                older.execute(0, command, Budget.strict()).reply()));
-
-        assertThat(client.call("MULTI", "SELECT 0", "SET lock a", "EXEC")).endsWith("*2 +OK +OK");
-        assertThat(client.call("CONFIG GET *")).isEqualTo("*2 databases 16");
-        for (String lines :
-                List.of("MULTI;DEL lock;SADD set a;EXEC", "BLPOP list 1", "CLIENT TRACKING ON", "SELECT 1;DEL lock")) {
-            assertThat(client.call(lines.split(";", -1))).as(lines).contains("needs feature level 6");
-        }
-        assertThat(client.call("SELECT 0", "GET lock")).isEqualTo("+OK a");
     }
 
     @Test

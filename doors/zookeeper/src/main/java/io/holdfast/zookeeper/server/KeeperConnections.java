@@ -1,7 +1,6 @@
 package io.holdfast.zookeeper.server;
 
 import io.holdfast.core.model.Bytes;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.door.DoorClient;
 import io.holdfast.door.DoorContext;
 import io.holdfast.door.OpenDoor;
@@ -90,12 +89,12 @@ final class KeeperConnections implements OpenDoor {
     }
 
     /**
-     * {@return whether a zxid is certainly from after the last restore, and all nodes can tell} A client that has seen
-     * a zxid of a lost history must lose its session, because it can believe in a lock that the backup lacks.
+     * {@return whether a zxid is certainly from after the last restore} A client that has seen a zxid of a lost history
+     * must lose its session, because it can believe in a lock that the backup lacks.
      */
     boolean isAfterRestore(long zxid) {
         OptionalLong first = node.firstToken();
-        return node.featureLevel() >= FeatureLevel.COUNTED_RESTORES && first.isPresent() && zxid >= first.getAsLong();
+        return first.isPresent() && zxid >= first.getAsLong();
     }
 
     @Override

@@ -3,8 +3,8 @@ package io.holdfast.zookeeper.tree;
 import io.holdfast.core.keyspace.KeyspaceQueues;
 import io.holdfast.core.keyspace.KeyspaceQueues.Participant;
 import io.holdfast.core.model.Bytes;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.door.GateValues;
 import java.util.Optional;
 import java.util.Set;
@@ -29,7 +29,7 @@ record GateData(ZnodeTree tree, TreeUpdate update, KeyspaceQueues queues) {
      * @param refused the data of a plain ephemeral node that could not be created; null if there is none
      */
     void showLeader(LockName lock, @Nullable String refused) {
-        Znode gate = update.hasLevel(FeatureLevel.LEADER_VALUES) ? tree.firstGate(lock) : null;
+        Znode gate = update.hasLevel(ReplayLevels.LEADER_VALUES) ? tree.firstGate(lock) : null;
         Participant leader = gate == null ? null : queues.leader(lock).orElse(null);
         if (gate == null || leader == null) {
             return;

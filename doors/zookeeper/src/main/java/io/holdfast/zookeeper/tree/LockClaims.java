@@ -2,11 +2,11 @@ package io.holdfast.zookeeper.tree;
 
 import io.holdfast.core.keyspace.KeyspaceQueues;
 import io.holdfast.core.keyspace.LockChange;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.ReplayLevels;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -117,7 +117,7 @@ final class LockClaims {
 
     /** Publishes the changed data of holders, and lets the gates that are now the first show their leaders. */
     private void shareValues() {
-        if (update.hasLevel(FeatureLevel.LEADER_VALUES)) {
+        if (update.hasLevel(ReplayLevels.LEADER_VALUES)) {
             Set<LockName> locks = new TreeSet<>();
             deleted.forEach(node -> changed.add(Objects.requireNonNull(node.claim())));
             for (Znode.Claim claim : changed) {
@@ -168,7 +168,7 @@ final class LockClaims {
                 update.remove(node);
             } else {
                 update.put(node.withToken(token));
-                if (update.hasLevel(FeatureLevel.ORDERED_ZXIDS) && !isAtPathOfLock(node)) {
+                if (update.hasLevel(ReplayLevels.ORDERED_ZXIDS) && !isAtPathOfLock(node)) {
                     update.raiseSiblings(node, token);
                 }
             }

@@ -55,7 +55,7 @@ final class LockNodeNames {
             "n",
             "x");
 
-    /** Further such words, from {@link io.holdfast.core.model.FeatureLevel#MORE_ZOOKEEPER_WORDS} on. */
+    /** Further such words, from {@link io.holdfast.core.model.ReplayLevels#MORE_ZOOKEEPER_WORDS} on. */
     private static final List<String> MORE_WORDS = List.of("child", "mutex", "p", "proc", "request");
 
     private LockNodeNames() {}

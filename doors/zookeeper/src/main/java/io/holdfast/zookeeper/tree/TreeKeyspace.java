@@ -13,6 +13,7 @@ import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.zookeeper.protocol.JuteReader;
 import io.holdfast.zookeeper.protocol.KeeperError;
 import io.holdfast.zookeeper.protocol.KeeperRequest;
@@ -55,7 +56,7 @@ public final class TreeKeyspace implements HostedKeyspace {
 
         @Override
         public int featureLevel() {
-            return FeatureLevel.ZOOKEEPER;
+            return ReplayLevels.ZOOKEEPER;
         }
 
         @Override
@@ -274,7 +275,7 @@ public final class TreeKeyspace implements HostedKeyspace {
 
     @Override
     public void onLevelRaised(int from, int to) {
-        if (from < FeatureLevel.HIDDEN_OWNERS && to >= FeatureLevel.HIDDEN_OWNERS) {
+        if (from < ReplayLevels.HIDDEN_OWNERS && to >= ReplayLevels.HIDDEN_OWNERS) {
             TreeUpdate update = new TreeUpdate(tree, locks, 0); // the lease time matters only for empty containers
             new GateData(tree, update, locks.queues()).hideOwners();
             messages.addAll(update.messages());

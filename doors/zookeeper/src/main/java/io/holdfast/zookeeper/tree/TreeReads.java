@@ -3,7 +3,7 @@ package io.holdfast.zookeeper.tree;
 import static io.holdfast.zookeeper.tree.KeeperFailure.require;
 
 import io.holdfast.core.keyspace.Budget;
-import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.zookeeper.protocol.JuteWriter;
 import io.holdfast.zookeeper.protocol.KeeperError;
 import io.holdfast.zookeeper.protocol.KeeperRequest;
@@ -27,7 +27,7 @@ record TreeReads(ZnodeTree tree, long session, PathAccess access, Budget budget,
             }
             case OpCode.GET_DATA -> {
                 // A cache reads the folder that it lists. The data of any other node is the value of another lock.
-                boolean hasFolderAccess = featureLevel >= FeatureLevel.ZOOKEEPER_FOLDER_ACCESS;
+                boolean hasFolderAccess = featureLevel >= ReplayLevels.ZOOKEEPER_FOLDER_ACCESS;
                 Znode node = open(path, access.canRead(path) || (hasFolderAccess && access.canList(path)));
                 require(access.canRead(path) || node.canHaveChildren(), KeeperError.NO_AUTH);
                 charge(node.content().length());
@@ -60,7 +60,7 @@ record TreeReads(ZnodeTree tree, long session, PathAccess access, Budget budget,
      * (invariant I2).
      */
     private void writeStat(Znode node, JuteWriter out) {
-        long least = featureLevel >= FeatureLevel.ORDERED_ZXIDS && node.isWaiting()
+        long least = featureLevel >= ReplayLevels.ORDERED_ZXIDS && node.isWaiting()
                 ? tree.existing(ZnodePaths.parentOf(node.path())).children().zxid()
                 : 0;
         node.writeStat(out, least);

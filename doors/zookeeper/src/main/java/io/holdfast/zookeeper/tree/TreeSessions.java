@@ -3,7 +3,7 @@ package io.holdfast.zookeeper.tree;
 import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.UnsavedRecords;
 import io.holdfast.core.model.Bytes;
-import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.zookeeper.tree.SessionStep.Result;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -102,7 +102,7 @@ final class TreeSessions {
     private Result resume(SessionStep.Handshake handshake, long nowNanos) {
         TreeSession session = live(handshake.session(), nowNanos);
         boolean isEnding = session == null ? byId.containsKey(handshake.session()) : session.secret.isEmpty();
-        if (isEnding && locks.featureLevel() >= FeatureLevel.EXPIRY_AFTER_NODES) {
+        if (isEnding && locks.featureLevel() >= ReplayLevels.EXPIRY_AFTER_NODES) {
             // It is due or revoked. After "expired", kazoo would take the remaining nodes for those of its next
             // session.
             return Result.REFUSED;
@@ -174,7 +174,7 @@ final class TreeSessions {
     }
 
     private void publish(SessionChange change) {
-        if (locks.featureLevel() >= FeatureLevel.ZOOKEEPER_SESSION_CHANGES) {
+        if (locks.featureLevel() >= ReplayLevels.ZOOKEEPER_SESSION_CHANGES) {
             unpublished.add(change);
         }
     }

@@ -3,6 +3,7 @@ package io.holdfast.zookeeper.tree;
 import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.zookeeper.protocol.JuteWriter;
 import io.holdfast.zookeeper.protocol.ZnodeEvent;
 import io.holdfast.zookeeper.protocol.ZnodePaths;
@@ -18,7 +19,7 @@ final class TreeUpdate {
      */
     private static final long CONTAINER_DELAY_NANOS = 25_000_000_000L;
 
-    /** The same below {@link FeatureLevel#LASTING_CONTAINERS}. */
+    /** The same below {@link ReplayLevels#LASTING_CONTAINERS}. */
     private static final long SHORT_CONTAINER_DELAY_NANOS = 5_000_000_000L;
 
     /** Containers are deleted at multiples of this, so that they share log entries. */
@@ -61,7 +62,7 @@ final class TreeUpdate {
     }
 
     boolean hasMoreWords() {
-        return locks.featureLevel() >= FeatureLevel.MORE_ZOOKEEPER_WORDS;
+        return locks.featureLevel() >= ReplayLevels.MORE_ZOOKEEPER_WORDS;
     }
 
     /** {@return by how much the tree can still grow} */
@@ -116,7 +117,7 @@ final class TreeUpdate {
     }
 
     private long containerDelayNanos() {
-        return locks.featureLevel() >= FeatureLevel.LASTING_CONTAINERS
+        return locks.featureLevel() >= ReplayLevels.LASTING_CONTAINERS
                 ? CONTAINER_DELAY_NANOS
                 : SHORT_CONTAINER_DELAY_NANOS;
     }
@@ -130,7 +131,7 @@ final class TreeUpdate {
         var unused = setData(
                 node,
                 data,
-                hasLevel(FeatureLevel.ZOOKEEPER_CHANGES_BY_STORE)
+                hasLevel(ReplayLevels.ZOOKEEPER_CHANGES_BY_STORE)
                         ? ZnodeEvent.CHANGED_BY_STORE
                         : ZnodeEvent.DATA_CHANGED);
     }

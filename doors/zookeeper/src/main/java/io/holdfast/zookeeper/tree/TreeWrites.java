@@ -10,10 +10,10 @@ import io.holdfast.core.keyspace.StoreShare;
 import io.holdfast.core.keyspace.StoreShare.Use;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.Bytes;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.zookeeper.protocol.JuteWriter;
 import io.holdfast.zookeeper.protocol.KeeperError;
 import io.holdfast.zookeeper.protocol.KeeperRequest;
@@ -117,10 +117,10 @@ final class TreeWrites {
             }
         } else {
             update.rollBack();
-            if (blocked != null && update.hasLevel(FeatureLevel.GATES_AFTER_MULTI)) {
+            if (blocked != null && update.hasLevel(ReplayLevels.GATES_AFTER_MULTI)) {
                 leaveGateAfterMulti(blocked);
             }
-            if (failure == KeeperError.NODE_EXISTS && update.hasLevel(FeatureLevel.LEADER_VALUES)) {
+            if (failure == KeeperError.NODE_EXISTS && update.hasLevel(ReplayLevels.LEADER_VALUES)) {
                 parts.forEach(this::keepGateApartFromPart);
             }
             // As in ZooKeeper, the parts before the failed one report no error, although they were undone.
@@ -186,7 +186,7 @@ final class TreeWrites {
                 require(ZnodePaths.isValid(it.path()), KeeperError.BAD_ARGUMENTS);
                 // A check shows no more than exists, and recipes check the folder of their permission.
                 require(
-                        update.hasLevel(FeatureLevel.ZOOKEEPER_FOLDER_ACCESS)
+                        update.hasLevel(ReplayLevels.ZOOKEEPER_FOLDER_ACCESS)
                                 ? access.canFind(it.path())
                                 : access.canRead(it.path()),
                         KeeperError.NO_AUTH);
@@ -307,7 +307,7 @@ final class TreeWrites {
 
     /** A caller without a name cannot be told from others, so nobody could enforce its ACL. */
     private boolean isOnlyForCaller(List<KeeperRequest.Grant> acl) {
-        return update.hasLevel(FeatureLevel.ZOOKEEPER_CALLER_ACLS)
+        return update.hasLevel(ReplayLevels.ZOOKEEPER_CALLER_ACLS)
                 && !access.caller().isEmpty()
                 && !acl.isEmpty()
                 && acl.stream().allMatch(it -> it.isOnlyFor(access.caller()));
@@ -365,7 +365,7 @@ final class TreeWrites {
             String gate = LockNodeNames.numbered(gatePrefix(prefix), number);
             checkNew(gate);
             addGate(gate, ahead.get(), claim);
-            if (update.hasLevel(FeatureLevel.ORDERED_ZXIDS)) {
+            if (update.hasLevel(ReplayLevels.ORDERED_ZXIDS)) {
                 update.advanceZxid(); // for recipes that sort by czxid
             }
             path = LockNodeNames.numbered(prefix, number + 1);
@@ -375,7 +375,7 @@ final class TreeWrites {
     }
 
     private String gatePrefix(String prefix) {
-        return update.hasLevel(FeatureLevel.STRICT_ZOOKEEPER_GATES)
+        return update.hasLevel(ReplayLevels.STRICT_ZOOKEEPER_GATES)
                 ? LockNodeNames.respectedGatePrefix(prefix, update.hasMoreWords())
                         .orElseThrow(() -> new KeeperFailure(KeeperError.BAD_ARGUMENTS))
                 : LockNodeNames.gatePrefix(prefix);
@@ -471,7 +471,7 @@ final class TreeWrites {
     private void addGate(String path, KeyspaceQueues.Participant ahead, Znode.@Nullable Claim claim) {
         // The id of an owner can release its locks. The rule for callers without a name remains for old log entries.
         String data =
-                update.hasLevel(FeatureLevel.HIDDEN_OWNERS) || !access.caller().isEmpty()
+                update.hasLevel(ReplayLevels.HIDDEN_OWNERS) || !access.caller().isEmpty()
                         ? GateData.pseudonym(ahead)
                         : Bytes.encodeUtf8("holdfast:" + ahead.name());
         var unused = update.add(path, Znode.Kind.GATE, 0, data, claim, "");

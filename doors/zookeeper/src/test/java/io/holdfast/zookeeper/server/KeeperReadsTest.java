@@ -44,18 +44,6 @@ class KeeperReadsTest {
     }
 
     @Test
-    void reads_are_commands_while_a_node_of_a_released_version_can_be_a_member() {
-        MemoryNode old = new MemoryNode(FeatureLevel.READS_WITHOUT_ENTRY - 1);
-        WireClient reader = WireClient.of(old);
-        reader.create("/a", PERSISTENT);
-        int before = old.commands;
-
-        assertThat(reader.exists("/a")).isTrue();
-
-        assertThat(old.commands).isEqualTo(before + 1);
-    }
-
-    @Test
     void reads_and_writes_of_a_pipeline_keep_their_order() {
         client.create("/first", PERSISTENT);
         node.isStopped = true;

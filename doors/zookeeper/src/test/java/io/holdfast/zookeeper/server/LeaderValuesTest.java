@@ -8,9 +8,9 @@ import static org.apache.zookeeper.CreateMode.PERSISTENT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.command.Command;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.Limit;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.core.model.RequestId;
 import io.holdfast.core.model.RequestIdentity;
 import java.util.List;
@@ -52,7 +52,7 @@ class LeaderValuesTest {
 
     @Test
     void the_upgrade_removes_the_ids_of_owners_from_gates() {
-        MemoryNode old = new MemoryNode(FeatureLevel.ZOOKEEPER);
+        MemoryNode old = new MemoryNode(ReplayLevels.ZOOKEEPER);
         WireClient waiter = WireClient.of(old);
         waiter.create("/job", PERSISTENT);
         old.acquire("job", "java");
@@ -62,7 +62,7 @@ class LeaderValuesTest {
         waiter.create("/led/n_", EPHEMERAL_SEQUENTIAL);
         assertThat(waiter.data(FIRST_GATE)).isEqualTo("holdfast:java");
 
-        old.apply(new Command.RaiseFeatureLevel(FeatureLevel.HIDDEN_OWNERS));
+        old.apply(new Command.RaiseFeatureLevel(ReplayLevels.HIDDEN_OWNERS));
 
         assertThat(waiter.data(FIRST_GATE)).isEqualTo(PSEUDONYM_OF_JAVA);
         assertThat(waiter.data("/led/n_0000000000")).isEqualTo("host-1");

@@ -3,6 +3,7 @@ package io.holdfast.zookeeper.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.ReplayLevels;
 import java.util.OptionalInt;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
@@ -46,7 +47,7 @@ class RecipeHistoriesTest {
     private static OptionalInt firstSeedAtLevel8(String failure, Predicate<Recipe> isCandidate) {
         OptionalInt found = IntStream.range(0, 2_000)
                 .filter(seed -> {
-                    RecipeHistory history = new RecipeHistory(seed, FeatureLevel.ZOOKEEPER);
+                    RecipeHistory history = new RecipeHistory(seed, ReplayLevels.ZOOKEEPER);
                     return isCandidate.test(history.recipe)
                             && history.run().orElse("").startsWith(failure);
                 })

@@ -8,7 +8,6 @@ import io.holdfast.core.command.Applied;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.Bytes;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.HoldTerms;
@@ -16,6 +15,7 @@ import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.Position;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.core.model.RequestId;
 import io.holdfast.core.model.RequestIdentity;
 import java.io.IOException;
@@ -104,7 +104,7 @@ class StoredBytesTest {
         try (InputStream file = Objects.requireNonNull(getClass().getResourceAsStream("level-8.txt"))) {
             expected = new String(file.readAllBytes(), UTF_8).lines().toList();
         }
-        var unused = apply(List.of(new Command.RaiseFeatureLevel(FeatureLevel.ZOOKEEPER)));
+        var unused = apply(List.of(new Command.RaiseFeatureLevel(ReplayLevels.ZOOKEEPER)));
         List<String> actual = new ArrayList<>();
 
         for (String line : expected) {

@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.ClientOrigin;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.HoldTerms;
@@ -40,7 +39,6 @@ import io.holdfast.v1.Terms;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -59,16 +57,13 @@ public final class CommandMapper {
     private static final long NANOS_PER_MILLI = 1_000_000;
 
     private final LongSupplier leaseTimeNanos;
-    private final IntSupplier featureLevel;
 
     /**
      * Creates a mapper.
      *
      * @param leaseTimeNanos the present lease time, for requests that do not say when they were issued
-     * @param featureLevel the present feature level
      */
-    public CommandMapper(LongSupplier leaseTimeNanos, IntSupplier featureLevel) {
-        this.featureLevel = featureLevel;
+    public CommandMapper(LongSupplier leaseTimeNanos) {
         this.leaseTimeNanos = leaseTimeNanos;
     }
 
@@ -373,15 +368,13 @@ public final class CommandMapper {
                 : new LeaseOwner.OneShot(owner.getId());
     }
 
-    private String withOrigin(String label, RequestProperties from) {
-        return featureLevel.getAsInt() < FeatureLevel.CLIENT_ORIGINS
-                ? label
-                : ClientOrigin.attach(label, from.origin());
+    private static String withOrigin(String label, RequestProperties from) {
+        return ClientOrigin.attach(label, from.origin());
     }
 
     /** The id only serves the search for deadlocks, so a request is not refused where the store cannot use it. */
-    private long transactionId(long id, Owner owner, boolean allowsDeadlock) {
-        return owner.hasSessionId() || allowsDeadlock || featureLevel.getAsInt() < FeatureLevel.TRANSACTIONS ? 0 : id;
+    private static long transactionId(long id, Owner owner, boolean allowsDeadlock) {
+        return owner.hasSessionId() || allowsDeadlock ? 0 : id;
     }
 
     /** The locks of a session count for the principal that opened it. */
@@ -415,10 +408,9 @@ public final class CommandMapper {
     }
 
     private RequestIdentity.Identified identified(RequestTag tag) {
-        boolean isUndated = tag.getIssuedAt() == 0 && featureLevel.getAsInt() >= FeatureLevel.UNDATED_REQUESTS;
         return new RequestIdentity.Identified(
                 new RequestId(longAt(tag.getId(), 0), longAt(tag.getId(), Long.BYTES)),
-                isUndated ? RequestIdentity.Identified.UNDATED : issuedAt(tag.getIssuedAt()));
+                tag.getIssuedAt() == 0 ? RequestIdentity.Identified.UNDATED : tag.getIssuedAt());
     }
 
     private long issuedAt(long leaseTime) {

@@ -19,7 +19,7 @@ public final class RequestSize {
     static final int FIRST_BYTES = 32 << 10;
     static final int MAX_BYTES = 4 << 20;
 
-    /** Followers of version 0.5 and earlier report nothing. Their requests must stay far below the timeout. */
+    /** The limit does not grow after a request that took this long, so that requests stay far below the timeout. */
     private static final long LONG_REQUEST_NANOS = Duration.ofSeconds(1).toNanos();
 
     private int bytes = FIRST_BYTES;

@@ -30,7 +30,6 @@ import org.apache.ratis.proto.RaftProtos.LogInfoProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
-import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 import org.apache.ratis.proto.netty.NettyProtos.RaftNettyServerReplyProto;
 import org.apache.ratis.proto.netty.NettyProtos.RaftNettyServerRequestProto;
 import org.apache.ratis.protocol.ClientId;
@@ -177,19 +176,7 @@ public final class PeerProbe implements AutoCloseable {
             throw e;
         }
         close(connections.put(leader, connection));
-        Optional<Long> index = PeerHeader.readIndexOf(reply);
-        return index.isPresent() ? index.get() : commitIndexOfOlderLeader(reply);
-    }
-
-    /** A leader of version 0.5 or earlier answers as to any probe, without asking a majority first. */
-    private static long commitIndexOfOlderLeader(GroupInfoReplyProto reply) throws IOException {
-        LogInfoProto log = reply.getLogInfo();
-        TermIndexProto committed = log.hasCommitted() ? log.getCommitted() : log.getLastSnapshot();
-        // Until the first entry of its term is committed, the commit index of a leader can be too low.
-        if (!reply.getRole().hasLeaderInfo() || reply.getRole().getLeaderInfo().getTerm() != committed.getTerm()) {
-            throw new IOException("it is not the leader, or has just become the leader");
-        }
-        return committed.getIndex();
+        return PeerHeader.readIndexOf(reply).orElseThrow(() -> new IOException(PeerCheck.tooOld(leader.nodeId())));
     }
 
     /** {@return the progress of each node that answers in time and has a log entry, by node id} */
@@ -242,7 +229,7 @@ public final class PeerProbe implements AutoCloseable {
 
     private ProbeResult state(PeerConnection connection, RaftPeerId node) throws IOException {
         RaftNettyServerReplyProto reply = groupInfo(connection, node);
-        Optional<PeerHeader> header = PeerHeader.of(reply);
+        PeerHeader header = PeerHeader.of(reply).orElseThrow();
         GroupInfoReply info = ClientProtoUtils.toGroupInfoReply(reply.getGroupInfoReply());
         RaftConfigurationProto members = info.getConf().orElseGet(RaftConfigurationProto::getDefaultInstance);
         LogInfoProto log = info.getLogInfoProto();
@@ -252,8 +239,8 @@ public final class PeerProbe implements AutoCloseable {
                 members(members.getOldPeersList()),
                 endOf(log),
                 info.getRoleInfoProto().getRole() == RaftPeerRole.LEADER,
-                header.flatMap(PeerHeader::clusterId),
-                header.map(PeerHeader::membersIndex).orElse(OptionalLong.empty()));
+                header.clusterId(),
+                header.membersIndex().orElseThrow());
     }
 
     private static TermIndex endOf(LogInfoProto log) {
@@ -294,7 +281,7 @@ public final class PeerProbe implements AutoCloseable {
             RaftNettyServerReplyProto result = send(
                     connection,
                     request.getServerId(),
-                    request(answer.membersIndex())
+                    request(OptionalLong.of(answer.membersIndex()))
                             .setSetConfigurationRequest(ClientProtoUtils.toSetConfigurationRequestProto(request)),
                     timeout);
             RaftClientReply reply = ClientProtoUtils.toRaftClientReply(result.getRaftClientReply());

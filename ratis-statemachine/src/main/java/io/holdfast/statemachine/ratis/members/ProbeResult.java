@@ -4,7 +4,6 @@ import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
 import io.holdfast.statemachine.ratis.identity.ClusterId;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.apache.ratis.server.protocol.TermIndex;
 
@@ -32,7 +31,7 @@ sealed interface ProbeResult {
      * @param last the end of its log or of its snapshot; the index is negative if it has neither
      * @param isLeader whether the node considers itself the leader
      * @param clusterId the id of its cluster, if it knows one
-     * @param membersIndex log index of its list of members; empty if its version does not report it
+     * @param membersIndex log index of its list of members
      */
     record HasData(
             String nodeId,
@@ -41,7 +40,7 @@ sealed interface ProbeResult {
             TermIndex last,
             boolean isLeader,
             Optional<ClusterId> clusterId,
-            OptionalLong membersIndex)
+            long membersIndex)
             implements ProbeResult {
         /** Copies the lists. */
         public HasData {

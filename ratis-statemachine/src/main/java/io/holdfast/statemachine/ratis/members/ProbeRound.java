@@ -81,14 +81,14 @@ record ProbeRound(String self, Map<String, ProbeResult> results) {
     }
 
     /**
-     * Returns the goal for a copy of the log: the last term of the newest log, and the index of its list of members. An
-     * old version does not report that index, so the end of its log counts. At least one node must know the members.
+     * Returns the goal for a copy of the log: the last term of the newest log, and the index of its list of members. At
+     * least one node must know the members.
      */
     TermIndex goalOfCopy() {
         HasData newest = informed().max(Comparator.comparing(HasData::last)).orElseThrow();
-        long members = newest.membersIndex().orElse(Long.MAX_VALUE);
         return TermIndex.valueOf(
-                newest.last().getTerm(), Math.min(members, newest.last().getIndex()));
+                newest.last().getTerm(),
+                Math.min(newest.membersIndex(), newest.last().getIndex()));
     }
 
     /** Returns whether any node knows this node as a present or former member. */

@@ -18,8 +18,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
  *
  * <p>A sender cannot see whether its bytes move, because buffers on the way take them at once. So while a large request
  * arrives slowly, its receiver sends <em>progress notes</em>, which are empty messages. The request asks for them with
- * a field at its beginning, right after the tag and length that name its kind. Nodes of version 0.5 and earlier neither
- * send nor understand that field.
+ * a field at its beginning, right after the tag and length that name its kind.
  */
 final class Frames {
     /** Requests with log entries or a piece of a snapshot have up to 4 MiB. A longer message is invalid. */

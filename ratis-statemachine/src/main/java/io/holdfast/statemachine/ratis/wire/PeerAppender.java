@@ -383,7 +383,6 @@ final class PeerAppender extends LogAppenderBase {
         if (request.getEntriesCount() < available) {
             pause(PAUSE); // nothing wakes the sender when the other members have stored the rest
         }
-        // The commit infos of Ratis must stay: followers of version 0.5.0 and earlier need them to become ready.
         if (request.getEntriesCount() == 0) {
             request = request.toBuilder()
                     .setUnknownFields(PeerHeader.forwardTrip(roundTrip.nanos() + rounds.roundTripNanos()))

@@ -14,7 +14,6 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnknownFieldSet;
 import org.jspecify.annotations.Nullable;
 
@@ -107,15 +106,21 @@ public final class PeerCheck {
      */
     public void checkReply(String asked, RaftNettyServerReplyProto reply) throws IOException {
         Optional<PeerHeader> header = PeerHeader.of(reply, identity.clusterId());
-        String sender = header.map(PeerHeader::node).orElseGet(() -> senderAccordingToRatis(reply));
-        if (!sender.isEmpty() && !sender.equals(asked)) {
+        if (header.isEmpty()) {
+            if (reply.hasExceptionReply()) {
+                return; // a port can refuse a connection before it knows the sender
+            }
+            throw refuse(tooOld(asked));
+        }
+        String sender = header.get().node();
+        if (!sender.equals(asked)) {
             throw refuse("the Raft address of " + asked + " leads to node " + sender);
         }
         Optional<ClusterId> own = identity.clusterId();
-        Optional<ClusterId> other = header.flatMap(PeerHeader::clusterId);
+        Optional<ClusterId> other = header.get().clusterId();
         if (other.isPresent()) {
             requireOwnCluster("node " + asked, other.get());
-        } else if (own.isPresent() && (header.isEmpty() || own.get().isRestored())) {
+        } else if (own.isPresent() && own.get().isRestored()) {
             // A refusal changes nothing, and a node without data has no id.
             boolean isHarmless = reply.hasExceptionReply()
                     || (reply.hasGroupListReply() && reply.getGroupListReply().getGroupIdCount() == 0);
@@ -123,6 +128,13 @@ public final class PeerCheck {
                 throw refuse(differentClusters("node " + asked, other));
             }
         }
+    }
+
+    /** {@return why a node of an old version cannot be a peer, and what to do} */
+    public static String tooOld(String nodeId) {
+        return "node " + nodeId
+                + " runs a version that is too old for a rolling upgrade; stop all nodes, and start them"
+                + " with the new version";
     }
 
     /** {@return the same check for each reply of one node, which also passes on its progress notes} */
@@ -138,23 +150,6 @@ public final class PeerCheck {
                 onProgress.run();
             }
         };
-    }
-
-    /** {@return the sender of a reply without a header; empty if the reply does not say it} */
-    private static String senderAccordingToRatis(RaftNettyServerReplyProto reply) {
-        ByteString id = switch (reply.getRaftNettyServerReplyCase()) {
-            case APPENDENTRIESREPLY ->
-                reply.getAppendEntriesReply().getServerReply().getReplyId();
-            case INSTALLSNAPSHOTREPLY ->
-                reply.getInstallSnapshotReply().getServerReply().getReplyId();
-            case REQUESTVOTEREPLY ->
-                reply.getRequestVoteReply().getServerReply().getReplyId();
-            case STARTLEADERELECTIONREPLY ->
-                reply.getStartLeaderElectionReply().getServerReply().getReplyId();
-            case GROUPINFOREPLY -> reply.getGroupInfoReply().getRole().getSelf().getId();
-            default -> ByteString.EMPTY;
-        };
-        return id.toStringUtf8();
     }
 
     private void requireOwnCluster(String peer, ClusterId other) throws IOException {

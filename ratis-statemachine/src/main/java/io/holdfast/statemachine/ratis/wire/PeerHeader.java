@@ -10,7 +10,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnknownFieldSet;
 
 /**
  * What a node adds to each request and reply at the Raft port. The values are protobuf fields that Ratis does not
- * define, so versions without cluster ids ignore them and send none.
+ * define.
  *
  * @param node id of the sender
  * @param clusterId the id of its cluster; empty while it knows none
@@ -84,7 +84,7 @@ public record PeerHeader(String node, Optional<ClusterId> clusterId, OptionalLon
                 .findFirst();
     }
 
-    /** {@return the header of a request or reply; empty if an older version sent it} */
+    /** {@return the header of a request or reply; empty if it has none} */
     public static Optional<PeerHeader> of(Message message) {
         return of(message, Optional.empty());
     }

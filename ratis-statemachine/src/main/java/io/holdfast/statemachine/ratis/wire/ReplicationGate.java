@@ -30,8 +30,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Passes a leader's entries and snapshots to Ratis, one request at a time. Thread safe.
  *
- * <p>It keeps the log of a follower correct even if a leader sends requests that Ratis handles wrongly, such as a
- * leader of an older version, or a new leader while the disk stalls:
+ * <p>It keeps the log of a follower correct even if a leader sends requests that Ratis handles wrongly, such as a new
+ * leader while the disk stalls:
  *
  * <ul>
  *   <li>Ratis fails if two threads append entries at the same time.

@@ -104,7 +104,7 @@ final class SnapshotSender {
                 LOG.debug("{} did not answer a piece of a snapshot", appender.getFollowerId(), e);
                 Thread.sleep(PAUSE);
                 if (!appender.isRunning()) {
-                    throw e; // followers of older versions take the members from a piece of a former leader
+                    throw e; // a former leader must not send further pieces
                 }
             }
         }

@@ -13,7 +13,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.junit.jupiter.api.Test;
@@ -41,12 +40,10 @@ class JoinDecisionTest {
 
     @Test
     void the_newest_log_decides_on_the_leader_and_on_the_goal_of_a_copy() {
-        HasData current = withLog("n2", TermIndex.valueOf(2, 8), OptionalLong.of(5));
-        HasData deposed = withLog("n3", TermIndex.valueOf(1, 30), OptionalLong.of(30));
-        HasData oldVersion = withLog("n3", TermIndex.valueOf(2, 20), OptionalLong.empty());
+        HasData current = withLog("n2", TermIndex.valueOf(2, 8), 5);
+        HasData deposed = withLog("n3", TermIndex.valueOf(1, 30), 30);
 
         assertThat(round(current, deposed).goalOfCopy()).isEqualTo(TermIndex.valueOf(2, 5));
-        assertThat(round(current, oldVersion).goalOfCopy()).isEqualTo(TermIndex.valueOf(2, 20));
         assertThat(round(deposed, current).leader()).contains(current);
     }
 
@@ -61,14 +58,7 @@ class JoinDecisionTest {
     void a_node_that_waits_to_be_added_prevents_a_new_cluster() {
         assertThat(withoutData(
                         NO_DATA,
-                        new HasData(
-                                "n3",
-                                List.of(),
-                                List.of(),
-                                TermIndex.INITIAL_VALUE,
-                                false,
-                                Optional.empty(),
-                                OptionalLong.empty())))
+                        new HasData("n3", List.of(), List.of(), TermIndex.INITIAL_VALUE, false, Optional.empty(), 0)))
                 .isInstanceOf(Step.Wait.class);
         assertThat(new JoinDecision(config(), SavedMembership.WAITING).withoutData(round(NO_DATA, NO_DATA)))
                 .isInstanceOf(Step.Wait.class);
@@ -76,14 +66,8 @@ class JoinDecisionTest {
 
     @Test
     void a_node_that_starts_a_cluster_with_other_members_is_reported() {
-        HasData other = new HasData(
-                "n2",
-                members("n2", "n4"),
-                List.of(),
-                TermIndex.INITIAL_VALUE,
-                false,
-                Optional.empty(),
-                OptionalLong.empty());
+        HasData other =
+                new HasData("n2", members("n2", "n4"), List.of(), TermIndex.INITIAL_VALUE, false, Optional.empty(), 0);
 
         assertThat(withoutData(other, NO_DATA))
                 .isInstanceOfSatisfying(
@@ -113,7 +97,7 @@ class JoinDecisionTest {
                 TermIndex.valueOf(1, 9),
                 true,
                 Optional.empty(),
-                OptionalLong.empty());
+                0);
         HasData leader = leader("n3", "n2", "n3");
 
         assertThat(withoutData(follower("n2", "n1", "n2", "n3"), leaving)).isInstanceOf(Step.Wait.class);
@@ -158,7 +142,7 @@ class JoinDecisionTest {
                 TermIndex.valueOf(1, 9),
                 true,
                 Optional.empty(),
-                OptionalLong.empty());
+                0);
         HasData leader = leader("n3", "n1", "n2", "n3");
 
         assertThat(decision.withOpenLog(SavedMembership.WAITING, round(NO_ANSWER, adding)))
@@ -186,33 +170,19 @@ class JoinDecisionTest {
 
     private static HasData startedSameCluster(String id) {
         return new HasData(
-                id,
-                members("n3", "n2", "n1"),
-                List.of(),
-                TermIndex.INITIAL_VALUE,
-                false,
-                Optional.empty(),
-                OptionalLong.empty());
+                id, members("n3", "n2", "n1"), List.of(), TermIndex.INITIAL_VALUE, false, Optional.empty(), 0);
     }
 
-    private static HasData withLog(String id, TermIndex last, OptionalLong membersIndex) {
+    private static HasData withLog(String id, TermIndex last, long membersIndex) {
         return new HasData(id, members("n2", "n3"), List.of(), last, true, Optional.empty(), membersIndex);
     }
 
     private static HasData follower(String id, String... members) {
-        return new HasData(
-                id,
-                members(members),
-                List.of(),
-                TermIndex.valueOf(1, 9),
-                false,
-                Optional.empty(),
-                OptionalLong.empty());
+        return new HasData(id, members(members), List.of(), TermIndex.valueOf(1, 9), false, Optional.empty(), 0);
     }
 
     private static HasData leader(String id, String... members) {
-        return new HasData(
-                id, members(members), List.of(), TermIndex.valueOf(1, 9), true, Optional.empty(), OptionalLong.empty());
+        return new HasData(id, members(members), List.of(), TermIndex.valueOf(1, 9), true, Optional.empty(), 0);
     }
 
     private static List<RaftNodeConfig.Member> members(String... ids) {

@@ -41,13 +41,10 @@ class PeerCheckTest {
     }
 
     @Test
-    void a_reply_of_an_older_version_counts_only_for_the_node_that_sent_it() throws IOException {
-        check.checkReply("n2", confirmation("n2").build());
-
-        assertThatThrownBy(() -> check.checkReply("n3", confirmation("n2").build()))
+    void a_node_whose_replies_have_no_header_is_reported_as_too_old() {
+        assertThatThrownBy(() -> check.checkReply("n2", confirmation("n2").build()))
                 .isInstanceOf(WrongPeerException.class);
-        assertThatThrownBy(() -> check.checkReply("n3", vote("n2").build())).isInstanceOf(WrongPeerException.class);
-        assertThat(refusals.recent()).containsExactly("the Raft address of n3 leads to node n2");
+        assertThat(refusals.recent()).containsExactly(PeerCheck.tooOld("n2"));
     }
 
     @Test
@@ -60,7 +57,7 @@ class PeerCheckTest {
     }
 
     @Test
-    void with_an_id_replies_of_other_clusters_and_of_older_versions_do_not_count() throws IOException {
+    void with_an_id_replies_of_other_clusters_do_not_count() throws IOException {
         identity.learn(OWN);
 
         check.checkReply("n2", from("n2", Optional.of(OWN), confirmation("n2")));
@@ -68,8 +65,6 @@ class PeerCheckTest {
 
         assertThatThrownBy(() -> check.checkReply("n2", from("n2", Optional.of(OTHER), confirmation("n2"))))
                 .hasMessageContaining(OTHER.value());
-        assertThatThrownBy(() -> check.checkReply("n2", confirmation("n2").build()))
-                .hasMessageContaining("a cluster without an id");
     }
 
     @Test
