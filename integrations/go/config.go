@@ -8,7 +8,6 @@ import (
 	"net"
 	"net/url"
 	"os"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -28,6 +27,10 @@ type Config struct {
 	// TLS defaults to the files in HOLDFAST_TLS_CA, HOLDFAST_TLS_CERTIFICATE and HOLDFAST_TLS_KEY. Those are read for
 	// each new connection; while one of them is invalid, the previous ones are used.
 	TLS *tls.Config
+
+	// AllowUnencryptedToken sends the access token to other hosts also without TLS, so that others in the network can
+	// read it. HOLDFAST_ALLOW_UNENCRYPTED_TOKEN=true has the same effect.
+	AllowUnencryptedToken bool
 
 	// Timeout is how long a call looks for a working node; by default 10 s. It does not limit the wait for a lock.
 	Timeout time.Duration
@@ -52,8 +55,6 @@ const (
 	defaultClientPort = "7401"
 	httpPortOffset    = 30
 )
-
-var credentialsInURL = regexp.MustCompile(`^(\w+://)?.*@`)
 
 func variable(name string) string { return strings.TrimSpace(os.Getenv("HOLDFAST_" + name)) }
 
@@ -80,9 +81,36 @@ func (c Config) complete() (s settings, err *Error) {
 	if c.DialContext == nil {
 		c.DialContext = new(net.Dialer).DialContext
 	}
-	c.Endpoints, err = parseEndpoints(c.Endpoints, c.TLS != nil || s.tlsFiles != nil)
+	if c.Endpoints, err = parseEndpoints(c.Endpoints, c.TLS != nil || s.tlsFiles != nil); err != nil {
+		return s, err
+	}
 	s.Config = c
-	return s, err
+	return s, s.requireEncryption()
+}
+
+// requireEncryption refuses endpoints at which the access token would leave this host in clear text, unless that is
+// allowed.
+func (s settings) requireEncryption() *Error {
+	text := variable("ALLOW_UNENCRYPTED_TOKEN")
+	isAllowed := strings.EqualFold(text, "true")
+	if !isAllowed && text != "" && !strings.EqualFold(text, "false") {
+		return invalid("HOLDFAST_ALLOW_UNENCRYPTED_TOKEN is %q; it must be true or false", text)
+	}
+	if isAllowed || s.AllowUnencryptedToken || s.token.get() == "" {
+		return nil
+	}
+	for _, endpoint := range s.Endpoints {
+		if address, err := url.Parse(endpoint); err != nil || address.Scheme == "http" && !isLoopback(address.Hostname()) {
+			return invalid("the access token would reach another host without encryption, at %s. Set Config.TLS"+
+				" (HOLDFAST_TLS_CA), or accept that with Config.AllowUnencryptedToken"+
+				" (HOLDFAST_ALLOW_UNENCRYPTED_TOKEN=true)", endpoint)
+		}
+	}
+	return nil
+}
+
+func isLoopback(host string) bool {
+	return strings.EqualFold(host, "localhost") || net.ParseIP(host).IsLoopback()
 }
 
 func parseEndpoints(given []string, hasTLS bool) ([]string, *Error) {
@@ -90,6 +118,11 @@ func parseEndpoints(given []string, hasTLS bool) ([]string, *Error) {
 	text := cmp.Or(ofHTTP, variable("ENDPOINTS"), localCluster)
 	if len(given) > 0 {
 		text = strings.Join(given, ",")
+	}
+	// Before any endpoint is shown, because a comma in a password would divide it.
+	if strings.ContainsAny(text, "@?") {
+		return nil, invalid("an endpoint has a user, a password or a query, and is not shown; each must be like" +
+			" http://lock-1:7431. The access token is a separate setting")
 	}
 	words := strings.Fields(strings.ReplaceAll(text, ",", " "))
 	if len(words) == 0 {
@@ -106,7 +139,7 @@ func parseEndpoints(given []string, hasTLS bool) ([]string, *Error) {
 }
 
 func parseEndpoint(word string, hasTLS, isClientPort bool) (string, *Error) {
-	shown, _, _ := strings.Cut(credentialsInURL.ReplaceAllString(word, "$1...@"), "?")
+	given := word
 	if !strings.Contains(word, "://") {
 		if hasTLS {
 			word = "https://" + word
@@ -116,11 +149,11 @@ func parseEndpoint(word string, hasTLS, isClientPort bool) (string, *Error) {
 	}
 	address, err := url.Parse(word)
 	if err != nil || address.Scheme != "http" && address.Scheme != "https" || address.Hostname() == "" ||
-		address.User != nil || strings.ContainsAny(word, "?#,") {
-		return "", invalid("endpoint is %q; it must be like http://lock-1:7431", shown)
+		strings.ContainsAny(word, "#,") {
+		return "", invalid("endpoint is %q; it must be like http://lock-1:7431", given)
 	}
 	if hasTLS && address.Scheme == "http" {
-		return "", invalid("endpoint is %q, but TLS is configured; it must begin with https://", shown)
+		return "", invalid("endpoint is %q, but TLS is configured; it must begin with https://", given)
 	}
 	port, err := strconv.Atoi(cmp.Or(address.Port(), defaultClientPort))
 	if isClientPort {
@@ -129,7 +162,7 @@ func parseEndpoint(word string, hasTLS, isClientPort bool) (string, *Error) {
 		address.Host = net.JoinHostPort(address.Hostname(), strconv.Itoa(port))
 	}
 	if err != nil || port < 1 || port > 65535 {
-		return "", invalid("the HTTP port of the endpoint %q is %d; it must be from 1 to 65535", shown, port)
+		return "", invalid("the HTTP port of the endpoint %q is %d; it must be from 1 to 65535", given, port)
 	}
 	return strings.TrimRight(address.String(), "/"), nil
 }

@@ -31,6 +31,8 @@ export interface Settings {
   tlsCa?: string;
   tlsCertificate?: string;
   tlsKey?: string;
+  /** Sends the access token to other hosts also without TLS, so that others in the network can read it. */
+  allowUnencryptedToken?: boolean;
 }
 
 export interface Hold {
@@ -132,6 +134,7 @@ const TICKS_PER_TIMEOUT = 8;
 const HTTP_PORT_OFFSET = 30;
 const TEMPORARY = ["", "FEATURE_LEVEL_TOO_LOW", "OVERLOADED", "REQUEST_TOO_SLOW"]; // an error of a proxy has no reason
 const NO_CLUSTER = "-"; // for an address whose last request has failed
+const LOOPBACK = /^(localhost|127(\.\d+){3}|\[::1\])$/; // a URL has only valid IP addresses
 const NOT_SENT = ["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN"];
 const ERRORS: Record<number, typeof HoldfastError> = { 400: InvalidArgument, 401: Denied, 403: Denied };
 
@@ -140,20 +143,43 @@ const variable = (name: string) => process.env[`HOLDFAST_${name}`]?.trim() ?? ""
 function parseEndpoints(given: readonly string[], hasTls: boolean): URL[] {
   const ofHttp = given.join(",") || variable("HTTP_ENDPOINTS");
   const text = ofHttp || variable("ENDPOINTS") || "127.0.0.1:7401,127.0.0.1:7402,127.0.0.1:7403";
+  // Before any endpoint is shown, because a comma in a password would divide it.
+  if (/[@?]/.test(text)) {
+    throw new InvalidArgument(
+      "an endpoint has a user, a password or a query, and is not shown; each must be like http://lock-1:7431." +
+        " The access token is a separate setting",
+    );
+  }
   return (text.match(/[^,\s]+/g) ?? [text]).map((word) => {
     const whole = word.includes("://") ? word : (hasTls ? "https://" : "http://") + word;
     const url = URL.canParse(whole) ? new URL(whole) : undefined;
-    const shown = word.replace(/^(\w+:\/\/)?.*@/, "$1...@").replace(/\?.*/, "?..."); // without credentials
-    if (!url || !/^https?:$/.test(url.protocol) || url.username || url.password || url.search) {
-      throw new InvalidArgument(`endpoint is "${shown}"; it must be like http://lock-1:7431`);
+    if (!url || !/^https?:$/.test(url.protocol)) {
+      throw new InvalidArgument(`endpoint is "${word}"; it must be like http://lock-1:7431`);
     }
     if (hasTls && url.protocol === "http:") {
-      throw new InvalidArgument(`endpoint is "${shown}", but a TLS file is set; it must begin with https://`);
+      throw new InvalidArgument(`endpoint is "${word}", but a TLS file is set; it must begin with https://`);
     }
     // The command line names the client ports. By convention, the HTTP ports have a fixed distance from them.
     if (!ofHttp) url.port = String(Number(url.port || 7401) + HTTP_PORT_OFFSET);
     return url;
   });
+}
+
+function allowsUnencryptedToken(given: boolean | undefined): boolean {
+  const text = String(given ?? variable("ALLOW_UNENCRYPTED_TOKEN"));
+  if (/^(true|false|)$/i.test(text)) return text.toLowerCase() === "true";
+  const name = given === undefined ? "HOLDFAST_ALLOW_UNENCRYPTED_TOKEN" : "allowUnencryptedToken";
+  throw new InvalidArgument(`${name} is "${text}"; it must be true or false`);
+}
+
+/** Refuses endpoints at which an access token would leave this host in clear text. */
+function requireEncryption(urls: URL[]): void {
+  const exposed = urls.filter((it) => it.protocol === "http:" && !LOOPBACK.test(it.hostname)).map((it) => it.host);
+  if (exposed.length === 0) return;
+  throw new InvalidArgument(
+    `the access token would reach another host without encryption, at ${exposed.join(", ")}.` +
+      " Set tlsCa (HOLDFAST_TLS_CA), or accept that with allowUnencryptedToken (HOLDFAST_ALLOW_UNENCRYPTED_TOKEN=true)",
+  );
 }
 
 /** One node has failed, and another one can succeed. */
@@ -213,6 +239,7 @@ export class Nodes implements Transport {
       tlsCa: given.tlsCa ?? variable("TLS_CA"),
       tlsCertificate: given.tlsCertificate ?? variable("TLS_CERTIFICATE"),
       tlsKey: given.tlsKey ?? variable("TLS_KEY"),
+      allowUnencryptedToken: allowsUnencryptedToken(given.allowUnencryptedToken),
     };
     checkKeys("setting", given, Object.keys(this.settings));
     this.maxQueueMs = given.timeoutMs === undefined ? Infinity : 0;
@@ -221,6 +248,7 @@ export class Nodes implements Transport {
     this.urls = parseEndpoints(endpoints, files.some(Boolean));
     this.route = new Route(this.tls, 0);
     this.#token = new AccessToken(this.settings.accessToken, this.settings.accessTokenFile);
+    if (this.#token.get() && !this.settings.allowUnencryptedToken) requireEncryption(this.urls);
   }
 
   newRoute(): Route {

@@ -20,7 +20,7 @@ from ._errors import LockLost, NotAcquired, Unavailable, UsageError
 from ._held import Held
 from ._kept import warn_unless_released
 from ._mutex import BoundAtEntry, F, MutexState, Owner, is_attempt, too_late, works_later
-from ._nodes import Json, Nodes, parse_endpoints, setting
+from ._nodes import Json, Nodes, parse_endpoints, require_encryption, setting
 from ._transactions import Transaction, transaction_of
 from ._workers import log
 
@@ -58,6 +58,7 @@ class Settings(TypedDict, total=False):
     tls_certificate: str | os.PathLike[str] | None
     tls_key: str | os.PathLike[str] | None
     ssl_context: ssl.SSLContext | None
+    allow_unencrypted_token: bool | None
 
 
 def connect(
@@ -69,6 +70,7 @@ def connect(
     tls_certificate: str | os.PathLike[str] | None = None,
     tls_key: str | os.PathLike[str] | None = None,
     ssl_context: ssl.SSLContext | None = None,
+    allow_unencrypted_token: bool | None = None,
 ) -> Client:
     """Creates a client for the HTTP ports of all nodes. It contacts none yet. Use one client for the whole program.
 
@@ -78,13 +80,16 @@ def connect(
 
     Other settings that are not given come from the variables HOLDFAST_HTTP_ENDPOINTS or HOLDFAST_ENDPOINTS,
     HOLDFAST_ACCESS_TOKEN, HOLDFAST_TLS_CA and so on. The client reads the files again when they have changed.
-    `ssl_context` replaces the three TLS files.
+    `ssl_context` replaces the three TLS files. Without TLS, an access token is sent to another host only with
+    `allow_unencrypted_token`.
     """
     files = setting(tls_ca, "TLS_CA"), setting(tls_certificate, "TLS_CERTIFICATE"), setting(tls_key, "TLS_KEY")
     urls = parse_endpoints(endpoints, any(files) or ssl_context is not None)
     tls = ssl_context or (TlsFiles(*files) if any(it.scheme == "https" for it in urls) else None)
     token_file = "" if access_token and not access_token_file else setting(access_token_file, "ACCESS_TOKEN_FILE")
-    nodes = Nodes(urls, tls, AccessToken(setting(access_token, "ACCESS_TOKEN"), token_file))
+    token = AccessToken(setting(access_token, "ACCESS_TOKEN"), token_file)
+    require_encryption(urls if token.get() else [], allow_unencrypted_token)
+    nodes = Nodes(urls, tls, token)
     return Client(nodes, None if timeout is None else seconds("timeout", timeout, 0.1, 86_400))
 
 

@@ -37,6 +37,7 @@ _MAX_CALLS = 64  # at the same time on one route; each has a connection
 _NO_CLUSTER = "-"  # for an address whose last request has failed
 _ERRORS = {400: InvalidArgument, 401: Denied, 403: Denied}
 _TEMPORARY = ("", "FEATURE_LEVEL_TOO_LOW", "OVERLOADED", "REQUEST_TOO_SLOW")  # an error of a proxy has no reason
+_LOOPBACK = re.compile(r"localhost|127(\.(25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])){3}|::1")
 _NO_ANSWER = (OSError, http.client.HTTPException, ValueError)
 
 
@@ -58,21 +59,40 @@ def parse_endpoints(given: tuple[str, ...], has_tls: bool) -> list[SplitResult]:
     # The command line names the client ports. By convention, the HTTP ports have a fixed distance from them.
     offset = 0 if text else _HTTP_PORT_OFFSET
     text = text or setting(None, "ENDPOINTS") or "127.0.0.1:7401,127.0.0.1:7402,127.0.0.1:7403"
+    if re.search("[@?]", text):  # before any endpoint is shown, because a comma in a password would divide it
+        raise InvalidArgument(
+            "an endpoint has a user, a password or a query, and is not shown; each must be like http://lock-1:7431."
+            " The access token is a separate setting"
+        )
     urls = []
     for word in re.findall(r"[^,\s]+", text) or [text]:
-        shown = re.sub(r"(?<=\?).*", "...", re.sub(r"^(\w+://)?.*@", r"\1...@", word))  # without credentials
         try:
             url = urlsplit(word if "://" in word else ("https://" if has_tls else "http://") + word)
             port = (url.port or (7401 if offset else 443 if url.scheme == "https" else 80)) + offset
-            if url.scheme not in ("http", "https") or not url.hostname or "@" in url.netloc or url.query:
+            if url.scheme not in ("http", "https") or not url.hostname:
                 raise ValueError
         except ValueError:
-            raise InvalidArgument(f"endpoint is {shown!r}; it must be like http://lock-1:7431") from None
+            raise InvalidArgument(f"endpoint is {word!r}; it must be like http://lock-1:7431") from None
         if has_tls and url.scheme == "http":
-            raise InvalidArgument(f"endpoint is {shown!r}, but a TLS file is set; it must begin with https://")
+            raise InvalidArgument(f"endpoint is {word!r}, but a TLS file is set; it must begin with https://")
         host = f"[{url.hostname}]" if ":" in url.hostname else url.hostname
         urls.append(url._replace(netloc=f"{host}:{port}", path=url.path.rstrip("/")))
     return urls
+
+
+def require_encryption(urls: list[SplitResult], is_allowed: bool | None) -> None:
+    """Refuses endpoints at which an access token would leave this host in clear text, unless that is allowed."""
+    text = setting(is_allowed, "ALLOW_UNENCRYPTED_TOKEN")
+    if text.lower() not in ("true", "false", ""):
+        name = "HOLDFAST_ALLOW_UNENCRYPTED_TOKEN" if is_allowed is None else "allow_unencrypted_token"
+        raise InvalidArgument(f"{name} is {text!r}; it must be true or false")
+    exposed = [it.netloc for it in urls if it.scheme == "http" and not _LOOPBACK.fullmatch(it.hostname or "")]
+    if exposed and text.lower() != "true":
+        raise InvalidArgument(
+            f"the access token would reach another host without encryption, at {', '.join(exposed)}."
+            " Set tls_ca (HOLDFAST_TLS_CA), or accept that with allow_unencrypted_token"
+            " (HOLDFAST_ALLOW_UNENCRYPTED_TOKEN=true)"
+        )
 
 
 class _TlsConnection(http.client.HTTPSConnection):

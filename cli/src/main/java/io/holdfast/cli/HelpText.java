@@ -29,6 +29,7 @@ final class HelpText {
             "--tls-certificate",
             "--tls-key",
             "--access-token-file",
+            "--allow-unencrypted-token",
             "--output");
     private static final Set<String> GENERAL = Set.of("--help", "--version");
 

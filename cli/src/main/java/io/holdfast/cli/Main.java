@@ -9,6 +9,7 @@ import io.holdfast.cli.output.Printer;
 import io.holdfast.cli.process.ParentShell;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.protocol.InvisibleCharacters;
+import io.holdfast.protocol.Passwords;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -159,7 +160,8 @@ public final class Main {
         String field = Optional.ofNullable(e.getArgSpec())
                 .map(CommandLine.Model.ArgSpec::paramLabel)
                 .orElse("");
-        int code = report(new CommandFailure(ExitCode.USAGE, "USAGE", field, Suggestions.message(e)), json);
+        int code = report(
+                new CommandFailure(ExitCode.USAGE, "USAGE", field, Passwords.hide(Suggestions.message(e))), json);
         if (!json) {
             Printer.note("Try '" + spec.qualifiedName() + " --help'.");
         }

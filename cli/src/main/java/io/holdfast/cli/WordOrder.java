@@ -23,7 +23,8 @@ final class WordOrder {
             "-o",
             "--output");
 
-    private static final Set<String> WITHOUT_VALUE = Set.of("-h", "--help", "-V", "--version", "-q", "--quiet");
+    private static final Set<String> WITHOUT_VALUE =
+            Set.of("-h", "--help", "-V", "--version", "-q", "--quiet", "--allow-unencrypted-token");
 
     private WordOrder() {}
 

@@ -28,7 +28,6 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.function.Supplier;
-import org.slf4j.LoggerFactory;
 
 /** The settings of a {@link HoldfastClient}. Created by {@link HoldfastClient#builder}. */
 public final class ClientBuilder {
@@ -40,6 +39,7 @@ public final class ClientBuilder {
     private String namespace = "";
     private Optional<ClientTls> tls = Optional.empty();
     private Optional<Supplier<String>> accessToken = Optional.empty();
+    private boolean allowsUnencryptedToken;
     private final List<ClientObserver> observers = new ArrayList<>();
     private Optional<Executor> executor = Optional.empty();
     private Optional<ClientPorts> ports = Optional.empty();
@@ -53,6 +53,7 @@ public final class ClientBuilder {
      * <ul>
      *   <li>{@code HOLDFAST_ENDPOINTS}; by default, the usual ports of {@code holdfast up}
      *   <li>{@code HOLDFAST_ACCESS_TOKEN_FILE}, or else {@code HOLDFAST_ACCESS_TOKEN}
+     *   <li>{@code HOLDFAST_ALLOW_UNENCRYPTED_TOKEN} ({@code true} or {@code false})
      *   <li>{@code HOLDFAST_TLS_CA} (a file or {@code system}), {@code HOLDFAST_TLS_CERTIFICATE} and
      *       {@code HOLDFAST_TLS_KEY}
      * </ul>
@@ -77,6 +78,13 @@ public final class ClientBuilder {
      */
     public ClientBuilder endpoints(List<String> some) {
         List<String> plain = some.stream().map(InvisibleCharacters::strip).toList();
+        // Before any endpoint is shown, because a comma in a password can have divided it.
+        if (plain.stream().anyMatch(it -> it.contains("@") || it.contains("?"))) {
+            throw new HoldfastException.InvalidArgument(
+                    "endpoints",
+                    "an endpoint has a user, a password or a query, and is not shown; each must be HOST:PORT."
+                            + " The access token is a separate setting");
+        }
         plain.forEach(ClientBuilder::requireEndpoint);
         endpoints = plain;
         return this;
@@ -154,8 +162,8 @@ public final class ClientBuilder {
     }
 
     /**
-     * Sends an access token with each request, for nodes that require one (access.tokens). Without {@link #tls}, others
-     * in the network can read it.
+     * Sends an access token with each request, for nodes that require one (access.tokens). For a node on another host,
+     * it needs {@link #tls} or {@link #allowUnencryptedToken}.
      *
      * @param token 16 to 256 visible ASCII characters
      * @return this
@@ -204,6 +212,17 @@ public final class ClientBuilder {
     }
 
     /**
+     * Allows sending the access token to other hosts without {@link #tls}, so that others in the network can read it.
+     *
+     * @param isAllowed the default is false: a client with a token and without TLS uses only loopback addresses
+     * @return this
+     */
+    public ClientBuilder allowUnencryptedToken(boolean isAllowed) {
+        allowsUnencryptedToken = isAllowed;
+        return this;
+    }
+
+    /**
      * Adds an observer that measures or traces the client. Can be called several times.
      *
      * @param observer for example a {@code MicrometerObserver} from the package {@code io.holdfast.client.observe}
@@ -242,19 +261,17 @@ public final class ClientBuilder {
                     setting
                             + " has no effect on the connections that were given to ports(); set it there, or leave out ports()");
         }
-        if (accessToken.isPresent() && tls.isEmpty() && ports.isEmpty() && !Loopback.isAll(endpoints)) {
-            LoggerFactory.getLogger(ClientBuilder.class)
-                    .warn("The access token is sent to {} without encryption; set the authority for TLS", endpoints);
+        if (keepsTokenOnThisHost() && ports.isEmpty() && !Loopback.isAll(endpoints)) {
+            throw new HoldfastException.InvalidArgument(
+                    "tls",
+                    "the access token would reach another host without encryption, at " + String.join(", ", endpoints)
+                            + ". Set ClientBuilder.tls (HOLDFAST_TLS_CA), or accept that with"
+                            + " allowUnencryptedToken (HOLDFAST_ALLOW_UNENCRYPTED_TOKEN=true)");
         }
         Executor threads = executor.orElseGet(() -> daemonThreads("holdfast-calls"));
         Executor own = ports.map(ClientPorts::listeners).orElseGet(() -> daemonThreads("holdfast-reports"));
-        ClientPorts used = ports.orElseGet(() -> new ClientPorts(
-                ClientClock.SYSTEM,
-                Agenda.thread(),
-                tls.isPresent()
-                        ? new Channels(new TlsFiles(tls.get()), accessToken)
-                        : new Channels(InsecureChannelCredentials.create(), accessToken),
-                executor.orElse(own)));
+        ClientPorts used = ports.orElseGet(
+                () -> new ClientPorts(ClientClock.SYSTEM, Agenda.thread(), channels(), executor.orElse(own)));
         Endpoints connections =
                 namespace.isEmpty() ? used.endpoints() : new Namespace(namespace).apply(used.endpoints());
         return new HoldfastClient(
@@ -264,6 +281,19 @@ public final class ClientBuilder {
                 new Reports(own, used.listeners()),
                 drift,
                 observers.isEmpty() ? ClientObserver.NONE : new ObserverGroup(List.copyOf(observers)));
+    }
+
+    private boolean keepsTokenOnThisHost() {
+        return accessToken.isPresent() && tls.isEmpty() && !allowsUnencryptedToken;
+    }
+
+    private Channels channels() {
+        if (tls.isPresent()) {
+            return new Channels(new TlsFiles(tls.get()), accessToken);
+        }
+        return keepsTokenOnThisHost()
+                ? Channels.onlyToLoopback(accessToken)
+                : new Channels(InsecureChannelCredentials.create(), accessToken);
     }
 
     /** The threads start on demand, end when they are idle, and do not keep the process alive. */

@@ -12,6 +12,7 @@ public final class Loopback {
      * @param endpoints each as host:port
      */
     public static boolean isAll(List<String> endpoints) {
-        return endpoints.stream().allMatch(it -> it.matches("(?i)(localhost|127(\\.\\d+){3}|\\[::1]):\\d+"));
+        return endpoints.stream()
+                .allMatch(it -> it.matches("(?i)(localhost|127(\\.(25[0-5]|2[0-4]\\d|1?\\d?\\d)){3}|\\[::1]):\\d+"));
     }
 }

@@ -46,18 +46,7 @@ final class Driver implements AutoCloseable {
     private String lastCommand = "";
 
     Driver(Kind kind, Map<String, String> variables) {
-        String driver = INTEGRATIONS.resolve("python/tests/driver.py").toString();
-        ProcessBuilder builder = new ProcessBuilder(
-                switch (kind) {
-                    case JAVA -> javaWithTestClasses().running(JavaDriver.class.getName());
-                    case THREADS -> List.of(PYTHON, "-B", driver);
-                    case ASYNCIO -> List.of(PYTHON, "-B", driver, "asyncio");
-                    case NODE -> List.of("node", INTEGRATIONS + "/node/target/tests/test/driver.js");
-                    case GO -> List.of(GO_PROGRAMS + "/driver");
-                });
-        builder.environment().keySet().removeIf(name -> name.startsWith("HOLDFAST_"));
-        builder.environment().putAll(variables);
-        builder.environment().put("PYTHONPATH", INTEGRATIONS + "/python/src");
+        ProcessBuilder builder = process(command(kind), variables);
         this.kind = kind;
         try {
             process = builder.start();
@@ -76,6 +65,26 @@ final class Driver implements AutoCloseable {
         });
     }
 
+    static List<String> command(Kind kind) {
+        String driver = INTEGRATIONS.resolve("python/tests/driver.py").toString();
+        return switch (kind) {
+            case JAVA -> javaWithTestClasses().running(JavaDriver.class.getName());
+            case THREADS -> List.of(PYTHON, "-B", driver);
+            case ASYNCIO -> List.of(PYTHON, "-B", driver, "asyncio");
+            case NODE -> List.of("node", INTEGRATIONS + "/node/target/tests/test/driver.js");
+            case GO -> List.of(GO_PROGRAMS + "/driver");
+        };
+    }
+
+    /** {@return a process that has no other variables of Holdfast than these} */
+    static ProcessBuilder process(List<String> command, Map<String, String> variables) {
+        ProcessBuilder builder = new ProcessBuilder(command);
+        builder.environment().keySet().removeIf(name -> name.startsWith("HOLDFAST_"));
+        builder.environment().putAll(variables);
+        builder.environment().put("PYTHONPATH", INTEGRATIONS + "/python/src");
+        return builder;
+    }
+
     /** Compiles the clients and the drivers for Node.js and Go, once for all test classes. */
     static synchronized void build() throws Exception {
         if (!isBuilt) {
@@ -85,7 +94,7 @@ final class Driver implements AutoCloseable {
         }
     }
 
-    private static JavaCommand javaWithTestClasses() {
+    static JavaCommand javaWithTestClasses() {
         JavaCommand java = ClassArchive.quickJava();
         String classPath = java.classPath()
                 + File.pathSeparator

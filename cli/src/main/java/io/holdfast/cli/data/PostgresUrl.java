@@ -6,10 +6,13 @@ import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.cli.output.ExitCode;
 import java.net.URI;
 import java.net.URISyntaxException;
+import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The address of a PostgreSQL database. It is read from a JDBC URL or from a URL as psql uses it.
  *
- * @param jdbc the URL for the driver
+ * @param jdbc the URL for the driver, without a password, because the driver repeats it in its errors and its log
  * @param properties user and password, if given
  */
 public record PostgresUrl(String jdbc, Properties properties) {
@@ -37,22 +40,50 @@ public record PostgresUrl(String jdbc, Properties properties) {
         Properties properties = new Properties();
         Optional.ofNullable(System.getenv("PGPASSWORD")).ifPresent(it -> properties.setProperty("password", it));
         if (text.startsWith(PREFIX)) {
-            return new PostgresUrl(text, properties);
+            return withoutPasswords(text, properties);
         }
         try {
             URI uri = new URI(text);
             if (uri.getHost() == null || !String.valueOf(uri.getScheme()).matches("postgres(ql)?")) {
-                throw unusable(text);
+                throw unusable();
             }
             readUser(uri.getUserInfo(), properties);
             String port = uri.getPort() < 0 ? "" : ":" + uri.getPort();
             String query = uri.getRawQuery() == null ? "" : "?" + uri.getRawQuery();
-            return new PostgresUrl(
+            return withoutPasswords(
                     PREFIX + "//" + uri.getHost() + port
                             + Optional.ofNullable(uri.getRawPath()).orElse("/") + query,
                     properties);
         } catch (URISyntaxException e) {
-            throw unusable(text);
+            throw unusable();
+        }
+    }
+
+    /** Moves the passwords from the query of a JDBC URL to the properties. */
+    private static PostgresUrl withoutPasswords(String jdbc, Properties properties) {
+        String[] parts = jdbc.split("\\?", 2);
+        List<String> kept = new ArrayList<>();
+        for (String parameter : parts.length == 1 ? new String[0] : parts[1].split("&", -1)) {
+            String[] pair = parameter.split("=", 2);
+            if (pair.length == 2 && pair[0].matches("(ssl)?password")) {
+                properties.setProperty(pair[0], decoded(pair[1]));
+            } else {
+                kept.add(parameter);
+            }
+        }
+        String rest = parts[0] + (kept.isEmpty() ? "" : "?" + String.join("&", kept));
+        // The driver knows no user before the host, and no password at another place.
+        if (rest.matches("(?is)[^=]*@.*|.*password=.*")) {
+            throw unusable();
+        }
+        return new PostgresUrl(rest, properties);
+    }
+
+    private static String decoded(String text) {
+        try {
+            return URLDecoder.decode(text, UTF_8);
+        } catch (IllegalArgumentException e) {
+            throw unusable();
         }
     }
 
@@ -67,12 +98,12 @@ public record PostgresUrl(String jdbc, Properties properties) {
         }
     }
 
-    private static CommandFailure unusable(String text) {
-        // The message must not contain the password.
+    private static CommandFailure unusable() {
         return CommandFailure.usage(
                 "--url",
-                "the URL of the database is \"" + text.replaceAll("//.*@", "//…@")
-                        + "\"; it must be postgresql://USER@HOST:PORT/DB or " + PREFIX + "//…");
+                "the URL of the database is not valid, and is not shown because it can contain a password; it must be"
+                        + " postgresql://USER@HOST:PORT/DB or " + PREFIX + "//HOST:PORT/DB?user=USER, with special"
+                        + " characters written as %XX");
     }
 
     /** {@return the URL for the driver, with user and password if given} */

@@ -84,6 +84,12 @@ public final class ClientOptions {
                     "File with an access token, for nodes that require one. Default: $HOLDFAST_ACCESS_TOKEN_FILE, or the access token itself in $HOLDFAST_ACCESS_TOKEN.")
     private @Nullable Path accessTokenFile;
 
+    @Option(
+            names = "--allow-unencrypted-token",
+            description =
+                    "Send the access token to other hosts also without TLS. Default: $HOLDFAST_ALLOW_UNENCRYPTED_TOKEN (true or false).")
+    private boolean allowsUnencryptedToken;
+
     /** A shell keeps the carriage return if a file of variables has the line ends of Windows. */
     static final class Name implements ITypeConverter<String> {
         @Override
@@ -118,10 +124,23 @@ public final class ClientOptions {
         }
         ClientBuilder client = HoldfastClient.builder().endpoints(nodes).timeout(timeout);
         tls().ifPresent(client::tls);
-        if (addAccessToken(client) && tls().isEmpty() && !isOnThisMachine) {
-            Printer.note("warning: the access token is sent without encryption; add --tls-ca");
+        boolean isAllowed = allowsUnencryptedToken || isTrue("HOLDFAST_ALLOW_UNENCRYPTED_TOKEN");
+        if (addAccessToken(client) && tls().isEmpty() && !isOnThisMachine && !isAllowed) {
+            throw CommandFailure.usage(
+                    "tls-ca",
+                    "the access token would reach another host without encryption, at " + String.join(", ", nodes)
+                            + ". Add --tls-ca (HOLDFAST_TLS_CA), or accept that with --allow-unencrypted-token"
+                            + " (HOLDFAST_ALLOW_UNENCRYPTED_TOKEN=true)");
         }
-        return client.build();
+        return client.allowUnencryptedToken(isAllowed).build();
+    }
+
+    private static boolean isTrue(String variable) {
+        String text = Objects.requireNonNullElse(System.getenv(variable), "").strip();
+        if (!text.matches("(?i)true|false|")) {
+            throw CommandFailure.usage(variable, variable + " is \"" + text + "\"; it must be true or false");
+        }
+        return Boolean.parseBoolean(text);
     }
 
     /**
@@ -148,7 +167,7 @@ public final class ClientOptions {
         repeat(words, "--tls-certificate", tlsCertificate, "HOLDFAST_TLS_CERTIFICATE");
         repeat(words, "--tls-key", tlsKey, "HOLDFAST_TLS_KEY");
         repeat(words, "--access-token-file", accessTokenFile, "HOLDFAST_ACCESS_TOKEN_FILE");
-        return words.toString();
+        return words + (allowsUnencryptedToken ? " --allow-unencrypted-token" : "");
     }
 
     /** {@return whether the command uses the cluster that 'holdfast up' started on this machine} */

@@ -66,6 +66,7 @@ public final class HoldfastAutoConfiguration {
         ClientBuilder builder = HoldfastClient.builder()
                 .endpoints(properties.endpoints())
                 .timeout(properties.timeout())
+                .allowUnencryptedToken(properties.allowUnencryptedToken())
                 .namespace(properties.namespace());
         if (properties.accessToken() != null) {
             builder.accessToken(properties.accessToken());

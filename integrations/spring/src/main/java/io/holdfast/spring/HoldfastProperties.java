@@ -15,6 +15,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param namespace the first part of all lock names; empty for none
  * @param accessToken the access token, if the nodes require one
  * @param accessTokenFile a file with the access token, which is read again when it changes
+ * @param allowUnencryptedToken whether the access token may be sent to other hosts without TLS
  * @param tls encrypted connections
  * @param registry the locks of Spring Integration
  * @param leader the leader election
@@ -26,6 +27,7 @@ public record HoldfastProperties(
         @DefaultValue("") String namespace,
         @Nullable String accessToken,
         @Nullable Path accessTokenFile,
+        @DefaultValue("false") boolean allowUnencryptedToken,
         @DefaultValue Tls tls,
         @DefaultValue Registry registry,
         @DefaultValue Leader leader) {

@@ -104,7 +104,8 @@ public final class HealthWatch implements AutoCloseable {
     }
 
     private Diagnosis doctor(RealCluster cluster, String fault) {
-        List<String> command = new ArrayList<>(List.of("env", "HOLDFAST_ACCESS_TOKEN=" + HarnessToken.VALUE));
+        List<String> command = new ArrayList<>(
+                List.of("env", "HOLDFAST_ACCESS_TOKEN=" + HarnessToken.VALUE, "HOLDFAST_ALLOW_UNENCRYPTED_TOKEN=true"));
         command.addAll(
                 java.running(RealCluster.MAIN, "doctor", "--endpoints", cluster.endpoints(), "--timeout", "30s"));
         cluster.authority().ifPresent(file -> command.addAll(List.of("--tls-ca", file.toString())));

@@ -169,6 +169,7 @@ public final class LoadMain {
     private static HoldfastClient newLibrary(Order order) {
         return HoldfastClient.builder()
                 .accessToken(HarnessToken.VALUE)
+                .allowUnencryptedToken(true) // nodes can be in network namespaces of this machine
                 .endpoints(order.endpoints())
                 .build();
     }

@@ -169,6 +169,7 @@ public final class FaultRun {
                         network);
                 HoldfastClient operator = HoldfastClient.builder()
                         .accessToken(HarnessToken.VALUE)
+                        .allowUnencryptedToken(true) // nodes can be in network namespaces of this machine
                         .endpoints(endpoints(cluster))
                         .build()) {
             try {

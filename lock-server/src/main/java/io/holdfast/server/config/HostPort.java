@@ -1,5 +1,6 @@
 package io.holdfast.server.config;
 
+import io.holdfast.protocol.Passwords;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.Optional;
@@ -48,7 +49,7 @@ public record HostPort(String host, int port) {
             return Optional.of("The host is missing, for example 127.0.0.1:" + onlyPort.get());
         }
         if (colon < 0) {
-            return Optional.of("The port is missing, for example " + text + ":7401");
+            return Optional.of("The port is missing, for example " + Passwords.hide(text) + ":7401");
         }
         return text.indexOf(':') != colon && !text.startsWith("[")
                 ? Optional.of("An IPv6 address needs brackets, for example [::1]:7401")

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import io.holdfast.protocol.InvisibleCharacters;
+import io.holdfast.protocol.Passwords;
 import io.holdfast.server.config.ConfigException.Problem;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -57,7 +58,7 @@ final class YamlFile {
         /** {@return a description for error messages} */
         default String kind() {
             return switch (this) {
-                case Scalar it -> "\"" + it.text() + "\"";
+                case Scalar it -> "\"" + Passwords.hide(it.text()) + "\"";
                 case Nothing it -> "empty";
                 case Mapping it -> "a group of keys";
                 case Items it -> "a list";

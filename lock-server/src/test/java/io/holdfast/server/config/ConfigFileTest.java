@@ -114,6 +114,14 @@ class ConfigFileTest {
         assertThat(config.warnings()).singleElement().asString().contains("the alias *me");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"me:secret@lock-1:7431", "https://me:a secret@lock-1", "lock-1?password=secret"})
+    void the_password_of_an_address_is_not_repeated(String address) {
+        assertThatThrownBy(() -> load(MINIMAL + "bind: {http: '" + address + "'}\n"))
+                .hasMessageContainingAll("bind.http is", "lock-1")
+                .hasMessageNotContaining("secret");
+    }
+
     @Test
     void an_alias_without_an_anchor_is_refused() {
         assertThatThrownBy(() -> load(MINIMAL.replace("data: data", "data: *me")))

@@ -6,6 +6,7 @@ import io.grpc.ChannelCredentials;
 import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
 import io.grpc.ConnectivityState;
+import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -16,6 +17,7 @@ import io.grpc.stub.MetadataUtils;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.client.internal.protocol.ProcessLabel;
 import io.holdfast.client.spi.Endpoints;
+import io.holdfast.protocol.Loopback;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -85,6 +87,7 @@ public final class Channels implements Endpoints {
     private final Set<Connection> retired = ConcurrentHashMap.newKeySet();
     private final Supplier<ChannelCredentials> credentials;
     private final Optional<Supplier<String>> accessToken;
+    private final boolean isOnlyForLoopback;
 
     // A connection that has received nothing since this time is replaced before its next use.
     private final AtomicLong suspectBefore = new AtomicLong(System.nanoTime());
@@ -160,8 +163,25 @@ public final class Channels implements Endpoints {
 
     /** Takes credentials that can change. They must be the same object while they are unchanged. */
     public Channels(Supplier<ChannelCredentials> credentials, Optional<Supplier<String>> accessToken) {
+        this(credentials, accessToken, false);
+    }
+
+    private Channels(
+            Supplier<ChannelCredentials> credentials,
+            Optional<Supplier<String>> accessToken,
+            boolean isOnlyForLoopback) {
         this.credentials = credentials;
         this.accessToken = accessToken;
+        this.isOnlyForLoopback = isOnlyForLoopback;
+    }
+
+    /**
+     * {@return channels without TLS that keep the access token on this host} A node at a loopback address can name
+     * members on other hosts, which then count as unreachable.
+     */
+    public static Channels onlyToLoopback(Optional<Supplier<String>> accessToken) {
+        ChannelCredentials plain = InsecureChannelCredentials.create();
+        return new Channels(() -> plain, accessToken, true);
     }
 
     private String token() {
@@ -300,7 +320,11 @@ public final class Channels implements Endpoints {
         int colon = endpoint.lastIndexOf(':');
         String host = endpoint.substring(0, colon);
         int port = Integer.parseInt(endpoint.substring(colon + 1));
-        NodeSockets sockets = new NodeSockets(host, port, shortestResponseNanos::accumulate);
+        Optional<String> refusal = isOnlyForLoopback && !Loopback.isAll(List.of(endpoint))
+                ? Optional.of("the access token would reach it without encryption; set HOLDFAST_TLS_CA, or accept"
+                        + " that with HOLDFAST_ALLOW_UNENCRYPTED_TOKEN=true")
+                : Optional.empty();
+        NodeSockets sockets = new NodeSockets(host, port, refusal, shortestResponseNanos::accumulate);
         try {
             ChannelCredentials present = credentials.get();
             return new Connection(connect(host, port, sockets, present), sockets, present);

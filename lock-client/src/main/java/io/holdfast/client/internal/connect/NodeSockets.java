@@ -18,6 +18,7 @@ import java.net.URI;
 import java.net.UnknownHostException;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
@@ -36,6 +37,7 @@ final class NodeSockets extends SocketFactory {
 
     private final String host;
     private final int port;
+    private final Optional<String> refusal;
     private final LongConsumer roundTrips;
 
     // Written by the thread that reads from the socket.
@@ -49,9 +51,11 @@ final class NodeSockets extends SocketFactory {
      * Creates a factory.
      *
      * @param host name or address of the node; IPv6 addresses in brackets
+     * @param refusal why no socket may be opened; empty if there is no such reason
      * @param roundTrips receives the time from the first bytes that a socket sends to the first that it receives, in ns
      */
-    NodeSockets(String host, int port, LongConsumer roundTrips) {
+    NodeSockets(String host, int port, Optional<String> refusal, LongConsumer roundTrips) {
+        this.refusal = refusal;
         this.roundTrips = roundTrips;
         this.host = host;
         this.port = port;
@@ -135,6 +139,9 @@ final class NodeSockets extends SocketFactory {
     @Override
     public Socket createSocket(String to, int toPort) throws IOException {
         connectingNanos = System.nanoTime();
+        if (refusal.isPresent()) {
+            throw new ConnectException(refusal.get());
+        }
         IOException failure = null;
         for (InetAddress address : addresses(to)) {
             Socket socket = new RecordingSocket();

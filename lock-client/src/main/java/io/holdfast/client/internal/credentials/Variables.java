@@ -44,6 +44,7 @@ public final class Variables {
         } else {
             use("HOLDFAST_ACCESS_TOKEN", builder::accessToken);
         }
+        use("HOLDFAST_ALLOW_UNENCRYPTED_TOKEN", it -> builder.allowUnencryptedToken(isTrue(it)));
         Optional<Path> certificate = value(CERTIFICATE).map(Path::of);
         Optional<Path> key = value(KEY).map(Path::of);
         if (key.isPresent() && certificate.isEmpty()) {
@@ -54,6 +55,13 @@ public final class Variables {
             Optional<Path> ca = value(CA).filter(it -> !it.equals("system")).map(Path::of);
             builder.tls(new ClientTls(ca, certificate, key.or(() -> certificate)));
         }
+    }
+
+    private static boolean isTrue(String text) {
+        if (!text.matches("(?i)true|false")) {
+            throw new HoldfastException.InvalidArgument("value", "it is \"" + text + "\"; it must be true or false");
+        }
+        return Boolean.parseBoolean(text);
     }
 
     private static List<String> split(String endpoints) {

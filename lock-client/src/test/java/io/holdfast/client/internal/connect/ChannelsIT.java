@@ -1,6 +1,7 @@
 package io.holdfast.client.internal.connect;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
@@ -32,6 +33,7 @@ import io.holdfast.v1.RenewLeasesResponse;
 import io.holdfast.v1.RenewRequest;
 import io.holdfast.v1.SessionServiceGrpc;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -199,6 +201,26 @@ class ChannelsIT {
             var unused = ClusterServiceGrpc.newBlockingStub(channels.to(endpoint))
                     .getNodeStatus(GetNodeStatusRequest.getDefaultInstance());
             assertThat(nodes.get(0).connections()).isEqualTo(connections + 1);
+        }
+    }
+
+    @Test
+    void a_token_without_tls_reaches_no_member_that_is_not_on_loopback() {
+        String endpoint = nodes.get(0).endpoint();
+        // This spelling of the same node counts as another host.
+        String elsewhere = "[::ffff:7f00:1]" + endpoint.substring(endpoint.lastIndexOf(':'));
+        try (Channels channels = Channels.onlyToLoopback(Optional.of(() -> "0123456789abcdef"))) {
+            GetNodeStatusRequest request = GetNodeStatusRequest.getDefaultInstance();
+
+            assertThatThrownBy(() -> ClusterServiceGrpc.newBlockingStub(channels.to(elsewhere))
+                            .getNodeStatus(request))
+                    .hasRootCauseInstanceOf(ConnectException.class)
+                    .rootCause()
+                    .hasMessageContaining("without encryption");
+            assertThat(ClusterServiceGrpc.newBlockingStub(channels.to(endpoint))
+                            .getNodeStatus(request)
+                            .getNodeId())
+                    .isEqualTo("n1");
         }
     }
 
