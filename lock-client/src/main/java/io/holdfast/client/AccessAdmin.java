@@ -157,15 +157,13 @@ public final class AccessAdmin {
      * @param principal the name of its principal, which can have several
      * @param expires a time in the future, before the year 10000
      * @return the token
-     * @throws HoldfastException if no leader answers in time, there is no such principal, the time is not allowed, or
-     *     the cluster is below feature level 9
+     * @throws HoldfastException if no leader answers in time, there is no such principal, or the time is not allowed
      * @throws InterruptedException if the thread is interrupted
      */
     public String addToken(String principal, Instant expires) throws InterruptedException {
         String token = newToken();
         long millis = TimeUnit.MILLISECONDS.convert(Duration.between(Instant.EPOCH, expires)); // does not overflow
-        changeOfLevel9(
-                "access tokens can expire",
+        change(
                 ChangeAccessRequest.newBuilder()
                         .setAddExpiringToken(ChangeAccessRequest.ExpiringToken.newBuilder()
                                 .setName(principal)
@@ -229,23 +227,11 @@ public final class AccessAdmin {
      * id.
      *
      * @param areBound false to let each principal use any id that it knows, within its permissions
-     * @throws HoldfastException if no leader answers in time, or the cluster is below feature level 9
+     * @throws HoldfastException if no leader answers in time
      * @throws InterruptedException if the thread is interrupted; the change may be made nevertheless
      */
     public void bindIds(boolean areBound) throws InterruptedException {
-        changeOfLevel9("ids can be bound", ChangeAccessRequest.newBuilder().setAreIdsBound(areBound));
-    }
-
-    private void changeOfLevel9(String function, ChangeAccessRequest.Builder change) throws InterruptedException {
-        try {
-            change(change);
-        } catch (HoldfastException.InvalidArgument e) {
-            // An older node ignores the field, and refuses the request as empty.
-            throw e.field().equals("change")
-                    ? new HoldfastException.FeatureLevelTooLow(function + " only from feature level 9 on, but a node"
-                            + " runs an older version; upgrade all nodes, then repeat this")
-                    : e;
-        }
+        change(ChangeAccessRequest.newBuilder().setAreIdsBound(areBound));
     }
 
     /**

@@ -146,7 +146,7 @@ public final class AuthCommand {
             String token;
             try {
                 token = expiry.addToken(access, name);
-            } catch (HoldfastException.FeatureLevelTooLow | HoldfastException.InvalidArgument e) {
+            } catch (HoldfastException.InvalidArgument e) {
                 access.delete(name); // so that the command can be repeated
                 throw e;
             }

@@ -5,7 +5,6 @@ import io.holdfast.client.AccessAdmin;
 import io.holdfast.client.ClusterStatus;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
-import io.holdfast.core.model.ReplayLevels;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -22,8 +21,7 @@ final class AccessCheck {
      */
     static Optional<Finding> check(HoldfastClient client, ClusterStatus status, String options, boolean isLocal)
             throws InterruptedException {
-        if (status.leader().isEmpty()
-                || status.nodes().stream().noneMatch(node -> node.featureLevel() >= ReplayLevels.LEASE_OWNERSHIP)) {
+        if (status.leader().isEmpty()) {
             return Optional.empty();
         }
         AccessAdmin access = client.admin().access();

@@ -5,7 +5,6 @@ import io.grpc.stub.StreamObserver;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.Bounds;
-import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.server.access.AccessKeyspace;
 import io.holdfast.server.access.CallProperties;
 import io.holdfast.server.access.Caller;
@@ -88,7 +87,7 @@ final class AccessEndpoint extends AccessServiceGrpc.AccessServiceImplBase {
                 request,
                 out,
                 this::command,
-                answer -> changed(request, answer));
+                this::changed);
     }
 
     private Command command(ChangeAccessRequest request) {
@@ -159,12 +158,7 @@ final class AccessEndpoint extends AccessServiceGrpc.AccessServiceImplBase {
         fields.require(Names.isName(name), field, "'" + name + "'", Names.LIMIT);
     }
 
-    private ChangeAccessResponse changed(ChangeAccessRequest request, Answer<Outcome> answer) {
-        int level = store.featureLevel().value();
-        int needed = request.hasAreIdsBound() ? ReplayLevels.LEASE_OWNERSHIP : ReplayLevels.EXPIRING_ACCESS_TOKENS;
-        if ((request.hasAreIdsBound() || request.hasAddExpiringToken()) && level < needed) {
-            throw ResponseMapper.failure(new Outcome.FeatureLevelTooLow(needed, level));
-        }
+    private ChangeAccessResponse changed(Answer<Outcome> answer) {
         if (!(answer.value() instanceof Outcome.KeyspaceReply reply)) {
             throw ResponseMapper.failure(answer.value());
         }
