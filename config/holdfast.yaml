@@ -147,7 +147,7 @@ upgrade:
   # The highest feature level that this node permits. When all members know and permit a higher level, the leader raises
   # it, and older versions can no longer read the log. To be able to go back after an upgrade, set this to the present
   # level ('holdfast cluster status -o json' shows it) on at least one node before the upgrade. Remove it later.
-  # Default: 12. Allowed: 12 to 12.
+  # Default: 13. Allowed: 12 to 13.
   max-feature-level:
 
 grpc:
@@ -222,9 +222,10 @@ tls:
 
 access:
   # Access tokens, one a line, of 16 to 256 visible ASCII characters; "#" begins a comment. If it is set, each request
-  # except health checks must carry one of them (header "authorization: Bearer TOKEN"). The node itself uses the first
-  # one towards other members. Changes take effect within a second: add a new token at the end of the file on all nodes
-  # before a client uses it. Without TLS, anybody on the network path can read the tokens.
+  # except health checks must carry one of them (header "authorization: Bearer TOKEN"). Write "sha256 HASH" instead of a
+  # token, so that this host cannot use it. Without tls.raft: required, the node uses the first token towards other
+  # members. Add a new token on all nodes before a client uses it. A token that you remove on one node is refused by all
+  # nodes within seconds, and for good.
   # Default: none. Allowed: a file, or none.
   tokens: none
   # The ports that may serve other hosts without credentials, by their names under "bind". The node does not start if

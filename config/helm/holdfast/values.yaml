@@ -125,6 +125,8 @@ recovery:
   file: ""
   # For restore: the output of "date +%s" after all nodes have stopped. It works once, within an hour.
   epoch: 0
+  # For restore: accepts the principals and access tokens of the backup, also those that were removed after it.
+  trustBackupAccess: false
 
 serviceMonitor:
   # For the Prometheus Operator.

@@ -2,9 +2,10 @@
 # Restores a backup to the empty volume of one node. Each epoch works once for each node: a second time, the node would be a
 # member that has forgotten its votes and log entries, and a whole cluster would repeat its fencing tokens.
 #
-# Usage: restore.sh NODE FILE EPOCH
+# Usage: restore.sh NODE FILE EPOCH [--trust-backup-access]
 set -eu
 node=$1 file=$2 epoch=$3
+shift 3
 
 data=/var/lib/holdfast/data
 # A node does not start while its empty folder has this file. Otherwise the nodes would form a new cluster without the backup.
@@ -46,8 +47,10 @@ sync "$used" "${used%/*}" /backups
 : >"$data.restoring"
 sync "${data%/*}"
 rm "$unfinished"
-holdfast restore "/backups/$file" --config "/etc/holdfast/config/$node.yaml" --force-new-epoch --epoch "$epoch" || {
+holdfast restore "/backups/$file" --config "/etc/holdfast/config/$node.yaml" --force-new-epoch --epoch "$epoch" "$@" || {
   code=$?
+  [ "$code" != 2 ] || [ $# != 0 ] ||
+    echo "holdfast: if the command asks for --trust-backup-access, the value for it is recovery.trustBackupAccess=true" >&2
   : >"$unfinished"
   rm "$data.restoring"
   exit "$code"

@@ -58,7 +58,7 @@ spec:
       {{- . | nindent 6 }}
       {{- end }}
       {{- include "holdfast.recoveryPod" (list $ $node) | nindent 6 }}
-          command: [/bin/sh, /recovery/restore.sh, {{ quote $node }}, {{ quote $recovery.file }}, {{ quote $epoch }}]
+          command: [/bin/sh, /recovery/restore.sh, {{ quote $node }}, {{ quote $recovery.file }}, {{ quote $epoch }}{{ if $recovery.trustBackupAccess }}, --trust-backup-access{{ end }}]
 {{- end }}
 {{- end }}
 {{- end }}

@@ -5,6 +5,7 @@ import io.holdfast.client.internal.connect.Router;
 import io.holdfast.v1.AccessRule;
 import io.holdfast.v1.AccessServiceGrpc;
 import io.holdfast.v1.ChangeAccessRequest;
+import io.holdfast.v1.ChangeAccessResponse;
 import io.holdfast.v1.GetCallerRequest;
 import io.holdfast.v1.GetCallerResponse;
 import io.holdfast.v1.ListPrincipalsRequest;
@@ -77,11 +78,14 @@ public final class AccessAdmin {
                                 .map(token -> new PrincipalInfo.Token(
                                         id(token),
                                         Instant.ofEpochMilli(token.getAddedWallTimeMs()),
-                                        Optional.of(token.getExpiresWallTimeMs())
-                                                .filter(millis -> millis != 0)
-                                                .map(Instant::ofEpochMilli)))
+                                        timeIfSet(token.getExpiresWallTimeMs()),
+                                        timeIfSet(token.getLastUsedWallTimeMs())))
                                 .toList()))
                 .toList();
+    }
+
+    private static Optional<Instant> timeIfSet(long millis) {
+        return millis == 0 ? Optional.empty() : Optional.of(Instant.ofEpochMilli(millis));
     }
 
     private List<Principal> read() throws InterruptedException {
@@ -124,6 +128,19 @@ public final class AccessAdmin {
     }
 
     /**
+     * The locks of a deleted principal, which stay until they expire or are revoked.
+     *
+     * @param names the first 1,000 names, sorted
+     * @param count the number of all
+     */
+    public record HeldLocks(List<String> names, int count) {
+        /** Copies the list. */
+        public HeldLocks {
+            names = List.copyOf(names);
+        }
+    }
+
+    /**
      * Deletes a principal. Its access tokens stop working at once.
      *
      * @param principal its name; nothing happens if there is none with this name
@@ -131,7 +148,22 @@ public final class AccessAdmin {
      * @throws InterruptedException if the thread is interrupted; the principal may be deleted nevertheless
      */
     public void delete(String principal) throws InterruptedException {
-        change(ChangeAccessRequest.newBuilder().setDeletePrincipal(principal));
+        var unused = deleteAndListLocks(principal);
+    }
+
+    /**
+     * Deletes a principal like {@link #delete}.
+     *
+     * @param principal its name
+     * @return the locks that it still holds
+     * @throws HoldfastException if no leader answers in time, or nobody else could change permissions afterwards
+     * @throws InterruptedException if the thread is interrupted; the principal may be deleted nevertheless
+     */
+    public HeldLocks deleteAndListLocks(String principal) throws InterruptedException {
+        ChangeAccessResponse response = router.call(
+                AccessServiceGrpc.getChangeAccessMethod(),
+                ChangeAccessRequest.newBuilder().setDeletePrincipal(principal).build());
+        return new HeldLocks(response.getHeldLocksList(), response.getHeldLockCount());
     }
 
     /**
@@ -163,12 +195,11 @@ public final class AccessAdmin {
     public String addToken(String principal, Instant expires) throws InterruptedException {
         String token = newToken();
         long millis = TimeUnit.MILLISECONDS.convert(Duration.between(Instant.EPOCH, expires)); // does not overflow
-        change(
-                ChangeAccessRequest.newBuilder()
-                        .setAddExpiringToken(ChangeAccessRequest.ExpiringToken.newBuilder()
-                                .setName(principal)
-                                .setSha256(ByteString.copyFrom(sha256(token)))
-                                .setExpiresWallTimeMs(millis)));
+        change(ChangeAccessRequest.newBuilder()
+                .setAddExpiringToken(ChangeAccessRequest.ExpiringToken.newBuilder()
+                        .setName(principal)
+                        .setSha256(ByteString.copyFrom(sha256(token)))
+                        .setExpiresWallTimeMs(millis)));
         return token;
     }
 

@@ -6,11 +6,11 @@ import java.util.Locale;
 /**
  * A permission for some locks.
  *
- * @param permission {@code read}, {@code watch}, {@code acquire}, {@code revoke} or {@code admin}
+ * @param permission {@code read}, {@code watch}, {@code acquire}, {@code revoke}, {@code admin} or {@code backup}
  * @param prefix the beginning of the names of the locks; empty for all locks
  */
 public record PermissionInfo(String permission, String prefix) {
-    private static final List<String> KNOWN = List.of("read", "watch", "acquire", "revoke", "admin");
+    private static final List<String> KNOWN = List.of("read", "watch", "acquire", "revoke", "admin", "backup");
 
     /**
      * Reads a permission as the command line has it.

@@ -24,6 +24,7 @@ public record PrincipalInfo(String name, List<PermissionInfo> permissions, List<
      * @param id a part of its hash, by which it can be removed
      * @param added when it was added
      * @param expires from when on it is refused; empty if it does not expire
+     * @param lastUsed when any node last accepted it, at most about ten seconds too early; empty if no use is recorded
      */
-    public record Token(String id, Instant added, Optional<Instant> expires) {}
+    public record Token(String id, Instant added, Optional<Instant> expires, Optional<Instant> lastUsed) {}
 }

@@ -514,6 +514,20 @@ public final class LockTable {
         return found;
     }
 
+    /**
+     * Returns the locks that a principal holds. It examines all holds.
+     *
+     * @param principal its name
+     * @return the names of the locks, sorted
+     */
+    public List<LockName> locksOf(String principal) {
+        return state.locks.sorted().values().stream()
+                .filter(lock -> lock.holders.all().stream()
+                        .anyMatch(hold -> hold.principal().equals(principal)))
+                .map(lock -> lock.name)
+                .toList();
+    }
+
     /** Receives the figures of one lock after the other. */
     public interface LockVisitor {
         /**

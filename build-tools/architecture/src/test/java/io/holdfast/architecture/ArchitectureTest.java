@@ -61,7 +61,7 @@ class ArchitectureTest {
 
     /** The packages of a node that handle requests of the public API, in the order of a request. */
     private static final String[] REQUEST_PATH = Stream.of(
-                    "net", "grpc", "http", "doors", "access", "api", "routing", "error")
+                    "net", "grpc", "http", "doors", "access", "api", "withdrawal", "routing", "error")
             .map(name -> "io.holdfast.server." + name + "..")
             .toArray(String[]::new);
 

@@ -12,6 +12,7 @@ import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.client.PermissionInfo;
 import io.holdfast.client.PrincipalInfo;
+import io.holdfast.protocol.InvisibleCharacters;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -52,7 +53,7 @@ public final class AuthCommand {
 
     private static final String PERMISSIONS =
             "read, watch, acquire, revoke or admin, for locks whose names begin with PREFIX; without PREFIX for all"
-                    + " locks. Can be given several times.";
+                    + " locks. backup allows only backups. Can be given several times.";
 
     private static List<PermissionInfo> parse(List<String> texts) {
         List<PermissionInfo> permissions = new ArrayList<>();
@@ -196,7 +197,7 @@ public final class AuthCommand {
             description = "Prints another access token for a principal. The others stay valid.",
             footer = {
                 "",
-                "To replace a token, give the new one to all clients, and then remove the old one with 'auth revoke'.",
+                "To replace a token, give the new one to all clients, and remove the old one with 'auth revoke' when 'auth list' shows that it is no longer used.",
                 "With -o json: name, expires, and token or envFile.",
                 "",
                 "Examples:",
@@ -238,13 +239,35 @@ public final class AuthCommand {
     @Command(
             name = "delete",
             description = "Deletes a principal with its access tokens.",
-            footer = {"", "Examples:", "  holdfast auth delete shop"})
+            footer = {
+                "",
+                "Its locks stay until they expire or you revoke them, and the command names them.",
+                "With -o json: name, heldLocks[], heldLockCount.",
+                "",
+                "Examples:",
+                "  holdfast auth delete shop"
+            })
     static final class Delete extends OfPrincipal {
         @Override
         protected ExitCode run(HoldfastClient client) throws InterruptedException {
             AccessAdmin access = client.admin().access();
             requirePrincipal(access, name);
-            access.delete(name);
+            AccessAdmin.HeldLocks held = access.deleteAndListLocks(name);
+            if (isJson()) {
+                Printer.result(new JsonObject()
+                        .put("name", name)
+                        .put("heldLocks", held.names())
+                        .put("heldLockCount", held.count())
+                        .toString());
+            } else if (held.count() > 0) {
+                int more = held.count() - held.names().size();
+                Printer.result("principal '" + name + "' was deleted, but holds these locks until they expire."
+                        + " 'holdfast revoke NAME' ends one sooner:"
+                        + held.names().stream()
+                                .map(it -> "\n  " + InvisibleCharacters.showName(it))
+                                .collect(Collectors.joining())
+                        + (more == 0 ? "" : "\n  and " + more + " more"));
+            }
             return ExitCode.YES;
         }
     }
@@ -252,10 +275,11 @@ public final class AuthCommand {
     /** {@code holdfast auth list}. */
     @Command(
             name = "list",
-            description = "Lists the principals, their permissions and the ids of their tokens.",
+            description = "Lists the principals, their tokens, and when each was last used.",
             footer = {
                 "",
-                "With -o json, a line for each: name, permissions[], tokens[] (id, added, expires).",
+                "The last use of a token counts all nodes. While the token stays in use, it moves every ten seconds.",
+                "With -o json, a line for each: name, permissions[], tokens[] (id, added, lastUsed, expires).",
                 "",
                 "Examples:",
                 "  holdfast auth list"
@@ -285,7 +309,10 @@ public final class AuthCommand {
                     + token.expires()
                             .map(end -> (end.isAfter(Instant.now()) ? " (expires " : " (expired ")
                                     + LocalTimes.text(end) + ")")
-                            .orElse("");
+                            .orElse("")
+                    + token.lastUsed()
+                            .map(it -> " (last used " + LocalTimes.text(it) + ")")
+                            .orElse(" (no use recorded)");
         }
 
         private static JsonObject json(PrincipalInfo principal) {
@@ -302,7 +329,8 @@ public final class AuthCommand {
                                     .map(it -> ExpiryOption.put(
                                             new JsonObject()
                                                     .put("id", it.id())
-                                                    .put("added", it.added().toString()),
+                                                    .put("added", it.added().toString())
+                                                    .putIfPresent("lastUsed", it.lastUsed()),
                                             it.expires()))
                                     .toList());
         }

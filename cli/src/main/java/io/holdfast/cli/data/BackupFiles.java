@@ -23,6 +23,7 @@ import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.node.BackupRestorer;
 import io.holdfast.server.node.FolderBackup;
 import io.holdfast.server.node.StartException;
+import io.holdfast.server.withdrawal.RestoredAccess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,9 +39,7 @@ import java.util.stream.Collectors;
  * leaves out for most commands; so the command classes, which the help always loads, do not contain this code.
  */
 final class BackupFiles {
-    private static final String ACCESS_WARNING =
-            "principals and access tokens that were removed after the backup work again, and those that were made"
-                    + " after it are gone; check them with 'holdfast auth list'";
+    private static final String TRUST_OPTION = "--trust-backup-access";
 
     private BackupFiles() {}
 
@@ -152,6 +151,7 @@ final class BackupFiles {
             Path config,
             boolean isConfirmed,
             boolean isReplacing,
+            boolean isBackupTrusted,
             OptionalLong epoch,
             Function<List<String>, String> typed,
             OutputOptions output) {
@@ -168,10 +168,19 @@ final class BackupFiles {
                                 backup,
                                 node,
                                 epoch,
+                                isBackupTrusted,
                                 it -> Printer.note(
                                         "holdfast: the old data is now in " + it + "; nothing of it was deleted"))
-                        : BackupRestorer.run(backup, node, epoch);
+                        : BackupRestorer.run(backup, node, epoch, isBackupTrusted);
                 return output.print(json(backup, node, restored), text(backup, node, restored));
+            } catch (RestoredAccess.UndecidedException e) {
+                throw new CommandFailure(
+                        ExitCode.USAGE,
+                        "ACCESS_NOT_CONFIRMED",
+                        "trust-backup-access",
+                        "nothing was restored: " + e.getMessage() + ". If the host still has its old data, put it back"
+                                + " and use --replace. Otherwise accept that these tokens work again, unless another host"
+                                + " knows of their removal: " + typed.apply(List.of(TRUST_OPTION)));
             } catch (RestoreEpoch.BadEpochException e) {
                 String command = epoch.isPresent()
                         ? ""
@@ -208,13 +217,20 @@ final class BackupFiles {
                 + "\nlog        continues after index " + restored.index()
                 + "\ncluster id " + restored.clusterId()
                 + warning(restored).map(it -> "\nwarning    " + it).orElse("")
-                + "\naccess     " + ACCESS_WARNING
+                + "\naccess     " + access(restored)
                 + text(restored.holds())
                 + "\nnext       "
                 + (others.isEmpty()
                         ? "start the node"
                         : "start all nodes, once you have also restored " + others + " from the same file with --epoch "
                                 + restored.epoch());
+    }
+
+    private static String access(BackupRestorer.Restored restored) {
+        return restored.isAccessKnown()
+                ? "principals and access tokens stay as this host knew them last, or as another host knew them later"
+                : "principals and access tokens are those of the backup, unless another host knows later changes;"
+                        + " check them with 'holdfast auth list'";
     }
 
     private static String text(BackupHolds holds) {
@@ -268,7 +284,7 @@ final class BackupFiles {
                 .put("clusterId", restored.clusterId())
                 .put("epoch", restored.epoch())
                 .put("warning", warning(restored).orElse(""))
-                .put("accessWarning", ACCESS_WARNING)
+                .put("accessWarning", access(restored))
                 .put("holdCount", restored.holds().total())
                 .put(
                         "holds",

@@ -23,7 +23,8 @@ import picocli.CommandLine.Spec;
             "Run it once for each member, with its own --config and the same FILE and --epoch; then start all nodes. The data folder must be empty, unless you add --replace.",
             "If root runs it, the files get the owner of the data folder, or else of the folder above it.",
             "Make sure that no node of the old cluster runs or will run again: both clusters would grant the same locks.",
-            "Changes after the backup are lost: locks that were released since then are held until their leases expire, and removed principals and access tokens work again. The command lists the holds with the most time left.",
+            "Changes after the backup are lost: locks that were released since then are held until their leases expire. The command lists the holds with the most time left.",
+            "Principals and access tokens stay as the old data of the hosts knew them last. On a host without such data, a backup with principals needs --trust-backup-access.",
             "A cluster of several nodes needs a new --epoch for each restore, so that new fencing tokens are greater than all earlier ones.",
             "Exit code: 0 restored, 1 the backup is damaged or from a newer version, 2 bad configuration, data folder, epoch or confirmation.",
             "",
@@ -50,6 +51,11 @@ public final class RestoreCommand implements Callable<ExitCode> {
     private boolean isReplacing;
 
     @Option(
+            names = "--trust-backup-access",
+            description = "Accept the principals and access tokens of the backup, unless a host knows later changes.")
+    private boolean isBackupTrusted;
+
+    @Option(
             names = "--epoch",
             paramLabel = "SECONDS",
             description =
@@ -64,6 +70,7 @@ public final class RestoreCommand implements Callable<ExitCode> {
                 config,
                 isConfirmed,
                 isReplacing,
+                isBackupTrusted,
                 epoch == null ? OptionalLong.empty() : OptionalLong.of(epoch),
                 more -> ShellWords.typed(spec, more),
                 output);

@@ -89,6 +89,17 @@ final class ConfigurationText {
         return String.join("\n", lines) + "\n";
     }
 
+    /** {@return a configuration with an audit log in its data folder, where the node can always write} */
+    static String withAuditLog(String text) {
+        Matcher data = Pattern.compile("(?m)^data: *(['\"]?)([^#\r\n]+?)\\1 *(?:#.*)?$")
+                .matcher(text);
+        if (!data.find() || Pattern.compile("(?m)^audit\\b").matcher(text).find()) {
+            return text;
+        }
+        String file = data.group(1) + data.group(2) + "/audit.log" + data.group(1);
+        return text.substring(0, data.end()) + "\naudit:\n  file: " + file + text.substring(data.end());
+    }
+
     private static String scalar(String text) {
         return text.matches("[A-Za-z/][A-Za-z0-9._/-]*") && !text.matches("(?i)null|true|false|yes|no|on|off")
                 ? text

@@ -7,6 +7,7 @@ import io.holdfast.cli.output.Printer;
 import io.holdfast.cli.output.ShellWords;
 import io.holdfast.cli.process.SecretFiles;
 import io.holdfast.cli.process.TemporaryFolder;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.server.config.ConfigException;
 import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.ConfigKeys;
@@ -144,6 +145,7 @@ final class HostSetup {
                 }
                 if (before.isPresent()) {
                     requireSameNode(before.get(), config, title);
+                    requireUpgradedMembers(before.get(), config, title);
                 }
                 requireSameAuthority(config, title);
                 Optional<TokenHistory> tokens = requireCurrentTokens(config, title);
@@ -254,7 +256,7 @@ final class HostSetup {
     private static void requireAcceptedTokens(ServerConfig draft, String title)
             throws IOException, InterruptedException {
         List<String> tokens =
-                OperatorFolder.tokensIn(draft.get(ConfigKeys.ACCESS_TOKENS).orElseThrow());
+                FolderTokens.tokensIn(draft.get(ConfigKeys.ACCESS_TOKENS).orElseThrow());
         RunningMembers others = new RunningMembers(draft);
         for (int i = 0; i < tokens.size() && others.anyListens(); i++) {
             Optional<String> denying = others.thatDenies(tokens.get(i));
@@ -265,6 +267,27 @@ final class HostSetup {
                                 + " that command, and use its new file. If it is new, first run 'holdfast setup' on the other hosts");
             }
         }
+    }
+
+    /** During an upgrade, the other members can still need the token that this node would lose. */
+    private static void requireUpgradedMembers(ServerConfig before, ServerConfig draft, String title)
+            throws IOException, InterruptedException {
+        if (!hasUsableToken(before)
+                || hasUsableToken(draft)
+                || draft.get(ConfigKeys.ACCESS_TOKENS).isEmpty()) {
+            return;
+        }
+        Optional<String> old =
+                new RunningMembers(before).below(FeatureLevel.ACCESS_REPORTS).map(it -> it.id());
+        if (old.isPresent()) {
+            throw refusal(title + " needs feature level " + FeatureLevel.ACCESS_REPORTS + " on all nodes, and "
+                    + old.get() + " has a lower one. First upgrade and restart all nodes");
+        }
+    }
+
+    private static boolean hasUsableToken(ServerConfig config) throws IOException {
+        Optional<Path> file = config.get(ConfigKeys.ACCESS_TOKENS).filter(Files::exists);
+        return file.isPresent() && !FolderTokens.tokensIn(file.get()).isEmpty();
     }
 
     private static void warnIfOpened(ServerConfig before, ServerConfig after, String title) {

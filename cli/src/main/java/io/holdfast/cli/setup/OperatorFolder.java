@@ -8,25 +8,29 @@ import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.cli.output.Printer;
 import io.holdfast.cli.process.SecretFiles;
 import io.holdfast.cli.process.TemporaryFolder;
-import io.holdfast.protocol.InvisibleCharacters;
+import io.holdfast.protocol.PemCertificates;
 import io.holdfast.server.config.ConfigException;
 import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.config.MemberConfig;
+import io.holdfast.server.config.RaftEncryption;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.statemachine.disk.Folders;
+import io.holdfast.statemachine.ratis.identity.FormerMembers;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.security.SecureRandom;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
-import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -44,11 +48,10 @@ import java.util.stream.Stream;
 final class OperatorFolder {
     private static final Pattern CONFIGURATION = Pattern.compile("n(\\d{1,6})\\.yaml(\\.removed)?");
     private static final String REMOVED = ".removed";
-    private static final String OPERATOR_TOKEN = "ops-token";
-    private static final int TOKEN_BYTES = 32;
 
     private final Path folder;
     private final Path tls;
+    private final FolderTokens tokens;
 
     /** A member, and the file for its host. */
     record Host(String id, String name, Path file) {}
@@ -59,6 +62,7 @@ final class OperatorFolder {
     OperatorFolder(Path folder) {
         this.folder = folder;
         this.tls = folder.resolve("tls");
+        this.tokens = new FolderTokens(folder);
     }
 
     /** Makes or changes the configurations, and completes the folder. Bad input changes nothing. */
@@ -83,10 +87,21 @@ final class OperatorFolder {
                 requireSameCluster(present.getFirst(), named, options);
                 gone = removedConfigurations(present, HostNames.parse("remove", removed));
                 texts = ofChangedCluster(present, HostNames.parse("add", added), gone);
+                if (isTokenExposed(present)) { // such a folder is from a time when init made no audit log
+                    texts.replaceAll((name, text) -> ConfigurationText.withAuditLog(text));
+                }
             }
             List<ServerConfig> wanted = checked(texts);
             requireAuthority(wanted, isRenewing);
+            if (!gone.isEmpty() && isTokenExposed(present)) {
+                throw CommandFailure.usage(
+                        "remove",
+                        "nothing was changed, because a removed host would keep your access token. First run 'holdfast"
+                                + " init' without options, and 'holdfast setup' on the hosts that stay. Then repeat this");
+            }
+            retireKeys(configurations(REMOVED), present); // before one of these hosts is added again
             write(texts, gone);
+            retireKeys(gone, wanted);
             return complete(isRenewing, gone.stream().map(ServerConfig::node).toList());
         } catch (CharacterCodingException e) {
             throw CommandFailure.usage(
@@ -163,7 +178,8 @@ final class OperatorFolder {
 
     private static Map<String, String> ofNewCluster(List<MemberConfig> members, ClusterOptions options)
             throws IOException {
-        String first = ConfigurationText.withFirstHosts(ConfigurationText.create(members, options), members);
+        String first = ConfigurationText.withFirstHosts(
+                ConfigurationText.withAuditLog(ConfigurationText.create(members, options)), members);
         ServerConfig model = checked(Map.of("n1.yaml", first)).getFirst();
         Map<String, String> texts = new LinkedHashMap<>();
         members.forEach(it -> texts.put(it.id() + ".yaml", copyFor(it, first, model, members)));
@@ -315,7 +331,7 @@ final class OperatorFolder {
         }
         for (ServerConfig config : gone) {
             if (!config.file().toString().endsWith(REMOVED)) {
-                Files.deleteIfExists(folder.resolve(certificateOf(config) + HostFile.ENDING));
+                Files.deleteIfExists(hostFileOf(config));
                 Files.move(config.file(), Path.of(config.file() + REMOVED), StandardCopyOption.REPLACE_EXISTING);
             }
         }
@@ -358,52 +374,70 @@ final class OperatorFolder {
                     .forEach((file, end) -> Printer.note("renewed " + file + " until " + end));
         }
         ServerConfig first = configs.getFirst();
+        Map<String, byte[]> made = new TreeMap<>();
         if (HostFile.namedBy(first).contains(ConfigurationText.TOKENS)) {
-            makeTokens(configs);
+            tokens.update(
+                    configs.stream().noneMatch(it -> Files.exists(hostFileOf(it))),
+                    isTokenExposed(configs),
+                    configs.stream().anyMatch(it -> it.get(ConfigKeys.TLS_RAFT) != RaftEncryption.REQUIRED));
+            Map<String, String> keys = new TreeMap<>();
+            for (ServerConfig it : configs) {
+                keys.put(it.node(), keyOf(it));
+            }
+            made.put(ConfigurationText.TOKENS, tokens.forHosts(keys));
         }
         List<Host> hosts = new ArrayList<>();
         for (ServerConfig it : configs) {
-            hosts.add(new Host(it.node(), it.self().client().host(), pack(it)));
+            hosts.add(new Host(it.node(), it.self().client().host(), pack(it, made)));
         }
         return new Result(first.cluster(), hosts, writeVariables(configs), removedIds);
     }
 
-    /** The nodes use the first token towards each other. The last one is for the operator. */
-    private void makeTokens(List<ServerConfig> configs) throws IOException {
-        Path tokens = folder.resolve(ConfigurationText.TOKENS);
-        if (Files.notExists(tokens)) {
-            if (configs.stream().anyMatch(it -> Files.exists(folder.resolve(certificateOf(it) + HostFile.ENDING)))) {
-                throw CommandFailure.usage(
-                        "dir", tokens + " is missing. Copy it from /etc/holdfast on a host, and repeat this command");
+    private Path hostFileOf(ServerConfig config) {
+        return folder.resolve(certificateOf(config) + HostFile.ENDING);
+    }
+
+    /** {@return whether the hosts can have the token of the operator} */
+    private boolean isTokenExposed(List<ServerConfig> configs) throws IOException {
+        List<HostFile> files = new ArrayList<>();
+        for (ServerConfig it : configs) {
+            if (Files.exists(hostFileOf(it))) {
+                try (InputStream in = Files.newInputStream(hostFileOf(it))) {
+                    files.add(HostFile.read(in, hostFileOf(it).toString()));
+                } catch (CommandFailure e) {
+                    Printer.note("replacing the damaged file " + hostFileOf(it));
+                }
             }
-            SecretFiles.replace(tokens, "# the nodes\n" + newToken() + "\n# the operator\n" + newToken() + "\n");
         }
-        List<String> all = tokensIn(tokens);
-        Path own = folder.resolve(OPERATOR_TOKEN);
-        if (Files.notExists(own) && !all.isEmpty()) {
-            SecretFiles.replace(own, all.getLast() + "\n");
-        } else if (Files.exists(own) && !all.containsAll(tokensIn(own))) {
-            // It is not replaced, because it can be the only copy of the token of a principal.
-            Printer.note("warning: the token in " + own + " is not in " + tokens + ". Unless it belongs to a principal,"
-                    + " delete " + OPERATOR_TOKEN + " and repeat this command, which then takes the last token");
+        return tokens.isExposedBy(files);
+    }
+
+    /** A host that returns under its name gets a new key, so that its old disk stays useless. */
+    private void retireKeys(List<ServerConfig> removed, List<ServerConfig> present) throws IOException {
+        for (ServerConfig config : removed) {
+            String name = certificateOf(config);
+            if (Files.exists(tls.resolve(name + ".pem"))
+                    && present.stream().noneMatch(it -> certificateOf(it).equals(name))) {
+                tokens.addRemovedHost(config.node(), keyOf(config));
+                Files.deleteIfExists(tls.resolve(name + ".key"));
+                Files.delete(tls.resolve(name + ".pem"));
+            }
         }
     }
 
-    /** {@return the tokens in the file of the key {@code access.tokens}} */
-    static List<String> tokensIn(Path file) throws IOException {
-        return Files.readAllLines(file).stream()
-                .map(it -> InvisibleCharacters.strip(it.replaceFirst("#.*", "")).strip())
-                .filter(it -> !it.isEmpty())
-                .toList();
+    private String keyOf(ServerConfig config) throws IOException {
+        Path file = tls.resolve(certificateOf(config) + ".pem");
+        try {
+            return FormerMembers.keyOf(CertificateFactory.getInstance("X.509")
+                    .generateCertificate(
+                            new ByteArrayInputStream(PemCertificates.withoutKeys(Files.readAllBytes(file)))));
+        } catch (CertificateException e) {
+            throw CommandFailure.usage(
+                    "dir", file + " is no certificate; delete it and its key, and repeat this command");
+        }
     }
 
-    private static String newToken() {
-        byte[] bytes = new byte[TOKEN_BYTES];
-        new SecureRandom().nextBytes(bytes);
-        return HexFormat.of().formatHex(bytes);
-    }
-
-    private Path pack(ServerConfig config) throws IOException {
+    private Path pack(ServerConfig config, Map<String, byte[]> made) throws IOException {
         Map<String, byte[]> files = new TreeMap<>(Map.of(HostFile.CONFIGURATION, Files.readAllBytes(config.file())));
         for (String name : HostFile.namedBy(config)) {
             Path file = Files.exists(tls.resolve(name)) ? tls.resolve(name) : folder.resolve(name);
@@ -413,9 +447,9 @@ final class OperatorFolder {
                         config.file() + " names " + name
                                 + "; it must be a file in this folder or in tls, and not the authority's key");
             }
-            files.put(name, Files.readAllBytes(file));
+            files.put(name, made.getOrDefault(name, Files.readAllBytes(file)));
         }
-        Path file = folder.resolve(certificateOf(config) + HostFile.ENDING);
+        Path file = hostFileOf(config);
         SecretFiles.replace(file, new HostFile(files).toBytes());
         return file;
     }
@@ -438,9 +472,10 @@ final class OperatorFolder {
                     "HOLDFAST_TLS_KEY",
                     root.resolve("tls/" + certificateOf(first) + ".key").toString());
         }
-        if (Files.exists(folder.resolve(OPERATOR_TOKEN))) {
+        if (Files.exists(tokens.ofOperator())) {
             variables.put(
-                    "HOLDFAST_ACCESS_TOKEN_FILE", root.resolve(OPERATOR_TOKEN).toString());
+                    "HOLDFAST_ACCESS_TOKEN_FILE",
+                    root.resolve(tokens.ofOperator().getFileName()).toString());
         }
         Path file = folder.resolve("ops.env");
         SecretFiles.replace(file, VariablesFile.text(variables));

@@ -72,17 +72,31 @@ final class RunningMembers {
         }
     }
 
+    /** {@return a running member below a feature level; empty if none says so} */
+    Optional<ClusterStatus.Node> below(int featureLevel) throws IOException, InterruptedException {
+        if (!anyListens()) {
+            return Optional.empty();
+        }
+        try (HoldfastClient client = client()) {
+            return members(client)
+                    .filter(it -> it.isReachable() && it.featureLevelKnown() < featureLevel)
+                    .findFirst();
+        } catch (HoldfastException e) {
+            return Optional.empty();
+        }
+    }
+
     private Stream<ClusterStatus.Node> members(HoldfastClient client) throws InterruptedException {
         ClusterStatus status = client.clusterStatus(false);
         return config.members().stream().flatMap(it -> nodeOf(status, it).stream());
     }
 
-    /** {@return a new client with the first access token of the node, if it has one} */
+    /** {@return a new client with the certificate of the node, and its first access token if it has one} */
     HoldfastClient client() throws IOException {
         ClientBuilder client = builder();
         Optional<Path> tokens = config.get(ConfigKeys.ACCESS_TOKENS);
         if (tokens.isPresent()) {
-            OperatorFolder.tokensIn(tokens.get()).stream().findFirst().ifPresent(client::accessToken);
+            FolderTokens.tokensIn(tokens.get()).stream().findFirst().ifPresent(client::accessToken);
         }
         return client.build();
     }

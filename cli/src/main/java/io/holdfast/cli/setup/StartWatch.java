@@ -56,6 +56,9 @@ final class StartWatch {
                         lastProblem = it.waiting().isEmpty() ? "it has no leader, or has not caught up" : it.waiting());
                 checksWithoutLeader = status.leader().isEmpty() ? checksWithoutLeader + 1 : 0;
                 boolean isWaiting = own.isPresent() && checksWithoutLeader >= CHECKS_BEFORE_WAITING;
+                if (isWaiting && status.nodes().stream().anyMatch(RunningMembers::deniesAccess)) {
+                    return withoutAccess();
+                }
                 Optional<ClusterStatus.Node> unlisted = unlisted(status).filter(it -> !it.isReachable());
                 if (isWaiting && unlisted.isPresent()) {
                     return report(
@@ -90,12 +93,12 @@ final class StartWatch {
                         + "\nRun 'holdfast doctor' on your own machine.");
     }
 
-    /** A cluster that was set up by hand can have its tokens only in the store. */
+    /** The members admit a new host when their file of tokens names its key. */
     private NodeReport withoutAccess() {
         return report(
                 NodeReport.State.WAITING,
                 config.node()
-                        + " runs, but setup has no access token to check or add it. Run 'holdfast doctor' as an administrator.");
+                        + " runs, but setup has no permission to check or add it. If this host is new, run 'holdfast setup' with the new files on the other hosts, and then again here. Otherwise run 'holdfast doctor' as an administrator.");
     }
 
     /** {@return the other hosts that do not answer} */

@@ -1,20 +1,17 @@
 package io.holdfast.cli.setup;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.holdfast.cli.process.SecretFiles;
 import io.holdfast.server.access.AccessTokens;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HexFormat;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
 /**
  * Remembers the hashes of the access tokens that {@code setup} has installed on a host. A running node follows its file
- * of tokens, so an outdated file would at once admit a removed token again.
+ * of tokens, so an outdated file would withdraw the newer tokens in the whole cluster.
  */
 final class TokenHistory {
     private final Path tokens;
@@ -64,7 +61,7 @@ final class TokenHistory {
 
     /** {@return how the operator can continue after a conflict} */
     String remedy() {
-        return "Copy that file into the folder of 'holdfast init', run that command, and use its new file."
+        return "Give access-tokens in the folder of 'holdfast init' the same tokens, run that command, and use its new file."
                 + " To install these tokens anyway, delete " + history;
     }
 
@@ -73,10 +70,6 @@ final class TokenHistory {
     }
 
     private static Set<String> hashes(Path file) throws IOException {
-        Set<String> hashes = new TreeSet<>();
-        for (String token : OperatorFolder.tokensIn(file)) {
-            hashes.add(HexFormat.of().formatHex(AccessTokens.digest(token.getBytes(UTF_8))));
-        }
-        return hashes;
+        return AccessTokens.in(file).content().hashes();
     }
 }

@@ -3,9 +3,11 @@ package io.holdfast.cli.setup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.cli.CommandLineRun;
+import io.holdfast.server.access.AccessTokens;
 import io.holdfast.server.node.StartCheck;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -45,6 +47,29 @@ class ReleasedFolderIT {
     @Test
     void a_node_accepts_the_installed_files() throws Exception {
         assertThat(nodeOf(1)).isEqualTo("n1");
+    }
+
+    @Test
+    void a_host_is_removed_only_with_a_token_that_it_has_never_had() throws Exception {
+        List<String> exposed = FolderTokens.tokensIn(folder.resolve("host-1/access-tokens"));
+        String[] remove = {"init", "--dir", path("operator"), "--remove", "n3"};
+        assertThat(CommandLineRun.of(remove).err()).contains("would keep your access token");
+
+        succeeds("init", "--dir", path("operator"));
+        setup(1);
+        assertThat(FolderTokens.tokensIn(folder.resolve("host-1/access-tokens")))
+                .isEmpty();
+        assertThat(folder.resolve("host-1/node.yaml")).content().contains("audit.log");
+        String known = Files.readString(folder.resolve("host-1/access-tokens"));
+        succeeds(remove);
+        setup(1);
+
+        assertThat(known)
+                .contains(AccessTokens.hash(
+                        Files.readString(folder.resolve("operator/ops-token")).strip()));
+        assertThat(folder.resolve("host-1/access-tokens"))
+                .content()
+                .doesNotContain(exposed.stream().map(AccessTokens::hash).toList());
     }
 
     @Test

@@ -136,6 +136,8 @@ class SetupIT {
 
     @Test
     void a_host_gets_only_its_own_key_and_secrets_are_private() throws IOException {
+        assertThat(new String(Objects.requireNonNull(read(fileOf(2)).files().get("access-tokens")), UTF_8))
+                .doesNotContain(Files.readString(made.resolve("ops-token")).strip());
         assertThat(read(fileOf(2)).files())
                 .containsOnlyKeys("node.yaml", "ca.pem", NET + "2.pem", NET + "2.key", "access-tokens");
         for (String secret : List.of(NET + "2.holdfast", "tls/ca.key", "ops-token", "access-tokens")) {
@@ -301,17 +303,17 @@ class SetupIT {
 
         CommandLineRun run = setup(outdated, 5);
 
-        assertThat(run.err()).contains("does not accept access token 3");
+        assertThat(run.err()).contains("does not accept access token 2");
         assertThat(host(5)).doesNotExist();
 
         // The same holds for a host that was restored without its secrets.
         Path restored = Files.writeString(Files.createDirectory(host(5)).resolve("node.yaml"), configuration(3));
-        assertThat(setup(outdated, 5).err()).contains("does not accept access token 3");
+        assertThat(setup(outdated, 5).err()).contains("does not accept access token 2");
 
         Path history = Files.writeString(host(5).resolve("access-tokens.history"), "0123\n");
-        assertThat(setup(outdated, 5).err()).contains("does not accept access token 3");
+        assertThat(setup(outdated, 5).err()).contains("does not accept access token 2");
         Files.writeString(restored, configuration(3).replace("access:\n  tokens: access-tokens\n", ""));
-        assertThat(setup(outdated, 5).err()).contains("does not accept access token 3");
+        assertThat(setup(outdated, 5).err()).contains("does not accept access token 2");
 
         // A host whose node has never had tokens can introduce the first ones of its cluster.
         Files.delete(history);
@@ -326,12 +328,14 @@ class SetupIT {
         Path token = operator().resolve("ops-token");
         succeeds(as(token, "acquire", "kept", "--ttl", "1h"));
         succeeds(init(operator(), "--add", NET + 2));
+        succeeds(setup(fileOf(1), 1));
         assertThat(start(2).out()).contains("n4 serves");
         succeeds(init(operator(), "--remove", NET + 1));
         succeeds(as(token, "cluster", "remove", "n1"));
         assertThat(succeeds(setup(fileOf(2), 2)).out()).contains("n4 serves");
 
         succeeds(init(operator(), "--add", NET + 3));
+        succeeds(setup(fileOf(2), 2));
         assertThat(start(3).out()).contains("n5 serves");
         assertThat(as(token, "acquire", "kept").code()).isEqualTo(1);
 
@@ -389,7 +393,9 @@ class SetupIT {
         Files.writeString(host(1).resolve("node.yaml"), configuration(1).replaceFirst("(?s)tls:.*", ""));
 
         assertRefused(() -> setup(fileOf(1), 1), "has a node without TLS");
-        succeeds(setup(changed(1, "node.yaml", configuration(1).replace("raft: required", "raft: optional")), 1));
+        Files.writeString(operator().resolve("n1.yaml"), configuration(1).replace("raft: required", "raft: optional"));
+        succeeds(init(operator()));
+        succeeds(setup(fileOf(1), 1));
     }
 
     @Test
@@ -468,10 +474,11 @@ class SetupIT {
 
         Objects.requireNonNull(nodes.get(3)).destroyForcibly().waitFor();
         succeeds(init(operator(), "--remove", NET + 3, "--add", NET + 4));
-        assertThat(start(4).out()).contains("was not added", "holdfast cluster remove n3");
         assertThat(setup(fileOf(1), 1).out())
                 .contains("holdfast cluster remove n3")
                 .doesNotContain("complete");
+        succeeds(setup(fileOf(2), 2));
+        assertThat(start(4).out()).contains("was not added", "holdfast cluster remove n3");
         succeeds(as(operator().resolve("ops-token"), "cluster", "remove", "n3"));
 
         assertThat(succeeds(setup(fileOf(4), 4)).out()).contains("n4 serves. Cluster prod is complete.");

@@ -330,7 +330,8 @@ class HostsIT {
         List<String> restore = Procedure.RESTORE.blocks(4);
         bed.type(restore.get(0));
         follow(bed, Procedure.BACKUP_FROM_STOPPED_NODE);
-        restore.subList(2, 4).forEach(bed::type);
+        bed.type(restore.get(2).replace("--replace", "--replace --trust-backup-access"));
+        bed.type(restore.get(3));
 
         assertHealthy(3);
     }

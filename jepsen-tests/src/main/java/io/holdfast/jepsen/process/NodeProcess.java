@@ -176,7 +176,7 @@ public final class NodeProcess extends ManagedProcess {
         wipe();
         List<String> line = new ArrayList<>(command.subList(0, command.lastIndexOf("server")));
         line.addAll(List.of("restore", backup.toString(), "--config", config().toString(), "--force-new-epoch"));
-        line.addAll(List.of("--epoch", Long.toString(epoch.getEpochSecond())));
+        line.addAll(List.of("--epoch", Long.toString(epoch.getEpochSecond()), "--trust-backup-access"));
         Path output = folder.resolve("restore.log");
         try {
             Process restore = new ProcessBuilder(line)

@@ -100,6 +100,7 @@ class BackupIT {
                         "--config",
                         node.config().toString(),
                         "--force-new-epoch",
+                        "--trust-backup-access",
                         "--epoch",
                         Long.toString(past.epoch()),
                         "-o",

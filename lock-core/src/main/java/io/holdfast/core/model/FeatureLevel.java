@@ -3,10 +3,16 @@ package io.holdfast.core.model;
 /** Feature levels. A cluster uses the commands of a level when all its nodes support that level. */
 public final class FeatureLevel {
     /** The highest feature level that this version supports. */
-    public static final int NEWEST = 12;
+    public static final int NEWEST = 13;
 
     /** The lowest level at which a cluster serves clients: that of the last release. See {@link ReplayLevels}. */
     public static final int OLDEST_SERVED = 12;
+
+    /** From this feature level on, nodes report withdrawn access and the use of tokens to the cluster. */
+    public static final int ACCESS_REPORTS = 13;
+
+    /** From this feature level on, a principal can have the permission for backups. */
+    public static final int BACKUP_PERMISSION = 13;
 
     private FeatureLevel() {}
 }

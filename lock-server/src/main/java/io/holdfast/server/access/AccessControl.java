@@ -15,17 +15,23 @@ import io.grpc.stub.MetadataUtils;
 import io.holdfast.core.LockTable;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.net.ClientLimits;
+import io.holdfast.server.tls.KnownHosts;
 import io.holdfast.server.tls.NodeCertificates;
+import io.holdfast.server.tls.ShownCertificate;
 import io.holdfast.v1.ErrorReason;
 import java.security.MessageDigest;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import javax.naming.InvalidNameException;
 import javax.naming.ldap.LdapName;
 import javax.naming.ldap.Rdn;
@@ -34,7 +40,10 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out who sends a request: by an access token, a client certificate, or the secret of the nodes. Thread safe.
+ * Finds out who sends a request: by an access token, a client certificate, or the proof of a member. Thread safe.
+ *
+ * <p>With {@code tls.raft: required}, that proof is the certificate of a present member. Otherwise it is a secret in
+ * the replicated state, which removed hosts and backups contain too.
  *
  * <p>The node that receives a request checks its permissions. It forwards the request to the leader together with the
  * name of the principal, which the leader checks again. It also names the revision of the permissions that it has used.
@@ -58,6 +67,9 @@ public final class AccessControl {
     private static final String SCHEME = "Bearer ";
 
     private final Optional<AccessTokens> tokens;
+    private final Optional<NodeCertificates> certificates;
+    private final boolean identifiesMembers;
+    private final TokenUses uses = new TokenUses();
     private final AuditLog audit;
     private final Set<CheckedCall<?, ?>> streams = ConcurrentHashMap.newKeySet();
 
@@ -66,11 +78,14 @@ public final class AccessControl {
 
     private volatile LongSupplier wallClock = System::currentTimeMillis;
     private volatile BooleanSupplier isKnown = () -> true;
+    private volatile BooleanSupplier isSettled = () -> true;
     private volatile Duration maxWait = Duration.ZERO;
 
     // Only for the thread that calls recheckStreams.
     private Object checkedPolicy = AccessPolicy.NONE;
     private Object checkedTokens = "";
+    private KnownHosts checkedHosts = KnownHosts.NONE;
+    private long checkedNanos = System.nanoTime();
 
     /**
      * Creates it for a cluster without principals, until {@link #update} reports some.
@@ -79,7 +94,14 @@ public final class AccessControl {
      * @param audit records refusals and administration
      */
     public AccessControl(Optional<AccessTokens> tokens, AuditLog audit) {
+        this(tokens, Optional.empty(), audit);
+    }
+
+    AccessControl(Optional<AccessTokens> tokens, Optional<NodeCertificates> certificates, AuditLog audit) {
         this.tokens = tokens;
+        this.certificates = certificates;
+        this.identifiesMembers =
+                certificates.filter(NodeCertificates::identifiesMembers).isPresent();
         this.audit = audit;
     }
 
@@ -110,14 +132,43 @@ public final class AccessControl {
         maxWait = wait;
     }
 
+    /** Refuses clients, but not members, while the state can have access that only a restore has brought back. */
+    public void closeToClientsUntil(BooleanSupplier condition) {
+        isSettled = condition;
+    }
+
     /** {@return whether this node can decide who may do what} */
     public boolean knowsPermissions() {
+        return hasCurrentState() && isSettled.getAsBoolean();
+    }
+
+    /** {@return whether the state of this node has the permissions of its cluster} */
+    public boolean hasCurrentState() {
         return isKnown.getAsBoolean();
     }
 
-    /** {@return whether the state of this node has ever had a principal} */
-    public boolean hasHadPrincipals() {
-        return policy.revision() > 0;
+    /** {@return whether this node knows credentials, which can have been withdrawn while it had no contact} */
+    public boolean hasHadCredentials() {
+        return policy.revision() > 0 || tokens.isPresent();
+    }
+
+    /** {@return the permissions in the state of this node, with the tokens that have expired} */
+    public AccessPolicy stored() {
+        return policy;
+    }
+
+    /** {@return the content of the file {@code access.tokens}; empty if this node has none} */
+    public Optional<AccessTokens.Content> tokenFile() {
+        return tokens.map(AccessTokens::content);
+    }
+
+    /** {@return the tokens that this node has accepted} */
+    public TokenUses uses() {
+        return uses;
+    }
+
+    private KnownHosts knownHosts() {
+        return certificates.map(NodeCertificates::knownHosts).orElse(KnownHosts.NONE);
     }
 
     Duration maxWait() {
@@ -144,14 +195,67 @@ public final class AccessControl {
         if (knowsPermissions()) {
             return true;
         }
-        // The file access.tokens does not depend on the log: it accepts its tokens, and refuses clients without
-        // credentials.
-        String authorization = headers.get(AUTHORIZATION);
-        return authorization != null
-                ? byAuthorization(authorization, AccessPolicy.NONE).isPresent()
-                : tokens.isPresent()
-                        && !headers.containsKey(NODE_SECRET)
-                        && (tls == null || commonName(tls).isEmpty());
+        if (isFromMember(headers, tls, policy)) {
+            return hasCurrentState() && !headers.containsKey(PRINCIPAL);
+        }
+        // A node with the file access.tokens refuses clients without credentials, whatever its log says.
+        return tokens.isPresent()
+                && Stream.of(AUTHORIZATION, NODE_SECRET, FORWARDED_BY).noneMatch(headers::containsKey)
+                && principalIn(tls).isEmpty()
+                && ShownCertificate.of(tls).isEmpty();
+    }
+
+    private boolean isFromMember(Metadata headers, @Nullable SSLSession tls, AccessPolicy now) {
+        if (identifiesMembers) {
+            return headers.containsKey(FORWARDED_BY)
+                    && ShownCertificate.of(tls)
+                            .filter(it -> it.isOfMember(knownHosts()))
+                            .isPresent();
+        }
+        String secret = headers.get(NODE_SECRET);
+        return secret != null && !now.nodeSecret().isEmpty() && isEqual(secret, now.nodeSecret());
+    }
+
+    /** Without {@code tls.client-ca}, a port asks for certificates only to recognize members, and accepts each. */
+    private Optional<String> principalIn(@Nullable SSLSession tls) {
+        return tls == null
+                        || certificates
+                                .filter(it -> !it.requiresClientCertificates())
+                                .isPresent()
+                ? Optional.empty()
+                : commonName(tls);
+    }
+
+    /**
+     * Recognizes a host by its certificate. If the file {@code access.tokens} names its key, it need not be a member
+     * yet. A removed member cannot add itself again, also while the file still names it.
+     */
+    private Optional<Caller> byHostCertificate(ShownCertificate shown, AccessPolicy now) {
+        if (!identifiesMembers || now.withdrawn().contains(shown.key())) {
+            return Optional.empty();
+        }
+        return tokenFile()
+                .map(it -> it.hosts().get(shown.key()))
+                .filter(id -> !now.withdrawn().contains(AccessKeyspace.markOfMember(id)))
+                .map(Caller::host)
+                .or(() -> Optional.of(Caller.host("of a member")).filter(it -> shown.isOfMember(knownHosts())));
+    }
+
+    /**
+     * Refuses a backup that would give its caller more permissions.
+     *
+     * @throws ApiException if the secret in the backup proves membership, and the caller is no administrator
+     */
+    void requireSafeBackup(Caller caller) {
+        if (!identifiesMembers
+                && !caller.isAdministrator()
+                && withoutCredentials().isEmpty()) {
+            throw ApiException.because(
+                    ErrorReason.ACCESS_DENIED,
+                    "the permission backup needs tls.raft: required on the nodes. Without it, they recognize each"
+                            + " other by a secret that a backup contains; set that key, or use the permission admin",
+                    Map.of("permission", "admin", "principal", caller.name()));
+        }
     }
 
     static boolean hasToken(Metadata headers) {
@@ -188,14 +292,18 @@ public final class AccessControl {
             throw ApiException.because(
                     ErrorReason.NO_LEADER, "the permissions have just changed, and not all nodes know them; try again");
         }
-        String secret = headers.get(NODE_SECRET);
-        if (secret != null && !now.nodeSecret().isEmpty() && isEqual(secret, now.nodeSecret())) {
+        if (isFromMember(headers, tls, now)) {
             String name = headers.get(PRINCIPAL);
             return name == null
                     ? Caller.NODE
                     : now.byName(name)
                             .orElseThrow(() -> denied("the principal '" + name + "' was deleted"))
                             .forwarded();
+        }
+        if (identifiesMembers && headers.containsKey(FORWARDED_BY)) {
+            // Its clients must try another node.
+            throw ApiException.because(
+                    ErrorReason.NO_LEADER, "the request was forwarded without the certificate of a present member");
         }
         if (isOpen()) {
             return Caller.ANYBODY;
@@ -207,12 +315,17 @@ public final class AccessControl {
                             .flatMap(token -> now.expiredOn(hash(token)))
                             .map(end -> "the access token of the request expired on " + end
                                     + "; 'holdfast auth token' makes a new one")
+                            .or(() -> bearer(authorization)
+                                    .filter(token -> now.withdrawn().contains(AccessTokens.hash(token)))
+                                    .map(token -> "the access token of the request is not valid: it was removed from"
+                                            + " access.tokens on a node, which withdraws it for good; use a new one"))
                             .orElse("the access token of the request is not valid")));
         }
-        Optional<Caller> certified =
-                tls == null ? Optional.empty() : commonName(tls).flatMap(now::byName);
+        Optional<Caller> certified = principalIn(tls).flatMap(now::byName);
         if (certified.isEmpty() && (tokens.isPresent() || now.isRequired())) {
-            throw noCredentials();
+            return ShownCertificate.of(tls)
+                    .flatMap(it -> byHostCertificate(it, now))
+                    .orElseThrow(AccessControl::noCredentials);
         }
         return certified.orElse(Caller.ANYBODY);
     }
@@ -254,7 +367,17 @@ public final class AccessControl {
     }
 
     private Optional<Caller> byToken(String token, AccessPolicy now) {
-        return tokens.filter(it -> it.accepts(token)).map(it -> Caller.OPERATOR).or(() -> now.byTokenHash(hash(token)));
+        ByteString hash = hash(token);
+        if (tokens.isPresent()) {
+            String digits = HexFormat.of().formatHex(hash.toByteArray());
+            if (tokens.get().content().hashes().contains(digits)
+                    && !now.withdrawn().contains(digits)) {
+                return Optional.of(Caller.OPERATOR);
+            }
+        }
+        Optional<Caller> principal = now.byTokenHash(hash);
+        principal.ifPresent(it -> uses.add(hash, System.currentTimeMillis()));
+        return principal;
     }
 
     /**
@@ -342,7 +465,9 @@ public final class AccessControl {
     /** {@return a value that is equal for two calls to which {@link #nodeCredentials} adds the same headers} */
     public Object credentialsOf(CallOptions options) {
         return List.of(
-                Optional.ofNullable(options.getOption(FORWARDING)), tokens.map(AccessTokens::own), policy.nodeSecret());
+                Optional.ofNullable(options.getOption(FORWARDING)),
+                tokens.flatMap(AccessTokens::own),
+                policy.nodeSecret());
     }
 
     /** {@return an interceptor that proves to other nodes that a call comes from a node} */
@@ -355,7 +480,8 @@ public final class AccessControl {
                 String principal = forwarding == null ? "" : forwarding.caller().principal();
                 // The token of this node would give a principal all rights at a node that does not know the secret.
                 Metadata headers = tokens.filter(it -> principal.isEmpty())
-                        .map(it -> headers(it.own()))
+                        .flatMap(AccessTokens::own)
+                        .map(AccessControl::headers)
                         .orElseGet(Metadata::new);
                 if (forwarding != null) {
                     headers.put(REVISION, Long.toString(forwarding.revision()));
@@ -383,8 +509,16 @@ public final class AccessControl {
     /** Ends the streams whose callers have lost their permission. Must be called regularly, by one thread at a time. */
     public void recheckStreams() {
         AccessPolicy now = policy();
-        Object content = tokens.map(AccessTokens::content).orElse("");
-        if (now != checkedPolicy || content != checkedTokens) {
+        Object content = tokens.<Object>map(AccessTokens::content).orElse("");
+        KnownHosts hosts = knownHosts();
+        // The check also records that a stream still uses its token.
+        boolean isDue = System.nanoTime() - checkedNanos > TimeUnit.MILLISECONDS.toNanos(TokenUses.REPORT_MILLIS);
+        if ((isDue && knowsPermissions())
+                || now != checkedPolicy
+                || content != checkedTokens
+                || !hosts.equals(checkedHosts)) {
+            checkedNanos = System.nanoTime();
+            checkedHosts = hosts;
             checkedPolicy = now;
             checkedTokens = content;
             streams.forEach(CheckedCall::recheck);

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
 import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
@@ -14,13 +15,20 @@ import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.KeyspaceType;
 import io.holdfast.core.keyspace.LeaseRights;
 import io.holdfast.core.model.Bytes;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.ReplayLevels;
+import io.holdfast.internal.v1.AccessReport;
+import io.holdfast.internal.v1.AccessState;
+import io.holdfast.internal.v1.RestoreProgress;
+import io.holdfast.internal.v1.RestoreReport;
+import io.holdfast.internal.v1.TimedName;
 import io.holdfast.v1.AccessRule;
 import io.holdfast.v1.ChangeAccessRequest;
 import io.holdfast.v1.ErrorReason;
 import io.holdfast.v1.Principal;
 import io.holdfast.v1.PrincipalToken;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -81,11 +89,24 @@ public final class AccessKeyspace implements HostedKeyspace {
     /** The last word of the settings if ids are bound. Older versions have no such word. */
     private static final String BOUND = "bound";
 
+    // Each of these records contains a time, in ms since 1970.
+    private static final String WITHDRAWN = "withdrawn:";
+    private static final String REMOVED_HOST = "removed-host:";
+    private static final String USED = "used:";
+
+    /** The record with the {@link RestoreProgress}. */
+    private static final String RESTORE = "restore";
+
+    /** The first word of a command with an {@link AccessReport}. Other commands begin with a number. */
+    private static final String REPORT = "report ";
+
     private static final String UNKNOWN_CHANGE = "INVALID_FIELD this version does not know the change";
 
     private final KeyspaceLocks locks;
     private final NavigableMap<String, Principal> principals = new TreeMap<>();
     private final TreeSet<String> dirty = new TreeSet<>();
+    private final NavigableMap<String, Long> times = new TreeMap<>();
+    private RestoreProgress restore = RestoreProgress.getDefaultInstance();
     private long revision;
     private String nodeSecret = "";
     private boolean isRequired;
@@ -105,13 +126,21 @@ public final class AccessKeyspace implements HostedKeyspace {
             isRequired = Boolean.parseBoolean(parts.get(2));
             areIdsBound = parts.contains(BOUND);
         } else if (id.startsWith(PRINCIPAL)) {
-            try {
-                put(id.substring(PRINCIPAL.length()), Principal.parseFrom(content.getBytes(ISO_8859_1)));
-            } catch (InvalidProtocolBufferException e) {
-                throw new IllegalArgumentException("the record '" + id + "' is damaged", e);
-            }
+            put(id.substring(PRINCIPAL.length()), parse(Principal.parser(), content));
+        } else if (id.equals(RESTORE)) {
+            restore = parse(RestoreProgress.parser(), content);
+        } else if (Stream.of(WITHDRAWN, REMOVED_HOST, USED).anyMatch(id::startsWith)) {
+            times.put(id, Long.parseLong(content));
         } else {
             throw new IllegalArgumentException("unknown record '" + id + "'");
+        }
+    }
+
+    private static <M> M parse(Parser<M> parser, String content) {
+        try {
+            return parser.parseFrom(content.getBytes(ISO_8859_1));
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalArgumentException("a stored message about access is damaged", e);
         }
     }
 
@@ -129,6 +158,17 @@ public final class AccessKeyspace implements HostedKeyspace {
      */
     public static Bytes encode(ChangeAccessRequest change, long wallTimeMillis, String secret) {
         return new Bytes(wallTimeMillis + " " + secret + " " + text(change.toByteString()));
+    }
+
+    /** {@return the command for a report, whose principals must be readable} Otherwise like {@link #encode}. */
+    public static Command report(AccessReport report, long wallTimeMillis, String secret) {
+        return new Command.OnKeyspace(
+                TYPE.id(), new Bytes(REPORT + wallTimeMillis + " " + secret + " " + text(report.toByteString())));
+    }
+
+    /** {@return what {@link AccessPolicy#withdrawn} contains after the removal of a member} */
+    public static String markOfMember(String nodeId) {
+        return "member:" + nodeId;
     }
 
     /** {@return whether a command changes the permissions} */
@@ -154,27 +194,35 @@ public final class AccessKeyspace implements HostedKeyspace {
         return policy;
     }
 
-    /** {@return all principals, sorted by name} */
+    /** {@return all principals with the last use of their tokens, sorted by name} */
     public List<Principal> principals() {
-        return List.copyOf(principals.values());
+        return principals.values().stream()
+                .map(principal -> principal.toBuilder()
+                        .clearTokens()
+                        .addAllTokens(principal.getTokensList().stream()
+                                .map(it -> it.toBuilder()
+                                        .setLastUsedWallTimeMs(times.getOrDefault(USED + hashOf(it), 0L))
+                                        .build())
+                                .toList())
+                        .build())
+                .toList();
+    }
+
+    /** {@return the hash of a token in hexadecimal digits} */
+    public static String hashOf(PrincipalToken token) {
+        return HexFormat.of().formatHex(token.getSha256().toByteArray());
     }
 
     @Override
     public Outcome.KeyspaceReply execute(long leaseTimeNanos, Bytes command, Budget budget) {
-        // A change builds the whole policy again. The limits on principals bound that work, and the charge never
-        // exceeds the budget, because an administrator must always be able to withdraw a token.
-        long elements = 0;
-        for (Principal principal : principals.values()) {
-            elements += 1L + principal.getTokensCount() + principal.getPermissionsCount();
+        String text = command.latin1();
+        if (text.startsWith(REPORT)) {
+            return new Outcome.KeyspaceReply(Bytes.replacingInvalid(
+                    takeReport(text.substring(REPORT.length()).split(" ", 3), budget)));
         }
-        budget.chargeWork(Math.min(WORK_PER_ELEMENT * elements, Budget.MAX_WORK));
-        String[] parts = command.latin1().split(" ", 3);
-        ChangeAccessRequest change;
-        try {
-            change = ChangeAccessRequest.parseFrom(parts[2].getBytes(ISO_8859_1));
-        } catch (InvalidProtocolBufferException e) {
-            throw new IllegalArgumentException("the log contains an unreadable change of permissions", e);
-        }
+        chargeNewPolicy(budget);
+        String[] parts = text.split(" ", 3);
+        ChangeAccessRequest change = parse(ChangeAccessRequest.parser(), parts[2]);
         String refusal = switch (change.getChangeCase()) {
             case SET_PERMISSIONS -> setPermissions(change.getSetPermissions());
             case DELETE_PRINCIPAL -> delete(change.getDeletePrincipal());
@@ -191,13 +239,142 @@ public final class AccessKeyspace implements HostedKeyspace {
             if (revision == 0 && !change.hasAreIdsBound()) {
                 var unused = bindIds(true);
             }
-            nodeSecret = nodeSecret.isEmpty() ? parts[1] : nodeSecret;
-            revision++;
-            dirty.add(SETTINGS);
-            policy = newPolicy();
+            if (restore.getIndex() != 0) {
+                restore = restore.toBuilder().setIsClosed(true).build();
+                dirty.add(RESTORE);
+            }
+            changed(parts[1]);
         }
         return new Outcome.KeyspaceReply(Bytes.replacingInvalid(refusal));
     }
+
+    /**
+     * A change builds the whole policy again. The limits on principals bound that work, and the charge never exceeds
+     * the budget, because an administrator must always be able to withdraw a token.
+     */
+    private void chargeNewPolicy(Budget budget) {
+        long elements = times.size();
+        for (Principal principal : principals.values()) {
+            elements += 1L + principal.getTokensCount() + principal.getPermissionsCount();
+        }
+        budget.chargeWork(Math.min(WORK_PER_ELEMENT * elements, Budget.MAX_WORK));
+    }
+
+    private void changed(String secret) {
+        nodeSecret = nodeSecret.isEmpty() ? secret : nodeSecret;
+        revision++;
+        dirty.add(SETTINGS);
+        policy = newPolicy();
+        for (TimedName use : timesOf(USED)) {
+            if (policy.byTokenHash(ByteString.fromHex(use.getName())).isEmpty()) {
+                removeTime(USED + use.getName(), use.getWallTimeMs());
+            }
+        }
+    }
+
+    // ---- reports of nodes
+
+    private String takeReport(String[] parts, Budget budget) {
+        AccessReport report = parse(AccessReport.parser(), parts[2]);
+        long now = Long.parseLong(parts[0]);
+        // All nodes of a restored cluster have at least the version that restored it, whatever the backup's level is.
+        if (locks.featureLevel() < FeatureLevel.ACCESS_REPORTS && !report.hasRestore()) {
+            return UNKNOWN_CHANGE;
+        }
+        if (report.hasRestore()
+                && report.getRestore().hasNewer()
+                && report.getRestore().getBaseRevision() != revision) {
+            return "NO_LEADER the permissions have just changed; try again";
+        }
+        boolean changesAccess = !report.toBuilder().clearUses().build().equals(AccessReport.getDefaultInstance());
+        if (changesAccess) {
+            chargeNewPolicy(budget);
+        } else {
+            budget.chargeWork(Math.min((long) WORK_PER_ELEMENT * report.getUsesCount(), Budget.MAX_WORK));
+        }
+        for (TimedName use : report.getUsesList()) {
+            if (policy.byTokenHash(ByteString.fromHex(use.getName())).isPresent()) {
+                raiseTime(USED + use.getName(), use.getWallTimeMs());
+            }
+        }
+        report.getWithdrawnList().forEach(it -> raiseTime(WITHDRAWN + it, now));
+        report.getRemovedHostsList().forEach(it -> raiseTime(REMOVED_HOST + it, now));
+        report.getReturnedHostsList().forEach(it -> removeTime(REMOVED_HOST + it.getName(), it.getWallTimeMs()));
+        if (changesAccess) {
+            if (revision == 0) {
+                var unused = bindIds(true);
+            }
+            if (report.hasRestore()) {
+                takeRestore(report.getRestore(), now);
+            }
+            changed(parts[1]);
+        }
+        return "";
+    }
+
+    private void raiseTime(String id, long millis) {
+        times.merge(id, millis, Math::max);
+        dirty.add(id);
+    }
+
+    private void removeTime(String id, long millis) {
+        if (times.remove(id, millis)) {
+            dirty.add(id);
+        }
+    }
+
+    private List<TimedName> timesOf(String prefix) {
+        return times.subMap(prefix, prefix + Character.MAX_VALUE).entrySet().stream()
+                .map(it -> TimedName.newBuilder()
+                        .setName(it.getKey().substring(prefix.length()))
+                        .setWallTimeMs(it.getValue())
+                        .build())
+                .toList();
+    }
+
+    /** The newest state of a host replaces that of the backup. What any host knows as removed stays removed. */
+    private void takeRestore(RestoreReport report, long now) {
+        if (restore.getIndex() != report.getIndex()) {
+            restore = RestoreProgress.newBuilder().setIndex(report.getIndex()).build();
+        }
+        AccessState newer = report.getNewer();
+        newer.getWithdrawnList().forEach(it -> raiseTime(WITHDRAWN + it, now));
+        newer.getRemovedHostsList().forEach(it -> raiseTime(REMOVED_HOST + it.getName(), now));
+        if (!restore.getIsClosed() && newer.getRevision() > restore.getKnownRevision()) {
+            report.getDeletedPrincipalsList().forEach(name -> store(name, null));
+            for (ByteString encoded : newer.getPrincipalsList()) {
+                Principal principal = parse(Principal.parser(), text(encoded));
+                store(principal.getName(), principal);
+            }
+            isRequired = newer.getIsRequired();
+            areIdsBound = newer.getAreIdsBound();
+            // A further restore of the same backup must take this state for the newer one.
+            revision = Math.max(revision, newer.getRevision());
+            restore = restore.toBuilder().setKnownRevision(newer.getRevision()).build();
+        }
+        TreeSet<String> removed = new TreeSet<>(report.getRemovedTokensList());
+        for (Principal principal : List.copyOf(principals.values())) {
+            List<PrincipalToken> kept = principal.getTokensList().stream()
+                    .filter(it -> !removed.contains(hashOf(it)))
+                    .toList();
+            if (kept.size() < principal.getTokensCount()) {
+                store(
+                        principal.getName(),
+                        principal.toBuilder().clearTokens().addAllTokens(kept).build());
+            }
+        }
+        if (!restore.getReportedNodesList().contains(report.getNodeId())) {
+            restore = restore.toBuilder().addReportedNodes(report.getNodeId()).build();
+        }
+        dirty.add(RESTORE);
+    }
+
+    private void store(String name, @Nullable Principal principal) {
+        put(name, principal);
+        dirty.add(PRINCIPAL + name);
+    }
+
+    // ---- changes of administrators
 
     private String setPermissions(ChangeAccessRequest.SetPermissions request) {
         Principal before = principals.get(request.getName());
@@ -323,7 +500,7 @@ public final class AccessKeyspace implements HostedKeyspace {
 
     @Override
     public long bytes() {
-        return bytes;
+        return bytes + (long) PART_BYTES * times.size();
     }
 
     private String lastAdministrator() {
@@ -351,7 +528,19 @@ public final class AccessKeyspace implements HostedKeyspace {
     }
 
     private AccessPolicy newPolicy() {
-        return new AccessPolicy(principals.values(), isRequired, areIdsBound, nodeSecret, revision);
+        return new AccessPolicy(
+                principals.values(),
+                AccessState.newBuilder()
+                        .setRevision(revision)
+                        .setNodeSecret(nodeSecret)
+                        .setIsRequired(isRequired)
+                        .setAreIdsBound(areIdsBound)
+                        .addAllWithdrawn(timesOf(WITHDRAWN).stream()
+                                .map(TimedName::getName)
+                                .toList())
+                        .addAllRemovedHosts(timesOf(REMOVED_HOST))
+                        .build(),
+                restore);
     }
 
     /** Does nothing, because principals are no locks. */
@@ -373,14 +562,23 @@ public final class AccessKeyspace implements HostedKeyspace {
 
     @Override
     public Iterable<Map.Entry<String, String>> records() {
-        return () -> Stream.concat(
+        return () -> Stream.of(
                         principals.keySet().stream().map(name -> PRINCIPAL + name),
-                        Stream.of(SETTINGS).filter(id -> revision > 0))
+                        Stream.of(RESTORE).filter(id -> restore.getIndex() != 0),
+                        Stream.of(SETTINGS).filter(id -> revision > 0),
+                        times.keySet().stream())
+                .flatMap(ids -> ids)
                 .map(id -> Map.entry(id, record(id).orElseThrow()))
                 .iterator();
     }
 
     private Optional<String> record(String id) {
+        if (id.equals(RESTORE)) {
+            return Optional.of(text(restore.toByteString()));
+        }
+        if (!id.equals(SETTINGS) && !id.startsWith(PRINCIPAL)) {
+            return Optional.ofNullable(times.get(id)).map(String::valueOf);
+        }
         return id.equals(SETTINGS)
                 ? Optional.of(revision + " " + nodeSecret + " " + isRequired + (areIdsBound ? " " + BOUND : ""))
                 : Optional.ofNullable(principals.get(id.substring(PRINCIPAL.length())))

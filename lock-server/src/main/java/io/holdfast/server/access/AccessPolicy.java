@@ -2,6 +2,9 @@ package io.holdfast.server.access;
 
 import com.google.protobuf.ByteString;
 import io.holdfast.core.keyspace.LeaseRights;
+import io.holdfast.internal.v1.AccessState;
+import io.holdfast.internal.v1.RestoreProgress;
+import io.holdfast.internal.v1.TimedName;
 import io.holdfast.v1.AccessRule;
 import io.holdfast.v1.Principal;
 import io.holdfast.v1.PrincipalToken;
@@ -14,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
@@ -22,7 +26,8 @@ import org.jspecify.annotations.Nullable;
 /** The permissions of all principals at one log index. Immutable. */
 public final class AccessPolicy {
     /** A cluster without principals. */
-    public static final AccessPolicy NONE = new AccessPolicy(List.of(), false, false, "", 0);
+    public static final AccessPolicy NONE =
+            new AccessPolicy(List.of(), AccessState.getDefaultInstance(), RestoreProgress.getDefaultInstance());
 
     /** The warning begins this long before a token expires, but not before the last third of its life. */
     private static final long NOTICE_MILLIS = Duration.ofDays(30).toMillis();
@@ -34,10 +39,13 @@ public final class AccessPolicy {
     private final NavigableMap<Long, List<PrincipalToken>> byEnd;
 
     private final Map<String, LeaseRights> rights = new ConcurrentHashMap<>();
-    private final boolean isRequired;
-    private final boolean areIdsBound;
-    private final String nodeSecret;
-    private final long revision;
+    private final List<Principal> principals;
+
+    /** Without the principals. */
+    private final AccessState settings;
+
+    private final Set<String> withdrawn;
+    private final RestoreProgress restore;
 
     /** Tokens that end at this time or earlier are refused. Always 0 in the replicated state, which has no clock. */
     private final long expiredUpTo;
@@ -47,12 +55,7 @@ public final class AccessPolicy {
 
     private record Credential(Caller caller, long endMillis) {}
 
-    AccessPolicy(
-            Collection<Principal> principals,
-            boolean isRequired,
-            boolean areIdsBound,
-            String nodeSecret,
-            long revision) {
+    AccessPolicy(Collection<Principal> principals, AccessState settings, RestoreProgress restore) {
         byName = new HashMap<>();
         byTokenHash = new HashMap<>();
         byEnd = new TreeMap<>();
@@ -67,10 +70,10 @@ public final class AccessPolicy {
                 }
             }
         }
-        this.isRequired = isRequired;
-        this.areIdsBound = areIdsBound;
-        this.nodeSecret = nodeSecret;
-        this.revision = revision;
+        this.principals = List.copyOf(principals);
+        this.settings = settings;
+        this.withdrawn = Set.copyOf(settings.getWithdrawnList());
+        this.restore = restore;
         this.expiredUpTo = 0;
     }
 
@@ -78,10 +81,10 @@ public final class AccessPolicy {
         this.byName = stored.byName;
         this.byTokenHash = stored.byTokenHash;
         this.byEnd = stored.byEnd;
-        this.isRequired = stored.isRequired;
-        this.areIdsBound = stored.areIdsBound;
-        this.nodeSecret = stored.nodeSecret;
-        this.revision = stored.revision;
+        this.principals = stored.principals;
+        this.settings = stored.settings;
+        this.withdrawn = stored.withdrawn;
+        this.restore = stored.restore;
         this.expiredUpTo = expiredUpTo;
     }
 
@@ -139,12 +142,12 @@ public final class AccessPolicy {
 
     /** {@return whether requests without credentials are refused} */
     public boolean isRequired() {
-        return isRequired;
+        return settings.getIsRequired();
     }
 
     /** {@return whether a principal may not use the sessions and holds of other principals} */
     public boolean areIdsBound() {
-        return areIdsBound;
+        return settings.getAreIdsBound();
     }
 
     /** {@return the sessions and holds that a principal may use}. Computed on first use, to keep changes quick. */
@@ -152,16 +155,39 @@ public final class AccessPolicy {
         return byName(principal)
                 .map(caller -> rights.computeIfAbsent(
                         principal,
-                        name -> new LeaseRights(caller.prefixes(AccessRule.Permission.ACQUIRE), areIdsBound)));
+                        name -> new LeaseRights(caller.prefixes(AccessRule.Permission.ACQUIRE), areIdsBound())));
     }
 
     /** {@return the number of changes that have led to these permissions} */
     public long revision() {
-        return revision;
+        return settings.getRevision();
     }
 
-    /** {@return a secret that only the nodes know; empty if there was never a principal} */
+    /** {@return a secret that the nodes and the backups contain; empty if access has never changed} */
     public String nodeSecret() {
-        return nodeSecret;
+        return settings.getNodeSecret();
+    }
+
+    /** {@return the hashes of the file tokens and keys that are refused for good, and the marks of removed members} */
+    public Set<String> withdrawn() {
+        return withdrawn;
+    }
+
+    /** {@return the hosts of removed members, with the time of the removal} */
+    public List<TimedName> removedHosts() {
+        return settings.getRemovedHostsList();
+    }
+
+    /** {@return which hosts have reported what they knew before the last restore} */
+    public RestoreProgress restore() {
+        return restore;
+    }
+
+    /** {@return these permissions in the form that a node remembers} */
+    public AccessState state() {
+        return settings.toBuilder()
+                .addAllPrincipals(
+                        principals.stream().map(Principal::toByteString).toList())
+                .build();
     }
 }

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.protocol.AccessTokenLines;
 import io.holdfast.protocol.InvisibleCharacters;
+import io.holdfast.statemachine.ratis.identity.FormerMembers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,28 +12,54 @@ import java.nio.file.attribute.FileTime;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The access tokens in a file, one on each line. Reads the file again when it has changed. Thread safe. */
+/**
+ * The file {@code access.tokens}. Reads it again when it has changed. Thread safe.
+ *
+ * <p>A line has a token, or {@code sha256 HASH} for a token that the host cannot use itself. {@code holdfast init} adds
+ * {@code host ID KEY} for each member, and {@code removed ID KEY} for each former one. See {@link FormerMembers#keyOf}.
+ */
 public final class AccessTokens {
     private static final Logger LOG = LoggerFactory.getLogger(AccessTokens.class);
     private static final Pattern FORM = Pattern.compile("[!-~]{16,256}");
+    private static final Pattern HASH = Pattern.compile("sha256 +([0-9a-f]{64})");
+    private static final Pattern HOST = Pattern.compile("(host|removed) +([!-~]{1,64}) +([0-9a-f]{64})");
     private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final Path file;
 
     // Both are written with this object's lock held.
-    private volatile Accepted accepted;
+    private volatile Content accepted;
     private volatile long checkedAtNanos = System.nanoTime();
 
-    /** The content of the file. */
-    private record Accepted(FileTime changed, String first, List<byte[]> digests) {}
+    /**
+     * The content of the file.
+     *
+     * @param tokens the tokens that are written out
+     * @param hashes the hashes of all tokens
+     * @param hosts the ids of members by their keys
+     * @param removedHosts the same for former members
+     */
+    public record Content(
+            FileTime changed,
+            List<String> tokens,
+            Set<String> hashes,
+            Map<String, String> hosts,
+            Map<String, String> removedHosts) {}
 
-    private AccessTokens(Path file, Accepted accepted) {
+    private AccessTokens(Path file, Content accepted) {
         this.file = file;
         this.accepted = accepted;
     }
@@ -46,25 +73,13 @@ public final class AccessTokens {
         return new AccessTokens(file, read(file));
     }
 
-    /** Takes the same time for each token, so that the time reveals nothing. */
-    boolean accepts(String token) {
-        readIfChanged();
-        byte[] digest = digest(token);
-        boolean isKnown = false;
-        for (byte[] known : accepted.digests()) {
-            isKnown |= MessageDigest.isEqual(known, digest);
-        }
-        return isKnown;
-    }
-
-    /** {@return the first token, which this node sends to the others} */
-    String own() {
-        readIfChanged();
-        return accepted.first();
+    /** {@return the first token that is written out, which this node sends to the others} */
+    Optional<String> own() {
+        return content().tokens().stream().findFirst();
     }
 
     /** {@return an object that is another one after each change of the file} */
-    Object content() {
+    public Content content() {
         readIfChanged();
         return accepted;
     }
@@ -79,9 +94,9 @@ public final class AccessTokens {
                 if (!Files.getLastModifiedTime(file).equals(accepted.changed())) {
                     accepted = read(file);
                     LOG.info(
-                            "{} access tokens are valid now, according to {}",
-                            accepted.digests().size(),
-                            file);
+                            "{} has {} access tokens now",
+                            file,
+                            accepted.hashes().size());
                 }
             } catch (IOException e) {
                 LOG.error("Cannot read the changed access tokens; the previous ones stay valid: {}", e.getMessage());
@@ -89,31 +104,47 @@ public final class AccessTokens {
         }
     }
 
-    private static Accepted read(Path file) throws IOException {
+    private static Content read(Path file) throws IOException {
         FileTime changed = Files.getLastModifiedTime(file);
         List<String> tokens = new ArrayList<>();
+        Set<String> hashes = new TreeSet<>();
+        Map<String, String> hosts = new TreeMap<>();
+        Map<String, String> removedHosts = new TreeMap<>();
         List<String> lines = AccessTokenLines.read(file);
         for (int i = 0; i < lines.size(); i++) {
             String line = lines.get(i);
             if (line.isEmpty()) {
                 continue;
             }
+            Matcher hash = HASH.matcher(line);
+            if (hash.matches()) {
+                hashes.add(hash.group(1));
+                continue;
+            }
+            Matcher host = HOST.matcher(line);
+            if (host.matches()) {
+                (host.group(1).equals("host") ? hosts : removedHosts).put(host.group(3), host.group(2));
+                continue;
+            }
             if (!FORM.matcher(line).matches()) {
                 throw new IOException(file + ":" + (i + 1)
-                        + ": an access token must have 16 to 256 visible ASCII characters"
+                        + ": an access token must have 16 to 256 visible ASCII characters, and a hash the form 'sha256 ' and 64 digits 0-9 and a-f"
                         + InvisibleCharacters.findIn(line)
                                 .map(it -> "; this one contains " + it)
                                 .orElse(""));
             }
             tokens.add(line);
+            hashes.add(hash(line));
         }
-        if (tokens.isEmpty()) {
+        if (hashes.isEmpty()) {
             throw new IOException(file + " contains no access token; write one on each line");
         }
-        return new Accepted(
-                changed,
-                tokens.get(0),
-                tokens.stream().map(AccessTokens::digest).toList());
+        return new Content(changed, List.copyOf(tokens), hashes, hosts, removedHosts);
+    }
+
+    /** {@return the SHA-256 hash of a token, in hexadecimal digits} */
+    public static String hash(String token) {
+        return HexFormat.of().formatHex(digest(token));
     }
 
     /** {@return the SHA-256 hash of a token} */

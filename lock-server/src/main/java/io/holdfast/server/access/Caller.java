@@ -33,9 +33,16 @@ public record Caller(String name, List<AccessRule> rules, boolean isForwarded) {
         rules = List.copyOf(rules);
     }
 
+    /**
+     * {@return {@code holdfast setup} on the host of a member} It can see the state of the nodes, and add that member.
+     */
+    static Caller host(String nodeId) {
+        return new Caller("(host " + nodeId + ")", List.of(), false);
+    }
+
     /** {@return the name of the principal; empty if the caller is none} */
     public String principal() {
-        return equals(OPERATOR) ? "" : name;
+        return name.startsWith("(") ? "" : name;
     }
 
     /** Names this caller as the sender of a command, so that the lock table checks whose leases it uses. */
@@ -87,6 +94,7 @@ public record Caller(String name, List<AccessRule> rules, boolean isForwarded) {
                 || given == Permission.ADMIN
                 || (wanted == Permission.READ
                         && given != Permission.PERMISSION_UNSPECIFIED
+                        && given != Permission.BACKUP
                         && given != Permission.UNRECOGNIZED);
     }
 }

@@ -8,6 +8,7 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.server.error.StatusMapper;
+import io.holdfast.v1.AccessRule;
 import io.holdfast.v1.AcquireAllRequest;
 import io.holdfast.v1.AcquireRequest;
 import io.holdfast.v1.ErrorReason;
@@ -62,6 +63,9 @@ final class CheckedCall<Q, A> extends SimpleForwardingServerCall<Q, A> implement
                 caller = identifyAgain();
             }
             rule.require(caller, message);
+            if (rule.permission() == AccessRule.Permission.BACKUP) {
+                access.requireSafeBackup(caller);
+            }
         } catch (RuntimeException e) {
             StatusRuntimeException denied =
                     StatusMapper.of(e, getMethodDescriptor().getFullMethodName());

@@ -44,8 +44,16 @@ public final class DoorSecurity {
     public static DoorSecurity of(ServerConfig config) throws IOException {
         Optional<Path> tokenFile = config.get(ConfigKeys.ACCESS_TOKENS);
         Optional<AccessTokens> tokens = tokenFile.isEmpty() ? Optional.empty() : Optional.of(tokens(tokenFile.get()));
+        Optional<NodeCertificates> certificates = NodeCertificates.of(config);
+        if (tokens.filter(it -> it.own().isEmpty()).isPresent()
+                && config.members().size() > 1
+                && certificates.filter(NodeCertificates::identifiesMembers).isEmpty()) {
+            throw new IOException(
+                    "access.tokens: " + tokenFile.orElseThrow() + " has only hashes, so the members cannot"
+                            + " prove to each other who they are; set tls.raft to required, or write out a token for them");
+        }
         return new DoorSecurity(
-                NodeCertificates.of(config), new AccessControl(tokens, AuditLog.of(config)), ClientLimits.of(config));
+                certificates, new AccessControl(tokens, certificates, AuditLog.of(config)), ClientLimits.of(config));
     }
 
     /** {@return the certificates of this node; empty without encryption} */

@@ -2,6 +2,7 @@ package io.holdfast.server.access;
 
 import static io.holdfast.v1.AccessRule.Permission.ACQUIRE;
 import static io.holdfast.v1.AccessRule.Permission.ADMIN;
+import static io.holdfast.v1.AccessRule.Permission.BACKUP;
 import static io.holdfast.v1.AccessRule.Permission.READ;
 import static io.holdfast.v1.AccessRule.Permission.REVOKE;
 import static io.holdfast.v1.AccessRule.Permission.WATCH;
@@ -12,6 +13,7 @@ import io.holdfast.server.error.ApiException;
 import io.holdfast.v1.AccessRule.Permission;
 import io.holdfast.v1.AccessServiceGrpc;
 import io.holdfast.v1.AcquireRequest;
+import io.holdfast.v1.AddMemberRequest;
 import io.holdfast.v1.CallServiceGrpc;
 import io.holdfast.v1.ClusterServiceGrpc;
 import io.holdfast.v1.ErrorReason;
@@ -94,13 +96,14 @@ public final class MethodPermissions {
         on(REVOKE, LockServiceGrpc.getRevokeMethod(), it -> it.getName());
         onAll(REVOKE, LockServiceGrpc.getRevokeWithSessionMethod()); // the session can hold any lock
 
+        onAll(BACKUP, ClusterServiceGrpc.getBackupMethod());
+
         onAll(ADMIN, SessionServiceGrpc.getListSessionsMethod());
         onAll(ADMIN, ClusterServiceGrpc.getAddMemberMethod());
         onAll(ADMIN, ClusterServiceGrpc.getRemoveMemberMethod());
         onAll(ADMIN, ClusterServiceGrpc.getTransferLeadershipMethod());
         onAll(ADMIN, ClusterServiceGrpc.getTakeSnapshotMethod());
         onAll(ADMIN, ClusterServiceGrpc.getSetLimitMethod());
-        onAll(ADMIN, ClusterServiceGrpc.getBackupMethod());
         onAll(ADMIN, AccessServiceGrpc.getListPrincipalsMethod());
         onAll(ADMIN, AccessServiceGrpc.getChangeAccessMethod());
 
@@ -186,7 +189,7 @@ public final class MethodPermissions {
 
         /** {@return whether each use is recorded in the audit log} */
         boolean isAudited() {
-            return permission == REVOKE || (permission == ADMIN && !equals(UNKNOWN));
+            return permission == REVOKE || permission == BACKUP || (permission == ADMIN && !equals(UNKNOWN));
         }
 
         /**
@@ -196,6 +199,9 @@ public final class MethodPermissions {
          */
         void require(Caller caller, Object request) {
             if (permission == Permission.PERMISSION_UNSPECIFIED || caller.isAdministrator()) {
+                return;
+            }
+            if (request instanceof AddMemberRequest add && caller.equals(Caller.host(add.getNodeId()))) {
                 return;
             }
             Collection<String> needed = prefixes.apply(request);

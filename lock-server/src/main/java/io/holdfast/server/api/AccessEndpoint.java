@@ -5,6 +5,8 @@ import io.grpc.stub.StreamObserver;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.Bounds;
+import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.LockName;
 import io.holdfast.server.access.AccessKeyspace;
 import io.holdfast.server.access.CallProperties;
 import io.holdfast.server.access.Caller;
@@ -30,12 +32,14 @@ import io.holdfast.v1.ListPrincipalsResponse;
 import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.HexFormat;
+import java.util.List;
 
 /** Implements the gRPC service for principals and their permissions. */
 final class AccessEndpoint extends AccessServiceGrpc.AccessServiceImplBase {
     private static final int HASH_BYTES = 32;
     private static final int SECRET_BYTES = 32;
     private static final int MAX_RULES = 100;
+    private static final int MAX_HELD_LOCKS = 1_000;
     private static final Instant LATEST_END = Instant.parse("+10000-01-01T00:00:00Z");
 
     private final ReplicatedStore store;
@@ -87,7 +91,7 @@ final class AccessEndpoint extends AccessServiceGrpc.AccessServiceImplBase {
                 request,
                 out,
                 this::command,
-                this::changed);
+                answer -> changed(request, answer));
     }
 
     private Command command(ChangeAccessRequest request) {
@@ -102,6 +106,12 @@ final class AccessEndpoint extends AccessServiceGrpc.AccessServiceImplBase {
             case CHANGE_NOT_SET -> fields.require(false, "change", "missing", "one of the fields of the request");
         }
         fields.done();
+        int level = store.featureLevel().value();
+        if (level < FeatureLevel.BACKUP_PERMISSION
+                && request.getSetPermissions().getPermissionsList().stream()
+                        .anyMatch(it -> it.getPermission() == AccessRule.Permission.BACKUP)) {
+            throw ResponseMapper.failure(new Outcome.FeatureLevelTooLow(FeatureLevel.BACKUP_PERMISSION, level));
+        }
         byte[] secret = new byte[SECRET_BYTES];
         random.nextBytes(secret);
         return new Command.OnKeyspace(
@@ -124,7 +134,13 @@ final class AccessEndpoint extends AccessServiceGrpc.AccessServiceImplBase {
                     isKnown,
                     "set_permissions.permissions.permission",
                     Integer.toString(rule.getPermissionValue()),
-                    "READ, WATCH, ACQUIRE, REVOKE or ADMIN");
+                    "READ, WATCH, ACQUIRE, REVOKE, ADMIN or BACKUP");
+            fields.require(
+                    rule.getPermission() != AccessRule.Permission.BACKUP
+                            || rule.getPrefix().isEmpty(),
+                    "set_permissions.permissions.prefix",
+                    "'" + rule.getPrefix() + "'",
+                    "empty for BACKUP, because a backup contains all locks");
             if (!rule.getPrefix().isEmpty()) {
                 fields.bound("set_permissions.permissions.prefix", Bounds.name(rule.getPrefix()));
             }
@@ -158,14 +174,21 @@ final class AccessEndpoint extends AccessServiceGrpc.AccessServiceImplBase {
         fields.require(Names.isName(name), field, "'" + name + "'", Names.LIMIT);
     }
 
-    private ChangeAccessResponse changed(Answer<Outcome> answer) {
+    private ChangeAccessResponse changed(ChangeAccessRequest request, Answer<Outcome> answer) {
         if (!(answer.value() instanceof Outcome.KeyspaceReply reply)) {
             throw ResponseMapper.failure(answer.value());
         }
         AccessKeyspace.refusal(reply).ifPresent(it -> {
             throw ApiException.because(it.getKey(), it.getValue());
         });
+        List<LockName> held = request.hasDeletePrincipal()
+                ? store.readStale(it -> it.locksOf(request.getDeletePrincipal()))
+                        .value()
+                : List.of();
         return ChangeAccessResponse.newBuilder()
+                .addAllHeldLocks(
+                        held.stream().limit(MAX_HELD_LOCKS).map(LockName::value).toList())
+                .setHeldLockCount(held.size())
                 .setHeader(responses.header(answer))
                 .build();
     }

@@ -20,6 +20,7 @@ import io.holdfast.server.routing.LeaderRouter.Operation;
 import io.holdfast.server.routing.LocalReads;
 import io.holdfast.server.routing.PeerForwarder;
 import io.holdfast.server.routing.Retries.Repetition;
+import io.holdfast.server.withdrawal.AccessReports;
 import io.holdfast.v1.AddMemberRequest;
 import io.holdfast.v1.AddMemberResponse;
 import io.holdfast.v1.BackupRequest;
@@ -72,6 +73,7 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
     private final CommandMapper commands;
     private final ResponseMapper responses;
     private final StateDigests digests;
+    private final AccessReports accessReports;
 
     ClusterEndpoint(
             Identity identity,
@@ -94,6 +96,7 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
         this.backups = backups;
         this.commands = commands;
         this.responses = responses;
+        this.accessReports = new AccessReports(cluster, store, router);
         this.digests = new StateDigests(
                 query -> reads.readHere(() -> store.readStale(query)), ClusterEndpoint::after, System::nanoTime);
     }
@@ -265,8 +268,9 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
             RequestValidator fields = new RequestValidator();
             fields.nodeId("node_id", request.getNodeId());
             fields.done();
-            return Operation.write(() -> operations
-                    .removeMember(request.getNodeId())
+            return Operation.write(() -> accessReports
+                    .beforeRemovalOf(request.getNodeId())
+                    .thenCompose(recorded -> operations.removeMember(request.getNodeId()))
                     .thenApply(it -> RemoveMemberResponse.newBuilder()
                             .addAllMembers(members(it))
                             .build()));

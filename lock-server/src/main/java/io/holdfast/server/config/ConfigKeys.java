@@ -235,10 +235,10 @@ public final class ConfigKeys {
 
     public static final ConfigKey<Optional<Path>> ACCESS_TOKENS = add(optionalFile("access.tokens", "a file", """
             Access tokens, one a line, of 16 to 256 visible ASCII characters; "#" begins a comment. If it is set, each
-            request except health checks must carry one of them (header "authorization: Bearer TOKEN"). The node itself
-            uses the first one towards other members. Changes take effect within a second: add a new token at the end of
-            the file on all nodes before a client uses it. Without TLS, anybody on the network path can read the
-            tokens."""));
+            request except health checks must carry one of them (header "authorization: Bearer TOKEN"). Write
+            "sha256 HASH" instead of a token, so that this host cannot use it. Without tls.raft: required, the node uses
+            the first token towards other members. Add a new token on all nodes before a client uses it. A token that you
+            remove on one node is refused by all nodes within seconds, and for good."""));
 
     /** The names of ports as in the group {@code bind}, or {@link #ALL_PORTS}. */
     public static final ConfigKey<Set<String>> OPEN_PORTS = add(key(

@@ -9,6 +9,8 @@ import io.holdfast.server.backup.UnusableBackupException;
 import io.holdfast.server.config.MemberConfig;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.doors.NodeKeyspaces;
+import io.holdfast.server.withdrawal.RestoredAccess;
+import io.holdfast.server.withdrawal.RestoredAccess.UndecidedException;
 import io.holdfast.statemachine.disk.DamagedDataException;
 import io.holdfast.statemachine.disk.Folders;
 import io.holdfast.statemachine.ratis.folder.RaftSeed;
@@ -58,8 +60,15 @@ public final class BackupRestorer {
      * @param epoch the epoch, as a Unix time
      * @param clusterId the id of the new cluster, which must be the same on all members
      * @param holds the holds that the operator may have to revoke
+     * @param isAccessKnown whether the old data has shown who had access after the backup
      */
-    public record Restored(BackupManifest backup, long index, long epoch, String clusterId, BackupHolds holds) {}
+    public record Restored(
+            BackupManifest backup,
+            long index,
+            long epoch,
+            String clusterId,
+            BackupHolds holds,
+            boolean isAccessKnown) {}
 
     /**
      * Restores a backup in place of the data of a stopped node, which is renamed. If this fails, the node has its old
@@ -68,14 +77,16 @@ public final class BackupRestorer {
      * @param backup the backup file
      * @param config the configuration of the node
      * @param epoch as for {@link #run}; it must be later than that of an earlier restore in the old data
+     * @param isBackupTrusted see {@link RestoredAccess}
      * @param onReplaced receives the new name of the old folder, if there was any data
      * @return the state from which the node will start
      * @throws StartException if the node runs, the folder is not that of this node, or it cannot be written
      * @throws BadEpochException if the epoch is missing or cannot be used
      * @throws IOException if the backup is damaged or cannot be read
      */
-    public static Restored replace(Path backup, ServerConfig config, OptionalLong epoch, Consumer<Path> onReplaced)
-            throws StartException, BadEpochException, IOException {
+    public static Restored replace(
+            Path backup, ServerConfig config, OptionalLong epoch, boolean isBackupTrusted, Consumer<Path> onReplaced)
+            throws StartException, UndecidedException, BadEpochException, IOException {
         BackupManifest manifest = BackupReader.verify(backup);
         RestoreEpoch chosen = new BackupRestorer(backup, config, epoch).epoch(manifest);
         Replacement replacement = new Replacement(config);
@@ -84,9 +95,11 @@ public final class BackupRestorer {
         if (earlier.isPresent()) {
             chosen.requireAfter(earlier.get().index(), manifest.facts().index(), Instant.now());
         }
+        RestoredAccess access = new RestoredAccess(isBackupTrusted);
+        FolderBackup.readAccess(config, access);
         try {
             Optional<Path> aside = replacement.begin(Instant.now());
-            Restored restored = run(backup, config, epoch);
+            Restored restored = run(backup, config, epoch, access);
             aside.ifPresent(onReplaced);
             return restored;
         } finally {
@@ -108,20 +121,26 @@ public final class BackupRestorer {
      * @param backup the backup file
      * @param config the configuration of a member of the new cluster
      * @param epoch see {@link RestoreEpoch}; empty if the operator gave none
+     * @param isBackupTrusted see {@link RestoredAccess}
      * @return the state from which the node will start
      * @throws UnusableBackupException if the backup is damaged or has an unknown format
      * @throws StartException if the data folder is not empty or cannot be used
      * @throws BadEpochException if the epoch is missing or cannot be used
      */
-    public static Restored run(Path backup, ServerConfig config, OptionalLong epoch)
-            throws StartException, UnusableBackupException, BadEpochException {
+    public static Restored run(Path backup, ServerConfig config, OptionalLong epoch, boolean isBackupTrusted)
+            throws StartException, UnusableBackupException, BadEpochException, UndecidedException {
+        return run(backup, config, epoch, new RestoredAccess(isBackupTrusted));
+    }
+
+    private static Restored run(Path backup, ServerConfig config, OptionalLong epoch, RestoredAccess access)
+            throws StartException, UnusableBackupException, BadEpochException, UndecidedException {
         BackupRestorer restorer = new BackupRestorer(backup, config, epoch);
         try {
             DataFolder folder = DataFolder.take(config);
             try {
                 restorer.requireEmpty();
                 DataFolder.makePrivate(config);
-                return restorer.restore();
+                return restorer.restore(access);
             } finally {
                 folder.close();
             }
@@ -172,7 +191,7 @@ public final class BackupRestorer {
         }
     }
 
-    private Restored restore() throws IOException, BadEpochException {
+    private Restored restore(RestoredAccess access) throws IOException, UndecidedException, BadEpochException {
         boolean isDone = false;
         try {
             Path unpacked = config.data().resolve(UNPACKED);
@@ -180,12 +199,13 @@ public final class BackupRestorer {
             Files.createDirectory(unpacked);
             BackupManifest manifest = BackupReader.unpack(backup, unpacked);
             RestoreEpoch epoch = epoch(manifest);
-            ClusterId id = plant(manifest, unpacked, epoch.indexesAhead());
+            ClusterId id = plant(manifest, unpacked, epoch.indexesAhead(), access);
             Folders.delete(unpacked);
+            access.save(config.data(), id.index(), config.members().size() > 1);
             // Last, because a node can start from the folder after this.
             DataFolder.claim(config);
             isDone = true;
-            return new Restored(manifest, id.index(), epoch.seconds(), id.value(), holds);
+            return new Restored(manifest, id.index(), epoch.seconds(), id.value(), holds, access.isKnown());
         } finally {
             if (!isDone) {
                 DataFolder.clear(config.data());
@@ -202,15 +222,15 @@ public final class BackupRestorer {
                 Instant.now());
     }
 
-    private ClusterId plant(BackupManifest manifest, Path unpacked, long indexesAhead) throws IOException {
+    private ClusterId plant(BackupManifest manifest, Path unpacked, long indexesAhead, RestoredAccess access)
+            throws IOException {
         ClusterId id;
         try {
             id = RaftSeed.plant(
-                    RaftConnector.raftConfig(config, PeerTls.none()),
-                    unpacked,
-                    indexesAhead,
-                    seed(manifest),
-                    table -> holds = BackupHolds.of(table));
+                    RaftConnector.raftConfig(config, PeerTls.none()), unpacked, indexesAhead, seed(manifest), table -> {
+                        holds = BackupHolds.of(table);
+                        access.readBackup(table);
+                    });
         } catch (DamagedDataException e) {
             throw noSnapshot(backup, e);
         }

@@ -4,6 +4,8 @@ import io.holdfast.server.backup.BackupManifest;
 import io.holdfast.server.backup.BackupWriter;
 import io.holdfast.server.backup.UnusableBackupException;
 import io.holdfast.server.config.ServerConfig;
+import io.holdfast.server.withdrawal.AccessMemory;
+import io.holdfast.server.withdrawal.RestoredAccess;
 import io.holdfast.statemachine.disk.DamagedDataException;
 import io.holdfast.statemachine.disk.Folders;
 import io.holdfast.statemachine.ratis.folder.LogReplay;
@@ -14,9 +16,13 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.OptionalLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** Makes a backup from the data folder of a stopped node. It needs neither a majority nor a node that can start. */
+/** Reads the state in the data folder of a stopped node. It needs neither a majority nor a node that can start. */
 public final class FolderBackup {
+    private static final Logger LOG = LoggerFactory.getLogger(FolderBackup.class);
+
     private FolderBackup() {}
 
     /**
@@ -45,6 +51,34 @@ public final class FolderBackup {
             }
         } finally {
             folder.close();
+        }
+    }
+
+    /** Collects what the data of a stopped node says about access. Missing or damaged parts say nothing. */
+    static void readAccess(ServerConfig config, RestoredAccess access) {
+        try {
+            access.readMemory(AccessMemory.read(config.data()));
+        } catch (IOException e) {
+            LOG.debug("The file with the remembered access is damaged", e);
+        }
+        try {
+            DataFolder folder = DataFolder.openExisting(config);
+            try {
+                readLog(config, access);
+            } finally {
+                folder.close();
+            }
+        } catch (IOException | StartException e) {
+            LOG.debug("The log cannot be read to its end", e);
+        }
+    }
+
+    private static void readLog(ServerConfig config, RestoredAccess access) throws IOException {
+        Path work = Files.createTempDirectory("holdfast-restore");
+        try {
+            access.readLog(LogReplay.lastState(RaftConnector.raftConfig(config, PeerTls.none()), work));
+        } finally {
+            Folders.delete(work);
         }
     }
 

@@ -33,6 +33,9 @@ import io.holdfast.server.routing.SuccessorQuestions;
 import io.holdfast.server.tls.NodeCertificates;
 import io.holdfast.server.watch.WatchConfig;
 import io.holdfast.server.watch.WatchHub;
+import io.holdfast.server.withdrawal.AccessMemory;
+import io.holdfast.server.withdrawal.AccessReporter;
+import io.holdfast.server.withdrawal.AccessReports;
 import io.holdfast.statemachine.ratis.FatalListener;
 import io.holdfast.statemachine.ratis.RaftNode;
 import io.holdfast.statemachine.ratis.members.RemovedException;
@@ -109,6 +112,7 @@ public final class Node implements AutoCloseable {
     private final GuardedServices services;
     private final GrpcDoor grpc;
     private final FeatureLevelRaiser levels;
+    private final AccessReporter accessReporter;
     private @Nullable RaftNode raft;
     private volatile @Nullable LeaderReturn leaderReturn;
     private @Nullable MetricsPort metricsPort;
@@ -120,7 +124,12 @@ public final class Node implements AutoCloseable {
     // Only for the timer's thread.
     private Optional<String> lastLeader = Optional.empty();
 
-    private Node(ServerConfig config, DataFolder folder, DoorSecurity security, FatalListener fatal) {
+    private Node(
+            ServerConfig config,
+            DataFolder folder,
+            DoorSecurity security,
+            AccessMemory remembered,
+            FatalListener fatal) {
         this.config = config;
         this.folder = folder;
         this.security = security;
@@ -178,9 +187,11 @@ public final class Node implements AutoCloseable {
         doorMembers = new DoorMembers(config.node(), cluster, proposer, path.router());
         questions = new SuccessorQuestions(
                 config.node(), cluster, path, () -> operations.health().isServing(), operations::tryRaftPorts);
+        AccessReports accessReports = new AccessReports(cluster, proposer, path.router());
+        accessReporter = new AccessReporter(config.node(), remembered, security.access(), cluster, accessReports);
         services = new GuardedServices(
                 api.definitions(),
-                Stream.<BindableService>concat(doorEndpoints.stream(), Stream.of(doorMembers, questions))
+                Stream.<BindableService>concat(doorEndpoints.stream(), Stream.of(doorMembers, questions, accessReports))
                         .toList(),
                 security.access(),
                 limits,
@@ -223,28 +234,32 @@ public final class Node implements AutoCloseable {
                     config.file() + ": " + String.join("\n" + config.file() + ": ", problems),
                     missing.containsAll(problems));
         }
+        AccessMemory remembered;
         try {
+            remembered = AccessMemory.read(config.data());
             security.access().audit().open();
         } catch (IOException e) {
             release(folder);
             throw new StartException(config.file() + ": " + e.getMessage());
         }
-        Node node = new Node(config, folder, security, fatal);
+        Node node = new Node(config, folder, security, remembered, fatal);
         node.open();
         return node;
     }
 
     private void open() throws StartException {
+        updateKnownHosts(); // before the Raft port opens
         RaftNode started = startRaft();
         raft = started;
         PermissionKnowledge permissions =
                 new PermissionKnowledge(started, cluster, security.access(), levels::isServed);
         security.access().closeUntil(permissions, config.get(ConfigKeys.LEADER_WAIT));
+        security.access().closeToClientsUntil(accessReporter::isSettled);
         NodeRequests requests = new NodeRequests(
                 path.router(), cluster, () -> operations.commits().count());
         HealthMonitor health =
                 new HealthMonitor(config, started, cluster, security, doorPorts, requests, levels, isStopping::get);
-        security.certificates().ifPresent(it -> it.acceptMembers(this::memberAddresses));
+        updateKnownHosts();
         started.usePriorities(health::priorityOf);
         leaderReturn = new LeaderReturn(
                 config.data(),
@@ -264,6 +279,7 @@ public final class Node implements AutoCloseable {
         started.useSuccessorCheck(successors::objection);
         proposer.start();
         watchers.start();
+        accessReporter.start();
         try {
             grpc.open();
         } catch (IOException e) {
@@ -299,10 +315,8 @@ public final class Node implements AutoCloseable {
                 config.data());
     }
 
-    private List<String> memberAddresses() {
-        return cluster.view().members().stream()
-                .flatMap(member -> Stream.of(member.endpoint(), member.raftAddress()))
-                .toList();
+    private void updateKnownHosts() {
+        security.certificates().ifPresent(it -> it.use(accessReporter.knownHosts()));
     }
 
     private void addMetrics(RaftNode started, HealthMonitor health) {
@@ -399,6 +413,7 @@ public final class Node implements AutoCloseable {
     private void maintain(RaftNode started, HealthMonitor health) {
         started.poll();
         security.certificates().ifPresent(NodeCertificates::reloadIfChanged);
+        updateKnownHosts();
         levels.poll();
         Health present = health.poll();
         grpc.setServing(present.isServing());
@@ -448,6 +463,7 @@ public final class Node implements AutoCloseable {
     private void stop() {
         LOG.info("Node {} is stopping", config.node());
         cluster.expectStop();
+        accessReporter.close();
         grpc.setServing(false);
         doorPorts.forEach(port -> port.drain(DOOR_TIMEOUT));
         try {

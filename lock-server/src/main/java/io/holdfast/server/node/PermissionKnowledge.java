@@ -15,8 +15,8 @@ import org.slf4j.LoggerFactory;
  * Decides whether a node that has started knows the permissions of its cluster (invariant I9).
  *
  * <p>It knows them when it has caught up with a leader. A node that finds no leader also knows them if it has data and
- * neither its state nor the rest of its log has ever had a principal. Such a cluster keeps its stale reads in an
- * outage.
+ * no file of tokens, and neither its state nor the rest of its log has ever had a principal. Such a cluster keeps its
+ * stale reads in an outage.
  *
  * <p>A node that loses contact keeps the permissions that it has, for the same reason. But if it then finds a leader,
  * and needs long for what it has missed, other nodes serve its clients better. It is closed until it has caught up.
@@ -55,15 +55,15 @@ final class PermissionKnowledge implements BooleanSupplier {
             return false;
         }
         if (raft.catchUp().isComplete()) {
-            return !(raft.catchUp().lagsAfterOutage() && access.hasHadPrincipals());
+            return !(raft.catchUp().lagsAfterOutage() && access.hasHadCredentials());
         }
         return freeOfPermissionsUpTo != NONE && freeOfPermissionsUpTo == lastIndexIfAlone();
     }
 
-    /** {@return the end of the log if the node has no leader and its state never had a principal; otherwise NONE} */
+    /** {@return the end of the log if the node has no leader and has never had credentials; otherwise NONE} */
     private long lastIndexIfAlone() {
         Cluster.View view = cluster.view();
-        return view.leaderId().isEmpty() && view.waiting().isEmpty() && !access.hasHadPrincipals()
+        return view.leaderId().isEmpty() && view.waiting().isEmpty() && !access.hasHadCredentials()
                 ? raft.logSearch().lastIndex().orElse(NONE)
                 : NONE;
     }

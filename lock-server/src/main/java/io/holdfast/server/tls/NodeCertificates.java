@@ -29,7 +29,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.Supplier;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSession;
@@ -70,9 +69,10 @@ public final class NodeCertificates {
     private final SslContext httpServerContext;
     private final SslContext grpcServerContext;
     private final SslContext grpcClientContext;
+    private final PeerTls raft;
 
     private volatile List<Trouble> problems = List.of();
-    private volatile Supplier<List<String>> memberAddresses = List::of;
+    private volatile KnownHosts knownHosts = KnownHosts.NONE;
 
     // Only for the thread that calls reloadIfChanged.
     private Map<ConfigKey<?>, ByteBuffer> used;
@@ -89,9 +89,14 @@ public final class NodeCertificates {
         this.httpServerContext =
                 server(ClientAuth.OPTIONAL).sslProvider(SslProvider.JDK).build();
         SslContextBuilder grpcServer = server(ClientAuth.REQUIRE);
-        if (requiresClientCertificates() && config.get(ConfigKeys.TLS_CA).isPresent()) {
-            grpcServer.trustManager(new ClientOrMemberTrust(clients, raftNodes, () -> memberAddresses.get()));
+        if (requiresClientCertificates()) {
+            grpcServer.trustManager(new ClientPortTrust(Optional.of(clients), raftNodes, true, this::knownHosts));
+        } else if (identifiesMembers()) {
+            grpcServer
+                    .trustManager(new ClientPortTrust(Optional.empty(), raftNodes, true, this::knownHosts))
+                    .clientAuth(ClientAuth.OPTIONAL);
         }
+        this.raft = newRaftTls();
         this.grpcServerContext =
                 GrpcSslContexts.configure(grpcServer, SslProvider.JDK).build();
         this.grpcClientContext = GrpcSslContexts.configure(
@@ -252,13 +257,20 @@ public final class NodeCertificates {
                         "the certificate is not valid before " + from + ": check the clock of this host"));
     }
 
-    /**
-     * Lets the members connect to the client port, also if {@code tls.client-ca} has not signed their certificates.
-     *
-     * @param addresses returns each present {@code HOST:PORT} of the members; must not block
-     */
-    public void acceptMembers(Supplier<List<String>> addresses) {
-        memberAddresses = addresses;
+    /** Decides from now on, at all ports, which certificates belong to present and to former members. */
+    public void use(KnownHosts hosts) {
+        knownHosts = hosts;
+        raft.refuse(hosts.former());
+    }
+
+    /** {@return the members whose certificates count} */
+    public KnownHosts knownHosts() {
+        return knownHosts;
+    }
+
+    /** {@return whether only its certificate proves that a request comes from another member} */
+    public boolean identifiesMembers() {
+        return config.get(ConfigKeys.TLS_RAFT) == RaftEncryption.REQUIRED;
     }
 
     /** {@return whether only {@code tls.ca} has signed the certificate of a connection} It then names no principal. */
@@ -283,7 +295,10 @@ public final class NodeCertificates {
 
     private SslContextBuilder server(ClientAuth clientAuth) {
         SslContextBuilder server = SslContextBuilder.forServer(key).sessionTimeout(SESSION_SECONDS);
-        return requiresClientCertificates() ? server.trustManager(clients).clientAuth(clientAuth) : server;
+        return requiresClientCertificates()
+                ? server.trustManager(new ClientPortTrust(Optional.of(clients), raftNodes, false, this::knownHosts))
+                        .clientAuth(clientAuth)
+                : server;
     }
 
     /**
@@ -313,6 +328,10 @@ public final class NodeCertificates {
      * {@return TLS for the connections between nodes; none if the configuration switches it off or names no authority}
      */
     public PeerTls raft() {
+        return raft;
+    }
+
+    private PeerTls newRaftTls() {
         RaftEncryption mode = config.get(ConfigKeys.TLS_RAFT);
         if (mode == RaftEncryption.INSECURE || config.get(ConfigKeys.TLS_CA).isEmpty()) {
             return PeerTls.none();

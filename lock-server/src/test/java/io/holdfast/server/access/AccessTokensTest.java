@@ -89,8 +89,8 @@ class AccessTokensTest {
         AccessTokens tokens =
                 AccessTokens.in(Files.writeString(folder.resolve("other"), text, Charset.forName(encoding)));
 
-        assertThat(tokens.own()).isEqualTo("first-token-0123456789");
-        assertThat(tokens.accepts("second#token-0123456789")).isTrue();
+        assertThat(tokens.own()).contains("first-token-0123456789");
+        assertThat(tokens.content().hashes()).contains(AccessTokens.hash("second#token-0123456789"));
     }
 
     private boolean isDenied() {

@@ -120,6 +120,15 @@ class PermissionsTest {
                 .isEqualTo("UNAUTHENTICATED");
     }
 
+    @Test
+    void the_permission_for_backups_reads_no_lock_and_gets_no_secret_that_proves_membership() throws Exception {
+        PermissionCases.create(door, access);
+        Optional<String> token = Optional.of(PermissionCases.tokenOf(Permission.BACKUP, ""));
+
+        assertThat(call(LockServiceGrpc.getGetLockMethod(), token)).isEqualTo("PERMISSION_DENIED");
+        assertThat(call(ClusterServiceGrpc.getBackupMethod(), token)).isEqualTo("PERMISSION_DENIED");
+    }
+
     /** Sends one request, and returns the status; OK as soon as there is a response. */
     private <Q, A> String call(MethodDescriptor<Q, A> method, Optional<String> token) throws Exception {
         PrototypeMarshaller<Q> marshaller = (PrototypeMarshaller<Q>) method.getRequestMarshaller();

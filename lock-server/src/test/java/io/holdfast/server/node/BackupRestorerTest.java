@@ -47,7 +47,7 @@ class BackupRestorerTest {
     @Test
     void a_backup_whose_files_are_not_a_snapshot_is_refused() throws Exception {
         assertThatExceptionOfType(UnusableBackupException.class)
-                .isThrownBy(() -> BackupRestorer.run(backup, config, OptionalLong.empty()))
+                .isThrownBy(() -> BackupRestorer.run(backup, config, OptionalLong.empty(), false))
                 .withMessageStartingWith(backup + ": its files are not a snapshot: ");
 
         assertThat(names()).containsExactly("lock");
@@ -59,7 +59,7 @@ class BackupRestorerTest {
         Files.write(backup, List.of(new String(bytes, 0, bytes.length / 2, UTF_8)));
 
         assertThatExceptionOfType(UnusableBackupException.class)
-                .isThrownBy(() -> BackupRestorer.run(backup, config, OptionalLong.empty()))
+                .isThrownBy(() -> BackupRestorer.run(backup, config, OptionalLong.empty(), false))
                 .withMessageStartingWith(backup + ": is not a complete ZIP file");
 
         assertThat(names()).containsExactly("lock");
@@ -70,7 +70,7 @@ class BackupRestorerTest {
         DataFolder.open(config).close();
 
         assertThatExceptionOfType(StartException.class)
-                .isThrownBy(() -> BackupRestorer.run(backup, config, OptionalLong.empty()))
+                .isThrownBy(() -> BackupRestorer.run(backup, config, OptionalLong.empty(), false))
                 .withMessage(
                         config.file() + ": data is " + config.data()
                                 + ", which is not empty: it contains identity; add --replace to move the data of this node aside");
@@ -82,7 +82,7 @@ class BackupRestorerTest {
         DataFolder.open(config).close();
 
         assertThatExceptionOfType(UnusableBackupException.class)
-                .isThrownBy(() -> BackupRestorer.replace(backup, config, OptionalLong.empty(), aside -> {}));
+                .isThrownBy(() -> BackupRestorer.replace(backup, config, OptionalLong.empty(), false, aside -> {}));
 
         assertThat(names()).containsExactly("identity", "lock");
         assertThat(root).isDirectoryNotContaining("glob:**aside*");
@@ -100,7 +100,7 @@ class BackupRestorerTest {
 
         Files.createDirectory(config.data().resolve("restore.new"));
         assertThatExceptionOfType(UnusableBackupException.class)
-                .isThrownBy(() -> BackupRestorer.replace(backup, config, OptionalLong.empty(), aside -> {}));
+                .isThrownBy(() -> BackupRestorer.replace(backup, config, OptionalLong.empty(), false, aside -> {}));
         assertThat(names()).containsExactly("identity", "lock", "old");
         assertThat(root).isDirectoryNotContaining("glob:**data.*");
     }
@@ -111,7 +111,7 @@ class BackupRestorerTest {
         Files.createDirectories(config.data().resolve("raft"));
 
         assertThatExceptionOfType(UnusableBackupException.class)
-                .isThrownBy(() -> BackupRestorer.replace(backup, config, OptionalLong.empty(), aside -> {}));
+                .isThrownBy(() -> BackupRestorer.replace(backup, config, OptionalLong.empty(), false, aside -> {}));
 
         assertThat(names()).containsExactly("lock");
         assertThatExceptionOfType(StartException.class)
@@ -125,7 +125,7 @@ class BackupRestorerTest {
         DataFolder.open(config).close();
 
         assertThatExceptionOfType(StartException.class)
-                .isThrownBy(() -> BackupRestorer.replace(backup, config, OptionalLong.empty(), aside -> {}))
+                .isThrownBy(() -> BackupRestorer.replace(backup, config, OptionalLong.empty(), false, aside -> {}))
                 .withMessageContaining("is a symbolic link");
     }
 
@@ -140,12 +140,13 @@ class BackupRestorerTest {
 
         for (long used : List.of(epoch - 1, epoch)) {
             assertThatExceptionOfType(RestoreEpoch.BadEpochException.class)
-                    .isThrownBy(() -> BackupRestorer.replace(backup, config, OptionalLong.of(used), aside -> {}))
+                    .isThrownBy(() -> BackupRestorer.replace(backup, config, OptionalLong.of(used), false, aside -> {}))
                     .withMessageContaining("fencing tokens would be repeated");
         }
         // This epoch passes, and the files of the backup are examined.
         assertThatExceptionOfType(UnusableBackupException.class)
-                .isThrownBy(() -> BackupRestorer.replace(backup, config, OptionalLong.of(epoch + 1), aside -> {}));
+                .isThrownBy(
+                        () -> BackupRestorer.replace(backup, config, OptionalLong.of(epoch + 1), false, aside -> {}));
     }
 
     @Test
@@ -154,7 +155,7 @@ class BackupRestorerTest {
         Files.writeString(config.data().resolve("mine"), "mine", UTF_8);
 
         assertThatExceptionOfType(StartException.class)
-                .isThrownBy(() -> BackupRestorer.run(backup, config, OptionalLong.empty()))
+                .isThrownBy(() -> BackupRestorer.run(backup, config, OptionalLong.empty(), false))
                 .withMessageContaining("it contains mine");
         assertThat(config.data().resolve("mine")).hasContent("mine");
     }
@@ -164,7 +165,7 @@ class BackupRestorerTest {
         Files.createDirectories(config.data().resolve("restore.new/deep"));
 
         assertThatExceptionOfType(UnusableBackupException.class)
-                .isThrownBy(() -> BackupRestorer.run(backup, config, OptionalLong.empty()));
+                .isThrownBy(() -> BackupRestorer.run(backup, config, OptionalLong.empty(), false));
 
         assertThat(names()).containsExactly("lock");
     }

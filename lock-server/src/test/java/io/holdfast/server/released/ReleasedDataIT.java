@@ -64,7 +64,7 @@ class ReleasedDataIT {
                             .facts()
                             .featureLevel())
                     .isEqualTo(level);
-            var unused = BackupRestorer.run(data.files.resolve("backup.zip"), config, OptionalLong.empty());
+            var unused = BackupRestorer.run(data.files.resolve("backup.zip"), config, OptionalLong.empty(), true);
 
             data.assertOpensCompletely(config, level < ReplayLevels.NO_WAITERS_FROM_BACKUP);
         }

@@ -64,14 +64,25 @@ public final class LogReplay {
      * @throws IOException if the snapshot is damaged, or a file cannot be read or written
      */
     public static PinnedState run(RaftNodeConfig config, long upTo, Path work) throws IOException {
+        try (StateStore store = new StateStore(work, config.cluster(), Limits.DEFAULT, config.keyspaces())) {
+            return replay(config, upTo, store).save(store);
+        }
+    }
+
+    /** {@return the state at the end of the log} Otherwise like {@link #run}. */
+    public static LockTable lastState(RaftNodeConfig config, Path work) throws IOException {
+        try (StateStore store = new StateStore(work, config.cluster(), Limits.DEFAULT, config.keyspaces())) {
+            return replay(config, END, store).loaded.table();
+        }
+    }
+
+    private static LogReplay replay(RaftNodeConfig config, long upTo, StateStore store) throws IOException {
         PendingData pending = PendingData.of(config);
         GroupFolder group = Files.exists(pending.hidden()) ? new GroupFolder(pending.hidden()) : pending.group();
-        try (StateStore store = new StateStore(work, config.cluster(), Limits.DEFAULT, config.keyspaces())) {
-            store.copyFrom(group.root(), upTo);
-            LogReplay replay = new LogReplay(upTo, store.load());
-            replay.read(SegmentFile.in(group.current()));
-            return replay.save(store);
-        }
+        store.copyFrom(group.root(), upTo);
+        LogReplay replay = new LogReplay(upTo, store.load());
+        replay.read(SegmentFile.in(group.current()));
+        return replay;
     }
 
     private void read(List<SegmentFile> files) throws IOException {

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
@@ -106,6 +107,7 @@ public final class RemovalCheck {
             round.informed()
                     .flatMap(node -> node.members().stream())
                     .forEach(it -> config.tls().addMembers(List.of(it.raftAddress(), it.clientAddress())));
+            config.tls().expectLeaderAmong(reportedByMembers(round));
             boolean isRemoved = round.isCertainlyNoMember();
             if (isRemoved) {
                 SavedMembership.REMOVED.write(config.folder());
@@ -115,6 +117,20 @@ public final class RemovalCheck {
             LOG.warn("Cannot check or save whether this node was removed: {}", StartChecks.reason(e));
             return false;
         }
+    }
+
+    /** {@return the addresses of the members that another member names, if it has a newer log} */
+    private List<String> reportedByMembers(ProbeRound round) throws IOException {
+        RaftServer.Division own = server.getDivision(groupId);
+        List<String> ids = RaftPeers.members(own.getRaftConf().getCurrentPeers()).stream()
+                .map(RaftNodeConfig.Member::nodeId)
+                .toList();
+        long ownIndex = own.getRaftLog().getNextIndex() - 1;
+        return round.informed()
+                .filter(node -> ids.contains(node.nodeId()) && node.last().getIndex() > ownIndex)
+                .flatMap(node -> node.members().stream())
+                .flatMap(it -> Stream.of(it.raftAddress(), it.clientAddress()))
+                .toList();
     }
 
     private Collection<RaftNodeConfig.Member> others() throws IOException {

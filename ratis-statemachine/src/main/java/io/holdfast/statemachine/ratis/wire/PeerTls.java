@@ -1,5 +1,6 @@
 package io.holdfast.statemachine.ratis.wire;
 
+import io.holdfast.statemachine.ratis.identity.FormerMembers;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -14,6 +15,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSocket;
@@ -41,6 +44,10 @@ public final class PeerTls {
 
     /** The addresses at which the last attempt failed. Each failure is logged once. */
     private final Set<String> failedAddresses = ConcurrentHashMap.newKeySet();
+
+    private final AtomicInteger changes = new AtomicInteger();
+    private volatile FormerMembers former = FormerMembers.NONE;
+    private volatile Set<String> reportedHosts = Set.of();
 
     private PeerTls(Optional<SSLContext> context, boolean isRequired) {
         this.context = context;
@@ -72,6 +79,31 @@ public final class PeerTls {
         addresses.forEach(address -> memberHosts.add(host(address)));
     }
 
+    /**
+     * Accepts the members that a better informed member names, also on hosts that this node knows as removed. It can
+     * have missed their return, and one of them can be the leader.
+     *
+     * @param addresses their addresses, {@code HOST:PORT}
+     */
+    public void expectLeaderAmong(Collection<String> addresses) {
+        reportedHosts = addresses.stream().map(PeerTls::host).collect(Collectors.toUnmodifiableSet());
+        changes.incrementAndGet();
+    }
+
+    /** Refuses the certificates of removed members from now on, also on open connections. */
+    public void refuse(FormerMembers removed) {
+        if (!removed.equals(former)) {
+            former = removed;
+            reportedHosts = Set.of();
+            changes.incrementAndGet();
+        }
+    }
+
+    /** {@return a number that changes when {@link #isMember} can have become false for a connection} */
+    int version() {
+        return changes.get();
+    }
+
     boolean isEnabled() {
         return context.isPresent();
     }
@@ -94,7 +126,7 @@ public final class PeerTls {
         encrypted.setUseClientMode(true);
         encrypted.startHandshake();
         // A node that is about to be added is not a member yet.
-        if (!isMember(encrypted) && !isFor(certificate(encrypted), address)) {
+        if (hasRemovedKey(encrypted) || (!isMember(encrypted) && !isFor(certificate(encrypted), address))) {
             throw new SSLPeerUnverifiedException(describe(encrypted));
         }
         return encrypted;
@@ -127,12 +159,24 @@ public final class PeerTls {
 
     /** {@return whether the other side has the certificate of a member} */
     boolean isMember(SSLSocket encrypted) throws IOException {
-        return isFor(certificate(encrypted), memberHosts);
+        Set<String> removed = former.hosts();
+        Set<String> reported = reportedHosts;
+        List<String> hosts = memberHosts.stream()
+                .filter(it -> !removed.contains(it) || reported.contains(it))
+                .toList();
+        return !hasRemovedKey(encrypted) && isFor(certificate(encrypted), hosts);
+    }
+
+    private boolean hasRemovedKey(SSLSocket encrypted) throws IOException {
+        return former.keys().contains(FormerMembers.keyOf(certificate(encrypted)));
     }
 
     /** {@return why the certificate of the other side is not accepted} */
-    static String describe(SSLSocket encrypted) throws IOException {
+    String describe(SSLSocket encrypted) throws IOException {
         X509Certificate certificate = certificate(encrypted);
+        if (hasRemovedKey(encrypted)) {
+            return "the certificate of " + certificate.getSubjectX500Principal() + " has the key of a removed member";
+        }
         return "the certificate of " + certificate.getSubjectX500Principal() + " is for the hosts " + hosts(certificate)
                 + ", and no member has one of these in its addresses";
     }
@@ -153,7 +197,12 @@ public final class PeerTls {
     }
 
     private static boolean isFor(X509Certificate certificate, Collection<String> hosts) throws IOException {
-        for (String name : hosts(certificate)) {
+        return isFor(hosts(certificate), hosts);
+    }
+
+    /** {@return whether one of the {@linkplain #hosts names in a certificate} stands for one of the hosts} */
+    public static boolean isFor(Set<String> names, Collection<String> hosts) {
+        for (String name : names) {
             // A wildcard stands for the first label.
             if (hosts.contains(name)
                     || (name.startsWith("*.")
@@ -166,7 +215,8 @@ public final class PeerTls {
         return false;
     }
 
-    private static Set<String> hosts(X509Certificate certificate) throws IOException {
+    /** {@return the host names and IP addresses in a certificate} */
+    public static Set<String> hosts(X509Certificate certificate) throws IOException {
         Set<String> hosts = new TreeSet<>();
         try {
             Collection<List<?>> names = certificate.getSubjectAlternativeNames();
@@ -181,7 +231,8 @@ public final class PeerTls {
         return hosts;
     }
 
-    private static String host(String address) {
+    /** {@return the host of {@code HOST:PORT}, in one spelling} */
+    public static String host(String address) {
         return canonical(address.substring(0, address.lastIndexOf(':')).replaceAll("[\\[\\]]", ""));
     }
 

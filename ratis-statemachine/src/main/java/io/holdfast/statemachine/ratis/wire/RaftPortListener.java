@@ -252,6 +252,7 @@ final class RaftPortListener implements Closeable {
     private void answerAll(Connection connection, DataInputStream in, OutputStream out, Optional<SSLSocket> encrypted)
             throws IOException {
         boolean isMember = encrypted.isEmpty();
+        int checkedVersion = tls.version();
         Frames.SlowArrival notes = wantsNotes -> {
             if (wantsNotes) {
                 out.write(Frames.PROGRESS_NOTE);
@@ -270,10 +271,15 @@ final class RaftPortListener implements Closeable {
                 connection.hasSentRequest = true;
                 connection.channel.socket().setSoTimeout(0);
             }
+            // The member can have been removed while this connection was open.
+            if (encrypted.isPresent() && checkedVersion != tls.version()) {
+                checkedVersion = tls.version();
+                isMember = tls.isMember(encrypted.get());
+            }
             if (isMember || request.hasGroupListRequest() || request.hasGroupInfoRequest()) {
                 Frames.write(out, handler.apply(request));
             } else {
-                String reason = PeerTls.describe(encrypted.orElseThrow());
+                String reason = tls.describe(encrypted.orElseThrow());
                 warnOfRefusal(connection, reason);
                 Frames.write(out, RaftRequestHandler.refusal(reason));
             }

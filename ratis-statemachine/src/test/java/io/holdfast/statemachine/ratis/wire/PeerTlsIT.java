@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.holdfast.statemachine.port.Ports;
 import io.holdfast.statemachine.ratis.RaftNode;
 import io.holdfast.statemachine.ratis.Recorder;
 import io.holdfast.statemachine.ratis.Replicas;
 import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
+import io.holdfast.statemachine.ratis.identity.FormerMembers;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -20,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
@@ -147,6 +150,32 @@ class PeerTlsIT extends PeerConnectionsTest {
         assertThat(ask(node, node, VOTE).hasRequestVoteReply()).isTrue();
         assertThat(ask(tls(ours, "wildcard", true), node, VOTE).hasRequestVoteReply())
                 .isTrue();
+    }
+
+    @Test
+    void a_removed_member_is_refused_by_its_host_or_its_key_also_on_an_open_connection() throws Exception {
+        PeerTls node = tls(ours, "node", true);
+        String key = FormerMembers.keyOf(Objects.requireNonNull(ours.getCertificate("wildcard")));
+        int port = Ports.free();
+        try (RaftPortListener listener =
+                new RaftPortListener(PeerTlsIT::answer, "127.0.0.1:7401", node, new RaftPortCounts(), PATIENCE)) {
+            listener.listen(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+            for (FormerMembers removed : List.of(
+                    new FormerMembers(Set.of("n1.locks.example"), Set.of()),
+                    new FormerMembers(Set.of(), Set.of(key)))) {
+                node.refuse(FormerMembers.NONE);
+                try (PeerConnection open =
+                        PeerConnection.open("127.0.0.1:" + port, tls(ours, "wildcard", true), PATIENCE)) {
+                    assertThat(open.ask(VOTE, PATIENCE, reply -> {}).hasRequestVoteReply())
+                            .isTrue();
+
+                    node.refuse(removed);
+
+                    assertThatThrownBy(() -> open.ask(VOTE, PATIENCE, reply -> {}))
+                            .hasMessageContaining("CN=wildcard");
+                }
+            }
+        }
     }
 
     @Test

@@ -1,0 +1,110 @@
+package io.holdfast.server.tls;
+
+import io.holdfast.statemachine.ratis.identity.FormerMembers;
+import io.holdfast.statemachine.ratis.wire.PeerTls;
+import java.io.IOException;
+import java.net.Socket;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.util.Optional;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.X509ExtendedTrustManager;
+
+/**
+ * Checks certificates at a port for clients. It accepts clients by {@code tls.client-ca}, unless they show the
+ * certificate of a removed member. Thread safe.
+ *
+ * <p>Members forward their requests to the gRPC port. It accepts them as the Raft port does: by {@code tls.ca}, and
+ * only with the host of a member. That authority may have signed many other certificates, which must stay out.
+ */
+final class ClientPortTrust extends X509ExtendedTrustManager {
+    private final Optional<X509ExtendedTrustManager> clients;
+    private final X509ExtendedTrustManager nodes;
+    private final boolean admitsMembers;
+    private final Supplier<KnownHosts> known;
+
+    /**
+     * Combines two authorities.
+     *
+     * @param clients empty if clients need no certificate. The port then accepts each one, and none names a principal
+     */
+    ClientPortTrust(
+            Optional<X509ExtendedTrustManager> clients,
+            X509ExtendedTrustManager nodes,
+            boolean admitsMembers,
+            Supplier<KnownHosts> known) {
+        this.clients = clients;
+        this.nodes = nodes;
+        this.admitsMembers = admitsMembers;
+        this.known = known;
+    }
+
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
+            throws CertificateException {
+        Optional<ShownCertificate> shown = signedForNodes(chain, authType, engine);
+        shown.ifPresent(it -> engine.getHandshakeSession().putValue(ShownCertificate.SESSION_VALUE, it));
+        if (clients.isEmpty()) {
+            return;
+        }
+        if (shown.filter(it -> it.isOfFormerMember(known.get())).isPresent()) {
+            throw new CertificateException("the certificate belongs to a member that was removed");
+        }
+        try {
+            clients.get().checkClientTrusted(chain, authType, engine);
+        } catch (CertificateException notClient) {
+            if (!admitsMembers || shown.filter(it -> it.isOfMember(known.get())).isEmpty()) {
+                throw notClient;
+            }
+            engine.getHandshakeSession().putValue(NodeCertificates.OF_MEMBER, true);
+        }
+    }
+
+    private Optional<ShownCertificate> signedForNodes(X509Certificate[] chain, String authType, SSLEngine engine) {
+        try {
+            nodes.checkClientTrusted(chain, authType, engine);
+            return Optional.of(new ShownCertificate(PeerTls.hosts(chain[0]), FormerMembers.keyOf(chain[0])));
+        } catch (CertificateException | IOException e) {
+            return Optional.empty();
+        }
+    }
+
+    /** Nodes show their certificate whichever authorities the port names. */
+    @Override
+    public X509Certificate[] getAcceptedIssuers() {
+        return clients.orElse(nodes).getAcceptedIssuers();
+    }
+
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String authType, Socket socket)
+            throws CertificateException {
+        throw onlyForPorts();
+    }
+
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String authType) throws CertificateException {
+        throw onlyForPorts();
+    }
+
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
+            throws CertificateException {
+        throw onlyForPorts();
+    }
+
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket)
+            throws CertificateException {
+        throw onlyForPorts();
+    }
+
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String authType) throws CertificateException {
+        throw onlyForPorts();
+    }
+
+    private static CertificateException onlyForPorts() {
+        return new CertificateException("only connections to the ports for clients are checked here");
+    }
+}

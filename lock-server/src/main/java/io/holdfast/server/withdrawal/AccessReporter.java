@@ -1,0 +1,246 @@
+package io.holdfast.server.withdrawal;
+
+import io.holdfast.internal.v1.AccessReport;
+import io.holdfast.internal.v1.RememberedAccess;
+import io.holdfast.internal.v1.RestoreProgress;
+import io.holdfast.internal.v1.TimedName;
+import io.holdfast.server.access.AccessControl;
+import io.holdfast.server.access.AccessPolicy;
+import io.holdfast.server.access.AccessTokens;
+import io.holdfast.server.routing.Cluster;
+import io.holdfast.server.tls.KnownHosts;
+import io.holdfast.statemachine.ratis.identity.FormerMembers;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tells the cluster what only this node knows about access: which tokens have left its file, which it has accepted, and
+ * what it knew before a restore. A thread of its own does that, and keeps the {@link AccessMemory} up to date.
+ */
+public final class AccessReporter implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(AccessReporter.class);
+
+    private static final long PAUSE_MILLIS = 100;
+    private static final int MAX_ITEMS = 1_000;
+
+    /** A file that is being written can lack tokens. The node reads it again within a second. */
+    private static final long STABLE_FILE_NANOS = Duration.ofMillis(1_500).toNanos();
+
+    /** The hosts of a majority can have lost their data, so the others get some time after a restore. */
+    private static final long LATE_HOSTS_NANOS = Duration.ofSeconds(5).toNanos();
+
+    /** If a host is a member this long after the record of its removal, the removal has failed or was undone. */
+    private static final long RETURN_MILLIS = Duration.ofMinutes(1).toMillis();
+
+    private final String nodeId;
+    private final Path dataFolder;
+    private final AccessControl access;
+    private final Cluster cluster;
+    private final AccessReports reports;
+    private final CountDownLatch closed = new CountDownLatch(1);
+    private final Thread thread =
+            Thread.ofPlatform().name("holdfast-access").daemon().unstarted(this::run);
+
+    /** As it is on the disk. Written only by the thread. */
+    private volatile RememberedAccess memory;
+
+    // Only for the thread.
+    private Set<String> fileTokens = Set.of();
+    private long fileTokensSinceNanos = System.nanoTime();
+    private OptionalLong majoritySinceNanos = OptionalLong.empty();
+    private long warnedOfWithdrawn;
+
+    /** Prepares the thread. */
+    public AccessReporter(
+            String nodeId, AccessMemory file, AccessControl access, Cluster cluster, AccessReports reports) {
+        this.nodeId = nodeId;
+        this.dataFolder = file.folder;
+        this.memory = file.content;
+        this.access = access;
+        this.cluster = cluster;
+        this.reports = reports;
+    }
+
+    /** Starts the thread. */
+    public void start() {
+        thread.start();
+    }
+
+    /** {@return whether the cluster has learned what its hosts knew before a restore} Thread safe. */
+    public boolean isSettled() {
+        return !memory.hasRestore();
+    }
+
+    /** {@return the present and the former members} Thread safe. */
+    public KnownHosts knownHosts() {
+        Cluster.View view = cluster.view();
+        // Without a log, the members are those of the configuration, which can be old.
+        boolean hasLog = view.term() > 0;
+        Set<String> hosts = AccessReports.hostsOf(view.members().stream());
+        AccessPolicy policy = access.stored();
+        Set<String> removed = Stream.concat(
+                        policy.removedHosts().stream(), memory.getState().getRemovedHostsList().stream())
+                .map(TimedName::getName)
+                .filter(it -> !hasLog || !hosts.contains(it))
+                .collect(Collectors.toSet());
+        Set<String> keys = new TreeSet<>(policy.withdrawn());
+        keys.addAll(memory.getState().getWithdrawnList());
+        return new KnownHosts(hosts, new FormerMembers(removed, keys));
+    }
+
+    private static Set<String> idsOf(Cluster.View view) {
+        return view.members().stream().map(Cluster.Member::id).collect(Collectors.toUnmodifiableSet());
+    }
+
+    private void run() {
+        try {
+            do {
+                try {
+                    rememberFile();
+                    if (access.hasCurrentState() && memory.hasRestore()) {
+                        reportRestore();
+                    } else if (access.hasCurrentState()) {
+                        rememberState();
+                        report();
+                    }
+                } catch (IOException | ExecutionException | TimeoutException | RuntimeException e) {
+                    // The health of the node shows a lack of a leader, and a full disk.
+                    LOG.debug("Access was not reported; the next attempt follows", e);
+                }
+            } while (!closed.await(PAUSE_MILLIS, TimeUnit.MILLISECONDS));
+        } catch (InterruptedException e) {
+            LOG.debug("The node has stopped during a report");
+        }
+    }
+
+    private void remember(RememberedAccess changed) throws IOException {
+        if (!changed.equals(memory)) {
+            AccessMemory.write(dataFolder, changed);
+            memory = changed;
+        }
+    }
+
+    private void rememberFile() throws IOException {
+        Set<String> present =
+                access.tokenFile().map(AccessTokens.Content::hashes).orElse(Set.of());
+        if (!present.equals(fileTokens)) {
+            fileTokens = present;
+            fileTokensSinceNanos = System.nanoTime();
+        }
+        Set<String> known = new TreeSet<>(memory.getFileTokensList());
+        Set<String> removed = new TreeSet<>(memory.getRemovedFileTokensList());
+        if (System.nanoTime() - fileTokensSinceNanos > STABLE_FILE_NANOS) {
+            known.stream().filter(it -> !present.contains(it)).forEach(removed::add);
+            known.clear();
+        }
+        known.addAll(present);
+        Set<String> withdrawn = access.stored().withdrawn();
+        removed.removeAll(withdrawn);
+        remember(memory.toBuilder()
+                .clearFileTokens()
+                .addAllFileTokens(known)
+                .clearRemovedFileTokens()
+                .addAllRemovedFileTokens(removed)
+                .build());
+        long outdated = present.stream().filter(withdrawn::contains).count();
+        if (outdated > warnedOfWithdrawn) {
+            LOG.info(
+                    "This node refuses {} of the tokens in access.tokens, because a node has had them removed",
+                    outdated);
+        }
+        warnedOfWithdrawn = outdated;
+    }
+
+    private void rememberState() throws IOException {
+        AccessPolicy policy = access.stored();
+        if (policy.revision() != memory.getState().getRevision()) {
+            remember(memory.toBuilder().setState(policy.state()).build());
+        }
+    }
+
+    private void reportRestore() throws IOException, InterruptedException, ExecutionException, TimeoutException {
+        AccessPolicy policy = access.stored();
+        RestoreProgress progress = policy.restore();
+        if (progress.getIndex() != memory.getRestore().getIndex()
+                || !progress.getReportedNodesList().contains(nodeId)) {
+            send(AccessReport.newBuilder()
+                    .addAllWithdrawn(memory.getRemovedFileTokensList())
+                    .setRestore(RestoredAccess.report(memory, nodeId, policy.state()))
+                    .build());
+            return;
+        }
+        int members = cluster.view().members().size();
+        if (2 * progress.getReportedNodesCount() > members && majoritySinceNanos.isEmpty()) {
+            majoritySinceNanos = OptionalLong.of(System.nanoTime());
+        }
+        if (!memory.getRestore().getAwaitsOthers()
+                || progress.getIsClosed()
+                || progress.getReportedNodesCount() >= members
+                || majoritySinceNanos.stream().anyMatch(it -> System.nanoTime() - it > LATE_HOSTS_NANOS)) {
+            remember(memory.toBuilder().clearRestore().setState(policy.state()).build());
+        }
+    }
+
+    private void report() throws InterruptedException, ExecutionException, TimeoutException {
+        Cluster.View view = cluster.view();
+        if (!reports.arePossible() || view.leaderId().isEmpty()) {
+            return;
+        }
+        AccessPolicy policy = access.stored();
+        long now = System.currentTimeMillis();
+        // The file can name a host before its removal. The cluster can still need it for a majority then.
+        Stream<String> keys =
+                access.tokenFile().map(AccessTokens.Content::removedHosts).orElse(Map.of()).entrySet().stream()
+                        .filter(it -> !idsOf(view).contains(it.getValue()))
+                        .map(Map.Entry::getKey);
+        List<TimedName> uses = access.uses().due(now, MAX_ITEMS);
+        AccessReport report = AccessReport.newBuilder()
+                .addAllWithdrawn(Stream.concat(memory.getRemovedFileTokensList().stream(), keys)
+                        .filter(it -> !policy.withdrawn().contains(it))
+                        .limit(MAX_ITEMS)
+                        .toList())
+                .addAllReturnedHosts(policy.removedHosts().stream()
+                        .filter(it -> cluster.isLeading()
+                                && now - it.getWallTimeMs() > RETURN_MILLIS
+                                && AccessReports.hostsOf(view.members().stream())
+                                        .contains(it.getName()))
+                        .toList())
+                .addAllUses(uses)
+                .build();
+        if (!report.equals(AccessReport.getDefaultInstance())) {
+            send(report);
+            access.uses().reported(uses, now);
+        }
+    }
+
+    private void send(AccessReport report) throws InterruptedException, ExecutionException, TimeoutException {
+        var unused =
+                reports.send(report).toCompletableFuture().get(AccessReports.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    /** Stops the thread, so that it no longer writes to the data folder. */
+    @Override
+    public void close() {
+        closed.countDown();
+        thread.interrupt();
+        try {
+            thread.join(PAUSE_MILLIS * 5);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}
