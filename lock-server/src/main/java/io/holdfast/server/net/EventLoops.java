@@ -11,7 +11,7 @@ import java.util.concurrent.ThreadFactory;
  * Creates the threads that serve sockets.
  *
  * <p>A node comes with Netty 4.2. But {@code lock-testing} runs a node inside an application, and Spring Boot 3 selects
- * Netty 4.1 for it. This class therefore uses the event loop that both versions have, which 4.2 calls deprecated.
+ * Netty 4.1 for it. This class therefore uses the event loop that both versions have, although 4.2 has a newer one.
  */
 @SuppressWarnings("deprecation")
 public final class EventLoops {
