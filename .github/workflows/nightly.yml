@@ -16,7 +16,7 @@ jobs:
       fail-fast: false
       matrix:
         parts:
-          - models control jdk-21 kazoo jetcd curator many-clients simulation
+          - models control kazoo jetcd curator many-clients simulation
           - mutants neighbours planted
           - hosts kubernetes release
           - tests programs

@@ -178,7 +178,7 @@ jobs:
           name: signed
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
-          node-version: 24 # trusted publishing needs npm 11.5.1 or newer
+          node-version: 26
           registry-url: https://registry.npmjs.org
       - run: npm publish ./npm/*.tgz --access public --tag ${{ contains(github.ref_name, '-rc') && 'next' || 'latest' }}
 

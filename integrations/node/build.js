@@ -11,5 +11,5 @@ if (!existsSync("node_modules/typescript")) {
 }
 const tsc = "node node_modules/typescript/bin/tsc";
 run(`${tsc} --noCheck`);
-run(`${tsc} --module commonjs --moduleResolution node10 --esModuleInterop --declaration --outDir target`);
+run(`${tsc} --module commonjs --moduleResolution bundler --declaration --outDir target`);
 writeFileSync("target/src/package.json", '{ "type": "commonjs" }\n');

@@ -89,9 +89,7 @@ public record CommandLineRun(int code, String out, String err) {
                 classPath,
                 Main.class.getName()));
         line.addAll(List.of(arguments));
-        if (Runtime.version().feature() >= 23) {
-            line.add(1, "--sun-misc-unsafe-memory-access=allow"); // as in the launcher: Netty's old behavior
-        }
+        line.add(1, "--sun-misc-unsafe-memory-access=allow"); // as in the launcher: Netty's old behavior
         return new ProcessBuilder(line).start();
     }
 

@@ -132,9 +132,7 @@ final class LinuxPackages {
         // Class archives shorten each start: one for commands, and one for nodes, which use compact object headers.
         String java = runtime.resolve("bin/java").toString();
         run(java, "-Xshare:dump");
-        if (Runtime.version().feature() >= 25) {
-            run(java, "-Xshare:dump", "-XX:+UseCompactObjectHeaders");
-        }
+        run(java, "-Xshare:dump", "-XX:+UseCompactObjectHeaders");
     }
 
     private void buildDebianPackage(String architecture) throws IOException, InterruptedException {

@@ -121,8 +121,6 @@ class PackagesIT {
     @Tag("nightly") // trains for a minute
     @ResourceLock(Resources.GLOBAL) // the training has the lowest priority, so other tests would starve it
     void the_image_creates_its_aot_cache() throws Exception {
-        assumeTrue(Runtime.version().feature() >= 25, "needs JDK 25");
-
         assertThat(checkInImage(List.of("HOLDFAST_WAIT_FOR_ARCHIVES=true", "HOLDFAST_SERVER_OPTS=-Xlog:class+load")))
                 .contains("creating the AOT cache", "io.holdfast.etcd.server.LockCall source: shared", "is valid");
     }

@@ -19,11 +19,8 @@ import org.jspecify.annotations.Nullable;
  * garbage collection.
  */
 final class Recordings {
-    /** From this version on, the recorder samples the processor time on Linux, also that of system calls. */
-    private static final int FIRST_WITH_CPU_SAMPLES = 25;
-
+    /** Samples the processor time on Linux, also that of system calls. */
     private static final String CPU_SAMPLE = "jdk.CPUTimeSample";
-    private static final String JAVA_SAMPLE = "jdk.ExecutionSample";
 
     private final Path folder;
     private final List<Long> pids = new ArrayList<>();
@@ -49,9 +46,8 @@ final class Recordings {
                 "+jdk.FileForce#enabled=true",
                 "+jdk.FileForce#stackTrace=false",
                 "+jdk.FileForce#threshold=0ms"));
-        String sample = Runtime.version().feature() >= FIRST_WITH_CPU_SAMPLES ? CPU_SAMPLE : JAVA_SAMPLE;
-        events.add("+" + sample + "#enabled=true");
-        events.add("+" + sample + (sample.equals(CPU_SAMPLE) ? "#throttle=5ms" : "#period=10ms"));
+        events.add("+" + CPU_SAMPLE + "#enabled=true");
+        events.add("+" + CPU_SAMPLE + "#throttle=5ms");
         for (ProcessHandle node : nodes) {
             List<String> words = new ArrayList<>(List.of("JFR.start", "name=bench", "settings=none"));
             words.addAll(events);
@@ -113,7 +109,7 @@ final class Recordings {
 
     private static void add(RecordedEvent event, Sums sums) {
         switch (event.getEventType().getName()) {
-            case CPU_SAMPLE, JAVA_SAMPLE -> sums.cpuSamples.add(methods(event.getStackTrace()), 1);
+            case CPU_SAMPLE -> sums.cpuSamples.add(methods(event.getStackTrace()), 1);
             case "jdk.ObjectAllocationSample" ->
                 sums.allocatedBytes.add(methods(event.getStackTrace()), (double) event.getLong("weight"));
             case "jdk.FileWrite" -> sums.fileBytes += event.getLong("bytesWritten");

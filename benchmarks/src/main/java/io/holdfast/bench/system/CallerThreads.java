@@ -7,23 +7,15 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Threads for callers that block. They are virtual if the Java version allows that, so that a thousand callers cost
- * little.
- */
+/** Threads for callers that block. They are virtual, so that a thousand callers cost little. */
 public final class CallerThreads {
-    /** From this version on, a virtual thread that blocks in {@code synchronized} releases its carrier thread. */
-    private static final int FIRST_SUITABLE_JAVA = 24;
-
     private static final int AT_ONCE = 256;
 
     private CallerThreads() {}
 
     /** {@return a factory for the threads} */
     public static ThreadFactory threads() {
-        return Runtime.version().feature() >= FIRST_SUITABLE_JAVA
-                ? Thread.ofVirtual().name("caller-", 0).factory()
-                : Thread.ofPlatform().name("caller-", 0).daemon().factory();
+        return Thread.ofVirtual().name("caller-", 0).factory();
     }
 
     /** A task with a number. */

@@ -24,7 +24,6 @@ import java.util.stream.Stream;
 
 /** Checks whether a node can start on this machine with a configuration. */
 public final class MachineDoctor {
-    private static final int OLDEST_JAVA = 21;
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
 
     private MachineDoctor() {}
@@ -115,11 +114,7 @@ public final class MachineDoctor {
     }
 
     private static Finding java() {
-        int feature = Runtime.version().feature();
-        String found = "Java " + Runtime.version() + " in " + System.getProperty("java.home");
-        return feature >= OLDEST_JAVA
-                ? Finding.ok("jdk", found)
-                : Finding.problem("jdk", found + "; a node needs Java " + OLDEST_JAVA + " or newer");
+        return Finding.ok("jdk", "Java " + Runtime.version() + " in " + System.getProperty("java.home"));
     }
 
     /** Loads the native code as a node does. That fails if the folders are mounted with {@code noexec}. */

@@ -61,8 +61,6 @@ public final class Printer {
     /** {@return whether a person uses this command at a terminal; progress is shown only then} */
     @SuppressWarnings("SystemConsoleNull") // with the property below it is null without a terminal
     public static boolean isWatched() {
-        // The default console of JDK 22 and newer exists also without a terminal.
-        System.setProperty("jdk.console", "java.base");
         return System.console() != null;
     }
 }

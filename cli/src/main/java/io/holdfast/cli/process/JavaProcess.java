@@ -9,8 +9,6 @@ import java.util.stream.Collectors;
 
 /** Starts other JVMs with the Java and the class path of this one: nodes, and the workers of the demo. */
 public final class JavaProcess {
-    /** From this version on, Java warns when a library uses {@code sun.misc.Unsafe}, as protobuf does. */
-    private static final int FIRST_WARNING_JAVA = 23;
 
     private JavaProcess() {}
 
@@ -27,9 +25,7 @@ public final class JavaProcess {
             List<String> before, List<String> options, String mainClass, List<String> arguments) {
         List<String> words = new ArrayList<>(before);
         words.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        if (Runtime.version().feature() >= FIRST_WARNING_JAVA) {
-            words.add("--sun-misc-unsafe-memory-access=allow");
-        }
+        words.add("--sun-misc-unsafe-memory-access=allow");
         words.addAll(options);
         words.add(mainClass);
         words.addAll(arguments);

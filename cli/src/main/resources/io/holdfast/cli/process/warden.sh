@@ -10,7 +10,7 @@
 # decides by what it sees now. Only a signal makes a result last, because it can end a launcher before its work.
 # That signal can also come from the command itself, as from `timeout`, or from the kernel.
 # When the command is stopped, each living descendant belongs to the command.
-# A subreaper would get each orphan without a search, but neither bash nor Java 21 can become one.
+# A subreaper would get each orphan without a search, but bash cannot become one.
 #
 # Input, one order a line (times are hundredths of a second since boot, as in /proc/uptime):
 #   child PID          the command's session; the command starts when the warden has read this

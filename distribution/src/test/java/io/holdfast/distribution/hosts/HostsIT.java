@@ -250,7 +250,6 @@ class HostsIT {
 
     @Test
     void installation_creates_the_aot_cache() throws IOException {
-        assumeTrue(Runtime.version().feature() >= 25, "needs JDK 25");
         bootCluster();
         Machine host = bed.host(1);
 

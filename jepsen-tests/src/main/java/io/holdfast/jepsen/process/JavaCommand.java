@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  * @param classPath with the classes of the product
  */
 public record JavaCommand(Path java, List<String> jvmArguments, String classPath) {
-    /** Without this, Netty uses slower buffers from Java 25 on. Unlike the launcher's option, each JDK accepts it. */
+    /** Without this, Netty uses slower buffers. */
     private static final String ALLOW_UNSAFE = "-Dsun.misc.unsafe.memory.access=allow";
 
     /** Copies the list. */
@@ -62,7 +62,7 @@ public record JavaCommand(Path java, List<String> jvmArguments, String classPath
                         "-XX:ReservedCodeCacheSize=128m",
                         "-Dio.netty.leakDetection.level=disabled"),
                 classPath);
-        return Runtime.version().feature() >= 25 ? java.with("-XX:+UseCompactObjectHeaders") : java;
+        return java.with("-XX:+UseCompactObjectHeaders");
     }
 
     /**

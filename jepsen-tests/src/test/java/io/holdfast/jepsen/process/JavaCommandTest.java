@@ -25,10 +25,9 @@ class JavaCommandTest {
     /** Runs the lines of the launcher that choose the options of a node. */
     private static List<String> optionsOfTheLauncher() throws IOException {
         String launcher = Files.readString(Path.of("../holdfast"));
-        String lines = launcher.substring(launcher.indexOf("\nunsafe=\n"), launcher.indexOf("\nserver_options="));
+        String lines = launcher.substring(launcher.indexOf("\nunsafe="), launcher.indexOf("\nserver_options="));
         ProcessBuilder shell = new ProcessBuilder("sh", "-c", lines + "\nprintf '%s\\n' $usual_options");
         shell.environment().clear();
-        shell.environment().put("major", String.valueOf(Runtime.version().feature()));
         return new String(shell.start().getInputStream().readAllBytes(), UTF_8)
                 .lines()
                 .toList();

@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -22,9 +21,7 @@ import org.jspecify.annotations.Nullable;
  * has waited long enough to be refused. This object guards its fields and keeps the events of the call in order.
  */
 final class DeferredCall<Q> extends ServerCall.Listener<Q> {
-    /** Names the pool, because with up to two processors the default of Java 21 starts a thread for each task. */
-    private static final Executor LATER =
-            CompletableFuture.delayedExecutor(25, TimeUnit.MILLISECONDS, ForkJoinPool.commonPool());
+    private static final Executor LATER = CompletableFuture.delayedExecutor(25, TimeUnit.MILLISECONDS);
 
     private final ServerCall<Q, ?> call;
     private final BooleanSupplier isDue;

@@ -19,8 +19,6 @@ import org.awaitility.Awaitility;
 
 /** The server processes of one service. Each has its own folder, with its output in {@code server.log}. */
 public final class Servers {
-    /** From this version on, Java warns when a library uses {@code sun.misc.Unsafe}, as Netty and Hazelcast do. */
-    private static final int FIRST_WARNING_JAVA = 23;
 
     private final Path folder;
 
@@ -37,9 +35,7 @@ public final class Servers {
         List<String> words = new ArrayList<>();
         words.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         words.add("--enable-native-access=ALL-UNNAMED");
-        if (Runtime.version().feature() >= FIRST_WARNING_JAVA) {
-            words.add("--sun-misc-unsafe-memory-access=allow");
-        }
+        words.add("--sun-misc-unsafe-memory-access=allow");
         words.addAll(List.of("-cp", System.getProperty("java.class.path")));
         words.addAll(List.of(arguments));
         return words;
