@@ -16,7 +16,7 @@ UNPUBLISHED = r"published yet|None is published|Until a release|[1-9][.\d]{4,}-S
 class Release(unittest.TestCase):
     def setUp(self):
         self.copy = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        files = ["README.md", "docs/*.md", "build-tools", "*/recipes-not-run.txt"]
+        files = ["README.md", "CHANGELOG.md", "docs/*.md", "build-tools", "*/recipes-not-run.txt"]
         for file in subprocess.check_output(["git", "ls-files", *files], cwd=ROOT, text=True).splitlines():
             (self.copy / file).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(ROOT / file, self.copy / file)
@@ -63,6 +63,7 @@ class Release(unittest.TestCase):
 
         self.assertEqual(3, run.returncode)
         self.assertIn("lacks version 7.7.7 (v7.7.7)", run.stderr)
+        self.assertIn("## Unreleased\n\n## 7.7.7\n", (self.copy / "CHANGELOG.md").read_text("utf-8"))
 
     def test_wrong_versions_are_refused(self):
         for version, following, error in (

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Makes the README and the manual describe a release. build-tools/release runs it in the root of a checkout.
 
-Usage: describe-release.py list VERSION          adds the release to the table of versions
+Usage: describe-release.py list VERSION          adds the release to the table of versions and the changelog
        describe-release.py install VERSION URL   makes the recipes install it from the registries and from URL
 """
 
@@ -24,6 +24,8 @@ def replace(file: str, pattern: str, new: str) -> None:
 def list_version(version: str) -> None:
     row = r"^\| the next one \| the present code \| (\d+) \|$"
     replace("docs/compatibility.md", row, rf"| {version} | `v{version}` | \1 |\n\g<0>")
+    if "-rc" not in version:
+        replace("CHANGELOG.md", r"^## Unreleased$", rf"\g<0>\n\n## {version}")
 
 
 def rename_packages() -> None:
