@@ -85,8 +85,8 @@ containers:
       {{- end }}
     env:
       {{- /* These commands load the whole state. By default, they would get a quarter of the memory limit. */}}
-      {{- if not (has "JDK_JAVA_OPTIONS" (include "holdfast.extraNames" $root | splitList " ")) }}
-      - { name: JDK_JAVA_OPTIONS, value: -Xmx{{ $root.Values.heap }} }
+      {{- if not (has "HOLDFAST_COMMAND_OPTS" (include "holdfast.extraNames" $root | splitList " ")) }}
+      - { name: HOLDFAST_COMMAND_OPTS, value: -Xmx{{ $root.Values.heap }} }
       {{- end }}
       {{- include "holdfast.variables" $root | nindent 6 }}
     resources: {{ toJson $root.Values.resources }}

@@ -64,7 +64,7 @@ final class BackupFiles {
                     "FILE",
                     backup + " cannot be loaded: its state does not fit into the heap of this command ("
                             + ByteSize.text(Runtime.getRuntime().maxMemory())
-                            + "); give it the heap of a node, for example with JAVA_TOOL_OPTIONS=-Xmx2g");
+                            + "); give it the heap of a node, for example with HOLDFAST_COMMAND_OPTS=-Xmx2g");
         }
     }
 

@@ -1,5 +1,7 @@
 package io.holdfast.cli.lock;
 
+import java.util.concurrent.atomic.AtomicBoolean;
+import io.holdfast.client.ReleaseResult;
 import io.holdfast.cli.options.Arguments;
 import io.holdfast.cli.options.ClientOptions;
 import io.holdfast.cli.options.LeaseOptions;
@@ -37,6 +39,8 @@ import org.jspecify.annotations.Nullable;
 final class LockedRun {
     /** The longest time by which an unconfirmed release delays the end of this process. */
     private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(3);
+
+    private static final String HIDDEN = "_HF_";
 
     private final LockRequest request;
     private final List<String> command;
@@ -131,10 +135,10 @@ final class LockedRun {
             try {
                 return acquireAndRun(client, supervisor, ifLocked);
             } catch (OncePerPeriod.Skipped e) {
-                if (e.isSameStart() ? !ifPeriodTaken.isQuiet() : !rules.isQuiet()) {
+                if (e.cause() == OncePerPeriod.Cause.SAME_START ? !ifPeriodTaken.isQuiet() : !rules.isQuiet()) {
                     tell(String.valueOf(e.getMessage()));
                 }
-                return ifPeriodTaken.exitCode();
+                return e.cause() == OncePerPeriod.Cause.FAILED_RUN ? ExitCode.NO.code() : ifPeriodTaken.exitCode();
             } finally {
                 if (rules.period().isPresent()) {
                     rules.period().get().end(client, supervisor.hasStarted(), this::tell);
@@ -173,52 +177,69 @@ final class LockedRun {
             throws InterruptedException, IOException, OncePerPeriod.Skipped {
         Optional<String> failure = Optional.empty();
         KeepAlive renewing = client.keepAlive(grant, new Listener(supervisor));
+        int exitCode;
+        boolean wasTaken;
         try {
-            if (rules.period().isPresent()) {
-                boolean isHeld = signals.interrupting(() -> {
-                    rules.period().get().begin(client);
-                    return grant.isHeld();
-                });
-                if (!isHeld && rules.onLost() == Supervisor.OnLost.KILL) {
-                    tell("lock lost before the start of the command");
-                    return ExitCode.LOST.code();
-                }
-            }
-            Supervisor.Outcome outcome = supervisor.run(
-                    new GrantLease(grant),
-                    new Supervisor.Order(
-                            command,
-                            environment(grant),
-                            rules.onLost(),
-                            rules.grace(),
-                            rules.maxTime(),
-                            rules.linger(),
-                            rules.isQuiet()));
-            int exitCode = exitCode(outcome);
+            exitCode = runUnder(grant, client, supervisor, signals);
             if (exitCode != 0) {
                 failure = Optional.of("run failed with exit code " + exitCode);
-            } else if (rules.period().isPresent()) {
-                recordSuccess(client, rules.period().get());
             }
-            return exitCode;
+            if (supervisor.hasStarted()) {
+                recordEnd(client, exitCode);
+            }
         } finally {
             renewing.close();
-            release(client, grant, failure.filter(it -> rules.recordsFailure()));
+            wasTaken = !release(client, grant, failure.filter(it -> rules.recordsFailure()));
         }
+        if (!wasTaken || exitCode == ExitCode.LOST.code()) {
+            return exitCode;
+        }
+        tell("lock lost: it was released or revoked by somebody else before the command ended");
+        if (exitCode != 0 || rules.onLost() == Supervisor.OnLost.WARN) {
+            return exitCode;
+        }
+        recordEnd(client, ExitCode.LOST.code());
+        return ExitCode.LOST.code();
     }
 
-    private static int exitCode(Supervisor.Outcome outcome) {
+    private int runUnder(Grant grant, HoldfastClient client, Supervisor supervisor, CommandSignals signals)
+            throws InterruptedException, IOException, OncePerPeriod.Skipped {
+        if (rules.period().isPresent()) {
+            boolean isHeld = signals.interrupting(() -> {
+                rules.period().get().begin(client);
+                return grant.isHeld();
+            });
+            if (!isHeld && rules.onLost() == Supervisor.OnLost.KILL) {
+                tell("lock lost before the start of the command");
+                return ExitCode.LOST.code();
+            }
+        }
+        Supervisor.Outcome outcome = supervisor.run(
+                new GrantLease(grant),
+                new Supervisor.Order(
+                        command,
+                        environment(grant),
+                        rules.onLost(),
+                        rules.grace(),
+                        rules.maxTime(),
+                        rules.linger(),
+                        rules.isQuiet()));
         if (outcome.lost().isPresent()) {
             return ExitCode.LOST.code();
         }
         return outcome.isOverTime() ? ExitCode.OVER_TIME.code() : outcome.exitCode();
     }
 
-    private void recordSuccess(HoldfastClient client, OncePerPeriod period) throws InterruptedException {
+    private void recordEnd(HoldfastClient client, int exitCode) throws InterruptedException {
+        if (rules.period().isEmpty()) {
+            return;
+        }
         try {
-            period.succeeded(client);
+            rules.period().get().ended(client, exitCode);
         } catch (HoldfastException e) {
-            tell("the success of the command was not recorded, so another host may repeat it: " + e.getMessage());
+            if (exitCode == 0) {
+                tell("the success of the command was not recorded, so other hosts do not know of it: " + e.getMessage());
+            }
         }
     }
 
@@ -235,21 +256,34 @@ final class LockedRun {
         // removes LC_ALL.
         Optional.ofNullable(System.getProperty("holdfast.locale"))
                 .ifPresent(locale -> environment.put("LC_ALL", locale));
+        // It also hides the options of the command's Java from this JVM.
+        for (String name : List.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS")) {
+            Optional.ofNullable(System.getenv(HIDDEN + name)).ifPresent(value -> environment.put(name, value));
+            environment.put(HIDDEN + name, "");
+        }
         return environment;
     }
 
-    /** Releases the lock, but does not wait long: the lease of a lock that is not released expires. */
-    private void release(HoldfastClient client, Grant grant, Optional<String> failure) throws InterruptedException {
+    /**
+     * Releases the lock, but does not wait long: the lease of a lock that is not released expires.
+     *
+     * @return false if the cluster says that the hold had already ended
+     */
+    private boolean release(HoldfastClient client, Grant grant, Optional<String> failure) throws InterruptedException {
         if (grant.remaining().isZero()) {
-            return;
+            return true;
         }
+        AtomicBoolean wasHeld = new AtomicBoolean(true);
         Thread releasing = new Thread(
                 () -> {
                     try {
                         if (failure.isPresent()) {
                             recordFailure(client, grant, failure.get());
                         }
-                        var unused = client.release(grant);
+                        // After its lease, the hold can have expired while the request was on its way.
+                        long deadline = grant.deadlineNanos();
+                        boolean isRefused = client.release(grant) instanceof ReleaseResult.NotHeld;
+                        wasHeld.set(!isRefused || System.nanoTime() - deadline >= 0);
                     } catch (HoldfastException e) {
                         tell("not released: " + e.getMessage());
                     } catch (InterruptedException e) {
@@ -264,6 +298,7 @@ final class LockedRun {
             tell("the release was not confirmed; the lease expires in " + Durations.text(grant.remaining()));
             releasing.interrupt();
         }
+        return wasHeld.get();
     }
 
     private static void recordFailure(HoldfastClient client, Grant grant, String failure) throws InterruptedException {

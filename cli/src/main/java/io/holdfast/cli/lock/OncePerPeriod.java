@@ -1,5 +1,6 @@
 package io.holdfast.cli.lock;
 
+import java.util.stream.Stream;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.cli.lock.PeriodMarkers.OtherRun;
@@ -31,11 +32,16 @@ import org.jspecify.annotations.Nullable;
  * reserves the marker with a short lease, takes the lock of the job, and extends the marker beyond the period directly
  * before the command starts. So the command runs at most once, and a run that fails earlier leaves the period open. If
  * a failed command is repeated, the runs wait for the lock of the job, and the first one that succeeds takes the marker
- * before it releases that lock.
+ * before it releases that lock. The value of the marker says how its run has ended.
  */
 final class OncePerPeriod {
     private static final int MAX_NAME_BYTES = 512;
     private static final long MAX_PAUSE_MILLIS = 1_000;
+
+    // Values of a marker.
+    private static final String UNFINISHED = "no result";
+    private static final String SUCCEEDED = "succeeded";
+    private static final String FAILED = "failed with exit code ";
 
     private final JobPeriod period;
     private final PeriodMarkers markers;
@@ -47,21 +53,31 @@ final class OncePerPeriod {
     private @Nullable Grant reservation;
     private @Nullable Thread renewing;
     private boolean mayBeUsed;
+    private boolean hasRecordedSuccess;
+
+    /** Why a start is skipped. */
+    enum Cause {
+        /** The other run is the same scheduled start, so that no start is lost. */
+        SAME_START,
+        /** The other run is another start. */
+        OTHER_START,
+        /** The other run has ended, and not with a success. */
+        FAILED_RUN
+    }
 
     /** Another run has the period. The message says which. */
     static final class Skipped extends Exception {
         private static final long serialVersionUID = 1;
 
-        private final boolean isSameStart;
+        private final Cause cause;
 
-        private Skipped(String message, boolean isSameStart) {
+        private Skipped(String message, Cause cause) {
             super(message);
-            this.isSameStart = isSameStart;
+            this.cause = cause;
         }
 
-        /** {@return whether the other run is the same scheduled start, so that no start is lost} */
-        boolean isSameStart() {
-            return isSameStart;
+        Cause cause() {
+            return cause;
         }
     }
 
@@ -102,6 +118,7 @@ final class OncePerPeriod {
         Optional<OtherRun> neighbour = markers.acrossBorder(other -> read(client, other));
         // A scheduler does not make a start twice, so a run of this host was another start.
         if (neighbour.isPresent() && !isOwnHost(neighbour.get().marker())) {
+            requireNoFailure(client, neighbour.get().marker());
             throw skipped(neighbour.get());
         }
         while (reservation != null) {
@@ -117,10 +134,16 @@ final class OncePerPeriod {
         }
     }
 
-    /** Records that the command has succeeded. The caller still holds the lock of the job. */
-    void succeeded(HoldfastClient client) throws InterruptedException {
-        if (repeatsFailed) {
-            var unused = takeMarker(client, markers.ttl());
+    /** Records how the command has ended. The caller still holds the lock of the job, unless it has lost it. */
+    void ended(HoldfastClient client, int exitCode) throws InterruptedException {
+        if (!repeatsFailed) {
+            String result = exitCode == 0 ? SUCCEEDED : FAILED + exitCode;
+            var unused = client.holds().proclaim(name(period), new Owner.OneShot(owner), OptionalLong.empty(), result);
+        } else if (exitCode == 0) {
+            var unused = takeMarker(client, markers.ttl(), SUCCEEDED);
+            hasRecordedSuccess = true;
+        } else if (hasRecordedSuccess) { // the release has shown that the lock was lost
+            var unused = client.release(name(period), new Owner.OneShot(owner), OptionalLong.empty());
         }
     }
 
@@ -143,7 +166,7 @@ final class OncePerPeriod {
     /** Takes the marker with a short lease. If another run has done that, waits to see whether its command starts. */
     private void reserve(HoldfastClient client) throws InterruptedException, Skipped {
         for (long pause = 20; ; pause = Math.min(2 * pause, MAX_PAUSE_MILLIS)) {
-            switch (takeMarker(client, PeriodMarkers.RESERVATION_TTL)) {
+            switch (takeMarker(client, PeriodMarkers.RESERVATION_TTL, UNFINISHED)) {
                 case Acquisition.Granted it -> {
                     reservation = it.grant();
                     renewing = Thread.ofPlatform()
@@ -154,10 +177,11 @@ final class OncePerPeriod {
                 }
                 case Acquisition.NotGranted no -> {
                     Holder marker =
-                            no.holder().orElseThrow(() -> new Skipped("skipped: another run has this period", false));
+                            no.holder().orElseThrow(() -> new Skipped("skipped: another run has this period", Cause.OTHER_START));
                     // A reservation that has been renewed belongs to a run that waits for the lock of the job.
                     if (!PeriodMarkers.isReservation(marker)
                             || marker.held().compareTo(marker.ttl().multipliedBy(2)) > 0) {
+                        requireNoFailure(client, marker);
                         throw skipped(marker);
                     }
                 }
@@ -193,11 +217,43 @@ final class OncePerPeriod {
         }
     }
 
-    private Acquisition takeMarker(HoldfastClient client, Duration ttl) throws InterruptedException {
+    private Acquisition takeMarker(HoldfastClient client, Duration ttl, String value) throws InterruptedException {
         return client.acquire(LockRequest.of(name(period))
                 .withOwner(new Owner.OneShot(owner))
                 .withTtl(ttl)
+                .withValue(value)
                 .withLabel(job.label()));
+    }
+
+    /** Returns if the run of a marker still waits, runs, or has succeeded. */
+    private void requireNoFailure(HoldfastClient client, Holder marker) throws InterruptedException, Skipped {
+        String result = marker.terms().value();
+        if (result.equals(UNFINISHED)) {
+            if (PeriodMarkers.isReservation(marker) || isRunning(client, marker)) {
+                return;
+            }
+            // A run records its result before it releases the lock, so the result can have arrived meanwhile.
+            result = holders(client, marker.name())
+                    .map(it -> it.terms().value())
+                    .findFirst()
+                    .orElse(UNFINISHED);
+        }
+        if (result.equals(UNFINISHED) || result.startsWith(FAILED)) {
+            throw new Skipped(
+                    "skipped: the run of this period by " + InvisibleCharacters.escape(marker.ownerDescription())
+                            + " has "
+                            + (result.equals(UNFINISHED) ? "ended without a result" : InvisibleCharacters.escape(result))
+                            + ". To run the job again, leave out --once-per; for retries, use --repeat-failed",
+                    Cause.FAILED_RUN);
+        }
+    }
+
+    private boolean isRunning(HoldfastClient client, Holder marker) throws InterruptedException {
+        return holders(client, job.name()).anyMatch(it -> it.ownerLabel().equals(marker.ownerLabel()));
+    }
+
+    private static Stream<Holder> holders(HoldfastClient client, String lock) throws InterruptedException {
+        return client.get(lock, false).stream().flatMap(it -> it.holders().stream());
     }
 
     private void requireNoMarker(HoldfastClient client) throws InterruptedException, Skipped {
@@ -208,8 +264,7 @@ final class OncePerPeriod {
     }
 
     private Optional<Holder> read(HoldfastClient client, JobPeriod of) throws InterruptedException {
-        return client.get(name(of), false)
-                .flatMap(lock -> lock.holders().stream().findFirst());
+        return holders(client, name(of)).findFirst();
     }
 
     private String name(JobPeriod of) {
@@ -226,7 +281,7 @@ final class OncePerPeriod {
 
     private Skipped skipped(OtherRun other) {
         if (other.isSameStart()) {
-            return new Skipped("another run has this period", true);
+            return new Skipped("another run has this period", Cause.SAME_START);
         }
         String label = other.marker().ownerDescription();
         Duration age = other.age();
@@ -239,7 +294,7 @@ final class OncePerPeriod {
                         + InvisibleCharacters.showName(other.marker().name())
                         + "). To run it again, leave out --once-per. If both starts are scheduled, set TZ to the zone"
                         + " of the schedule, and --once-per to at most the time between them",
-                false);
+                Cause.OTHER_START);
     }
 
     private Duration waited() {

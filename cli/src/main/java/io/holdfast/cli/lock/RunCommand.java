@@ -36,7 +36,7 @@ import picocli.CommandLine.Parameters;
                     + " unless setsid, su or sudo began them.",
             "Exit code: that of CMD (128 + n after signal n, 126 or 127 if it cannot start), -E not obtained, 0 another"
                     + " run has this period, 2 bad input, 3 no leader, 4 lease lost, 70 internal error, 124 --max-time"
-                    + " is over.",
+                    + " or --linger is over. 1 also if the run of this period has failed.",
             "",
             "Examples:",
             "  holdfast run nightly-report --once-per 1d --max-time 2h ./report.sh",

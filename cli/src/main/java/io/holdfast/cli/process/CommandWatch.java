@@ -132,10 +132,12 @@ final class CommandWatch implements AutoCloseable {
         // After a failure, what su or sudo has left is likely to be unfinished work.
         Duration detachedWait = exitCode == 0 ? DETACHED_WAIT : order.linger().time();
         if (isStopping() || !awaitLeftovers(events, detachedWait, wasSignalled) || isStopping()) {
-            stopLeftovers(events);
+            boolean hasCutOff = stopLeftovers(events);
             detached = ask(Warden::findLeftovers).detached();
             if (exitCode == 0 && stopSignal != null) {
                 exitCode = Signals.exitCode(stopSignal); // the signal has cut off a part of the work
+            } else if (exitCode == 0 && hasCutOff && !isStopping()) {
+                exitCode = ExitCode.OVER_TIME.code();
             }
         }
         if (!detached.isEmpty() && (exitCode != 0 || isStopping() || !order.isQuiet())) {
@@ -191,7 +193,8 @@ final class CommandWatch implements AutoCloseable {
                 + "; if they need the lock, add --linger-all; if they are servers, start them with 'setsid -f'");
     }
 
-    private void stopLeftovers(BlockingQueue<Event> events) throws InterruptedException, IOException {
+    /** {@return whether any process was still running} */
+    private boolean stopLeftovers(BlockingQueue<Event> events) throws InterruptedException, IOException {
         Duration grace = isStopping() ? Duration.ofNanos(Math.max(0, killAt - clock.now())) : LEFTOVER_GRACE;
         boolean isTimeOver = clock.now() >= overTimeAt;
         if (isTimeOver) {
@@ -210,6 +213,7 @@ final class CommandWatch implements AutoCloseable {
             messages.accept("stopped processes that the command had left running: " + swept.found()
                     + (stopSignal != null ? "" : advice));
         }
+        return swept.found() > 0;
     }
 
     /** Waits for an event or for the time to act, and handles it. The end of the command is left to the caller. */

@@ -1,5 +1,6 @@
 package io.holdfast.cli.process;
 
+import io.holdfast.client.Owner;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -81,10 +82,27 @@ final class CronJobIT {
         String line = "run once --label web --once-per 1d sh -c 'echo ran; exit 3'";
 
         assertThat(end(holdfast(line))).isEqualTo(new CommandLineRun(3, "ran\n", ""));
-        assertThat(end(holdfast(line))).isEqualTo(new CommandLineRun(0, "", ""));
+        CommandLineRun retry = end(holdfast(line.replace("--label", "-E 0 --label")));
+        assertThat(retry.code()).isEqualTo(1);
+        assertThat(retry.out()).isEmpty();
+        assertThat(retry.err()).contains("the run of this period by web has failed with exit code 3");
         assertThat(CommandLineRun.of("history", "once", "--endpoints", node.endpoints())
                         .out())
                 .containsSubsequence("acquired", "value \"run failed with exit code 3\"", "released");
+    }
+
+    @Test
+    void a_start_is_silent_while_the_run_of_its_period_continues_and_fails_if_that_host_has_vanished() throws Exception {
+        String line = "run vanishes --once-per 1d --ttl 1h --label ";
+        Process first = holdfast(line + "web-1 sh -c 'echo $HOLDFAST_OWNER; exec sleep 1000'");
+        Owner owner = new Owner.OneShot(first.inputReader().readLine());
+        assertThat(end(holdfast(line + "web-2 echo ran"))).isEqualTo(new CommandLineRun(0, "", ""));
+
+        var unused = node.client().release("vanishes", owner, OptionalLong.empty()); // as if its lease had expired
+
+        CommandLineRun retry = end(holdfast(line + "web-2 echo ran"));
+        assertThat(retry.code()).isEqualTo(1);
+        assertThat(retry.err()).contains("by web-1 has ended without a result");
     }
 
     @Test

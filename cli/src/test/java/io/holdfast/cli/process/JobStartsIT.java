@@ -154,7 +154,7 @@ final class JobStartsIT {
     @Test
     void work_that_timeout_cuts_off_from_its_su_or_sudo_keeps_the_lock() throws Exception {
         checkCutOffWork(
-                new CutOff(JobStart.ROOT_SU, TIMEOUT_IN_SCRIPT, JOB, 0),
+                new CutOff(JobStart.ROOT_SU, TIMEOUT_IN_SCRIPT, JOB, 124),
                 new CutOff(JobStart.PLAIN_SUDO, "timeout 3", JOB, 124));
     }
 
@@ -168,11 +168,11 @@ final class JobStartsIT {
         String killsSudo = "sh -c '\"$@\" & sleep 3; kill -KILL $!; sleep 1' script";
 
         checkCutOffWork(
-                new CutOff(JobStart.PLAIN_SUDO, TIMEOUT_IN_SCRIPT, JOB.replace("TERM HUP", "TERM"), 0),
-                new CutOff(JobStart.ROOT_SUDO, TIMEOUT_IN_SCRIPT, JOB.replace("TERM HUP", "TERM"), 0),
-                new CutOff(JobStart.ROOT_SU, underBash, cleansUp, 0),
-                new CutOff(JobStart.PLAIN_SUDO, killsSudo, JOB, 0),
-                new CutOff(JobStart.ROOT_SUDO, killsSudo, JOB, 0));
+                new CutOff(JobStart.PLAIN_SUDO, TIMEOUT_IN_SCRIPT, JOB.replace("TERM HUP", "TERM"), 124),
+                new CutOff(JobStart.ROOT_SUDO, TIMEOUT_IN_SCRIPT, JOB.replace("TERM HUP", "TERM"), 124),
+                new CutOff(JobStart.ROOT_SU, underBash, cleansUp, 124),
+                new CutOff(JobStart.PLAIN_SUDO, killsSudo, JOB, 124),
+                new CutOff(JobStart.ROOT_SUDO, killsSudo, JOB, 124));
     }
 
     @Test
@@ -225,10 +225,10 @@ final class JobStartsIT {
         String script = START_SCRIPT + "sleep 2";
         checkCutOffWork(
                 "--linger 0 --linger-all",
-                new CutOff(JobStart.ROOT_SU, "", script, 0),
-                new CutOff(JobStart.ROOT_SUDO, "", script, 0),
-                new CutOff(JobStart.ROOT_SUDO_AT_TERMINAL, "", script, 0),
-                new CutOff(JobStart.PLAIN_SUDO, TIMEOUT_IN_SCRIPT, JOB, 0));
+                new CutOff(JobStart.ROOT_SU, "", script, 124),
+                new CutOff(JobStart.ROOT_SUDO, "", script, 124),
+                new CutOff(JobStart.ROOT_SUDO_AT_TERMINAL, "", script, 124),
+                new CutOff(JobStart.PLAIN_SUDO, TIMEOUT_IN_SCRIPT, JOB, 124));
     }
 
     @Test
@@ -254,14 +254,14 @@ final class JobStartsIT {
                 "--max-time 8s",
                 new CutOff(JobStart.ROOT_SCRIPT, "env", script + "sleep 600", 124),
                 new CutOff(JobStart.ROOT_SU, "env", script + "sleep 600", 124),
-                new CutOff(JobStart.ROOT_SCRIPT, "env", script, 0)); // the time ends while run waits for the parent
+                new CutOff(JobStart.ROOT_SCRIPT, "env", script, 124)); // the time ends while run waits for the parent
     }
 
     @Test
     @Tag("extended") // takes some seconds
     void a_new_user_and_a_new_environment_alone_are_no_sign_of_sudo() throws Exception {
         String changesUser = "setpriv --reset-env --reuid nobody --regid $(id -g nobody) --clear-groups";
-        checkCutOffWork(new CutOff(JobStart.ROOT_SCRIPT, changesUser, START_SCRIPT, 0));
+        checkCutOffWork(new CutOff(JobStart.ROOT_SCRIPT, changesUser, START_SCRIPT, 124));
     }
 
     @Test
@@ -294,7 +294,7 @@ final class JobStartsIT {
                 124);
     }
 
-    /** A job whose script is ended before its work, and the exit code of its command. */
+    /** A job whose script is ended before its work, and the exit code of {@code run}. */
     private record CutOff(JobStart start, String wrapper, String script, int exitCode) {}
 
     private void checkCutOffWork(CutOff... jobs) throws Exception {

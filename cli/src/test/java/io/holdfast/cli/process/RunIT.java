@@ -1,5 +1,8 @@
 package io.holdfast.cli.process;
 
+import java.util.OptionalLong;
+import io.holdfast.client.ReleaseResult;
+import io.holdfast.client.Owner;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -149,7 +152,7 @@ final class RunIT {
         for (Process run : List.of(signalled, limited)) {
             String end = run.equals(signalled) ? "" : "; --max-time is over";
             assertThat(run.inputReader().lines()).anyMatch(it -> it.endsWith("had left running: 1" + end));
-            assertThat(run.waitFor()).isEqualTo(run.equals(signalled) ? 143 : 0);
+            assertThat(run.waitFor()).isEqualTo(run.equals(signalled) ? 143 : 124);
         }
     }
 
@@ -358,9 +361,34 @@ final class RunIT {
         assertThat(output(shell("mkdir " + gone + "; cd " + gone + "; rmdir " + gone + "; " + LAUNCHER
                         + " run deleted echo ran")))
                 .isEqualTo("ran\n");
-        assertThat(shell("JAVA_TOOL_OPTIONS=-Xmx1k " + LAUNCHER + " run jvm true")
+        assertThat(shell("HOLDFAST_COMMAND_OPTS=-Xmx1k " + LAUNCHER + " run jvm true")
                         .waitFor())
                 .isEqualTo(ExitCode.INTERNAL.code());
+    }
+
+    @Test
+    void the_java_options_of_a_job_reach_the_job_and_change_no_command() throws Exception {
+        Process run = shell("export JAVA_TOOL_OPTIONS=-XX:+UseG1GC JDK_JAVA_OPTIONS=-Xmx1k _JAVA_OPTIONS=-no; exec 2>&1; "
+                + LAUNCHER + " run options sh -c 'env | grep JAVA.*_OPTIONS= | LC_ALL=C sort' && " + LAUNCHER
+                + " acquire options >/dev/null");
+
+        assertThat(output(run))
+                .isEqualTo("JAVA_TOOL_OPTIONS=-XX:+UseG1GC\nJDK_JAVA_OPTIONS=-Xmx1k\n_JAVA_OPTIONS=-no\n");
+        assertThat(run.waitFor()).isZero();
+    }
+
+    @Test
+    void a_command_whose_lock_was_taken_before_the_next_renewal_is_no_success() throws Exception {
+        Process run = shell("exec " + LAUNCHER + " run freed --ttl 1h sh -c 'echo $HOLDFAST_OWNER; read -r line' 2>&1");
+        Owner owner = new Owner.OneShot(run.inputReader().readLine());
+        try (HoldfastClient client = HoldfastClient.connect(endpoint)) {
+            assertThat(client.release("freed", owner, OptionalLong.empty())).isInstanceOf(ReleaseResult.Released.class);
+        }
+
+        run.outputWriter().append("\n").flush();
+
+        assertThat(run.inputReader().readLine()).contains("lock lost");
+        assertThat(run.waitFor()).isEqualTo(ExitCode.LOST.code());
     }
 
     private Process shell(String script, String... arguments) throws IOException {
