@@ -66,6 +66,8 @@
     <doclint>all,-missing</doclint>
     <!-- The excluded fields are set by JUnit or Picocli. -->
     <nullaway.flags>-Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -XepOpt:NullAway:ExcludedFieldAnnotations=org.junit.jupiter.api.io.TempDir,picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.Mixin,picocli.CommandLine.ArgGroup,picocli.CommandLine.ParentCommand,picocli.CommandLine.Spec</nullaway.flags>
+    <!-- These checks of Error Prone report correct code here, such as each deliberate comparison of identity. -->
+    <style.checks.off>-Xep:AvoidValueSetter:OFF -Xep:BoxingComparator:OFF -Xep:CompareToZero:OFF -Xep:ExposedPrivateType:OFF -Xep:MixedMutabilityReturnType:OFF -Xep:NotJavadoc:OFF -Xep:RefactorSwitch:OFF -Xep:ReferenceEquality:OFF -Xep:UnnamedVariable:OFF</style.checks.off>
 
     <test.jvm.args>--enable-native-access=ALL-UNNAMED -Dsun.misc.unsafe.memory.access=allow -XX:TieredStopAtLevel=1 -XX:+UseSerialGC</test.jvm.args>
     <test.jvm.more/>
@@ -130,7 +132,7 @@
     <netty-of-spring-boot-3.version>4.1.135.Final</netty-of-spring-boot-3.version>
     <reactor-of-spring-boot-3.version>3.7.19</reactor-of-spring-boot-3.version>
     <micrometer-of-spring-boot-3.version>1.15.12</micrometer-of-spring-boot-3.version>
-    <openapi-generator.version>7.29.0</openapi-generator.version>
+    <openapi-generator.version>7.27.0</openapi-generator.version>
 
     <!-- Databases for the tests of the storage guards. `holdfast guard` also uses the PostgreSQL driver. -->
     <postgresql.version>42.7.15</postgresql.version>
@@ -872,7 +874,7 @@
                      path reports class folders and manifest entries that do not exist. -->
                 <arg>-Xlint:all,-processing,-classfile,-path</arg>
                 <arg>-Xdoclint:${doclint}</arg>
-                <arg>-Xplugin:ErrorProne ${nullaway.flags} -Xep:RequireExplicitNullMarking:ERROR</arg>
+                <arg>-Xplugin:ErrorProne ${nullaway.flags} ${style.checks.off} -Xep:RequireExplicitNullMarking:ERROR</arg>
               </compilerArgs>
             </configuration>
           </execution>
@@ -913,7 +915,7 @@
                 <!-- try: a test may open a resource only to close it. this-escape: tests have no subclasses.
                      MemberName: the names of tests are sentences. -->
                 <arg>-Xlint:all,-processing,-classfile,-path,-try,-this-escape</arg>
-                <arg>-Xplugin:ErrorProne ${nullaway.flags} -Xep:MemberName:OFF</arg>
+                <arg>-Xplugin:ErrorProne ${nullaway.flags} ${style.checks.off} -Xep:MemberName:OFF</arg>
               </compilerArgs>
             </configuration>
           </execution>

@@ -28,6 +28,7 @@ final class SuggestionsTest {
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
+            quoteCharacter = '"',
             value = {
                 "acquire x --TTL=10s | 'holdfast acquire' has no option --TTL. Did you mean --ttl?",
                 "acquire x --onwer a | 'holdfast acquire' has no option --onwer. Did you mean --owner?",

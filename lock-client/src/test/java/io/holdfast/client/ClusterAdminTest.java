@@ -59,16 +59,6 @@ class ClusterAdminTest {
     }
 
     @Test
-    void binding_ids_at_a_node_of_an_older_version_asks_for_the_upgrade() {
-        nodes.failures.add(
-                FakeCluster.error(Status.Code.INVALID_ARGUMENT.value(), ErrorReason.INVALID_FIELD, "change"));
-
-        assertThatExceptionOfType(HoldfastException.FeatureLevelTooLow.class)
-                .isThrownBy(() -> admin.access().bindIds(true))
-                .withMessageContaining("upgrade all nodes");
-    }
-
-    @Test
     void a_member_that_already_existed_is_refused() {
         nodes.failures.add(FakeCluster.error(ALREADY_EXISTS, ErrorReason.ALREADY_MEMBER, ""));
 

@@ -23,7 +23,7 @@ public final class TestPostgres implements BeforeAllCallback {
     public void beforeAll(ExtensionContext context) throws SQLException {
         PostgresServer server = (PostgresServer) context.getRoot()
                 .getStore(ExtensionContext.Namespace.GLOBAL)
-                .getOrComputeIfAbsent("PostgreSQL", key -> new PostgresServer(SETTINGS));
+                .computeIfAbsent("PostgreSQL", key -> new PostgresServer(SETTINGS));
         String database = context.getRequiredTestClass().getSimpleName().toLowerCase(Locale.ROOT);
         Objects.requireNonNull(server).execute("CREATE DATABASE " + database);
         url = server.url(database);

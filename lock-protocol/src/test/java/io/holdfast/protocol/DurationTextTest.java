@@ -39,19 +39,21 @@ final class DurationTextTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "10, '10' has no unit",
-        "1.5, '1.5' has no unit",
-        "'', '' is not a duration",
-        "soon, 'soon' is not a duration",
-        "10 parsecs, '10 parsecs' has the unknown unit 'parsecs'",
-        "5m3h, '5m3h' must name each unit once",
-        "1m1m, '1m1m' must name each unit once",
-        "1s5, '1s5' is not a duration",
-        "0.5ms, '0.5ms' has a fraction of a millisecond",
-        "PT, 'PT' is not an ISO 8601 duration",
-        "9999999999999999d, '9999999999999999d' is too large",
-    })
+    @CsvSource(
+            quoteCharacter = '`',
+            value = {
+                "10, '10' has no unit",
+                "1.5, '1.5' has no unit",
+                "``, '' is not a duration",
+                "soon, 'soon' is not a duration",
+                "10 parsecs, '10 parsecs' has the unknown unit 'parsecs'",
+                "5m3h, '5m3h' must name each unit once",
+                "1m1m, '1m1m' must name each unit once",
+                "1s5, '1s5' is not a duration",
+                "0.5ms, '0.5ms' has a fraction of a millisecond",
+                "PT, 'PT' is not an ISO 8601 duration",
+                "9999999999999999d, '9999999999999999d' is too large",
+            })
     void a_text_that_is_not_a_duration_is_refused_with_the_reason(String text, String message) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> DurationText.parse(text))

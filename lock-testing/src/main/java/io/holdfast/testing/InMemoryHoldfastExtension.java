@@ -1,6 +1,7 @@
 package io.holdfast.testing;
 
 import io.holdfast.client.HoldfastClient;
+import java.util.Objects;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
 import org.junit.jupiter.api.extension.ParameterContext;
@@ -31,10 +32,11 @@ public final class InMemoryHoldfastExtension implements ParameterResolver {
     }
 
     @Override
+    @SuppressWarnings("deprecation") // applications can have JUnit 5, which lacks the newer method
     public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
         // JUnit closes the values of its store at the end of the test.
-        InMemoryHoldfast holdfast = context.getStore(NAMESPACE)
-                .getOrComputeIfAbsent(InMemoryHoldfast.class, key -> InMemoryHoldfast.start(), InMemoryHoldfast.class);
+        InMemoryHoldfast holdfast = Objects.requireNonNull(context.getStore(NAMESPACE)
+                .getOrComputeIfAbsent(InMemoryHoldfast.class, key -> InMemoryHoldfast.start(), InMemoryHoldfast.class));
         return parameter.getParameter().getType() == HoldfastClient.class ? holdfast.client() : holdfast;
     }
 }

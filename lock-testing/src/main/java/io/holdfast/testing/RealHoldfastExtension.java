@@ -1,6 +1,7 @@
 package io.holdfast.testing;
 
 import io.holdfast.client.HoldfastClient;
+import java.util.Objects;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
 import org.junit.jupiter.api.extension.ParameterContext;
@@ -31,11 +32,12 @@ public final class RealHoldfastExtension implements ParameterResolver {
     }
 
     @Override
+    @SuppressWarnings("deprecation") // applications can have JUnit 5, which lacks the newer method
     public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
         // JUnit closes the values of the root store at the end of the run.
-        RealHoldfast holdfast = context.getRoot()
+        RealHoldfast holdfast = Objects.requireNonNull(context.getRoot()
                 .getStore(NAMESPACE)
-                .getOrComputeIfAbsent(RealHoldfast.class, key -> RealHoldfast.start(), RealHoldfast.class);
+                .getOrComputeIfAbsent(RealHoldfast.class, key -> RealHoldfast.start(), RealHoldfast.class));
         return parameter.getParameter().getType() == HoldfastClient.class ? holdfast.client() : holdfast;
     }
 }

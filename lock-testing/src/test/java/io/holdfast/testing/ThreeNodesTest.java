@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -63,7 +64,7 @@ class ThreeNodesTest {
             String leader = await().atMost(TIMEOUT)
                     .until(() -> holder.clusterStatus().leader(), Optional::isPresent)
                     .orElseThrow();
-            nodes.remove(leader).close();
+            Objects.requireNonNull(nodes.remove(leader)).close();
 
             assertThat(rival.acquire(REQUEST)).isNotInstanceOf(Acquisition.Granted.class);
             assertThat(holder.release(first)).isEqualTo(new ReleaseResult.Released(first.token()));

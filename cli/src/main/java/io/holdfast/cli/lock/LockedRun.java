@@ -1,7 +1,5 @@
 package io.holdfast.cli.lock;
 
-import java.util.concurrent.atomic.AtomicBoolean;
-import io.holdfast.client.ReleaseResult;
 import io.holdfast.cli.options.Arguments;
 import io.holdfast.cli.options.ClientOptions;
 import io.holdfast.cli.options.LeaseOptions;
@@ -24,6 +22,7 @@ import io.holdfast.client.LeaseListener;
 import io.holdfast.client.LockRequest;
 import io.holdfast.client.Notice;
 import io.holdfast.client.Owner;
+import io.holdfast.client.ReleaseResult;
 import io.holdfast.protocol.InvisibleCharacters;
 import java.io.IOException;
 import java.time.Duration;
@@ -32,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -238,7 +238,8 @@ final class LockedRun {
             rules.period().get().ended(client, exitCode);
         } catch (HoldfastException e) {
             if (exitCode == 0) {
-                tell("the success of the command was not recorded, so other hosts do not know of it: " + e.getMessage());
+                tell("the success of the command was not recorded, so other hosts do not know of it: "
+                        + e.getMessage());
             }
         }
     }

@@ -1,6 +1,5 @@
 package io.holdfast.cli.lock;
 
-import java.util.stream.Stream;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.cli.lock.PeriodMarkers.OtherRun;
@@ -23,6 +22,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -176,8 +176,8 @@ final class OncePerPeriod {
                     return;
                 }
                 case Acquisition.NotGranted no -> {
-                    Holder marker =
-                            no.holder().orElseThrow(() -> new Skipped("skipped: another run has this period", Cause.OTHER_START));
+                    Holder marker = no.holder()
+                            .orElseThrow(() -> new Skipped("skipped: another run has this period", Cause.OTHER_START));
                     // A reservation that has been renewed belongs to a run that waits for the lock of the job.
                     if (!PeriodMarkers.isReservation(marker)
                             || marker.held().compareTo(marker.ttl().multipliedBy(2)) > 0) {
@@ -242,7 +242,9 @@ final class OncePerPeriod {
             throw new Skipped(
                     "skipped: the run of this period by " + InvisibleCharacters.escape(marker.ownerDescription())
                             + " has "
-                            + (result.equals(UNFINISHED) ? "ended without a result" : InvisibleCharacters.escape(result))
+                            + (result.equals(UNFINISHED)
+                                    ? "ended without a result"
+                                    : InvisibleCharacters.escape(result))
                             + ". To run the job again, leave out --once-per; for retries, use --repeat-failed",
                     Cause.FAILED_RUN);
         }

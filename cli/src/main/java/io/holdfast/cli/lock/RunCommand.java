@@ -34,9 +34,9 @@ import picocli.CommandLine.Parameters;
             "All words from CMD on belong to CMD. It inherits environment, files, terminal and signals, and sees"
                     + " $HOLDFAST_NAME, $HOLDFAST_TOKEN and $HOLDFAST_OWNER. Its leftovers are stopped after --linger,"
                     + " unless setsid, su or sudo began them.",
-            "Exit code: that of CMD (128 + n after signal n, 126 or 127 if it cannot start), -E not obtained, 0 another"
-                    + " run has this period, 2 bad input, 3 no leader, 4 lease lost, 70 internal error, 124 --max-time"
-                    + " or --linger is over. 1 also if the run of this period has failed.",
+            "Exit code: that of CMD (128 + n after signal n, 126/127 not started), -E not obtained, 0 another run has"
+                    + " this period (1 if it failed), 2 bad input, 3 no leader, 4 lease lost, 70 internal error,"
+                    + " 124 --max-time or --linger over.",
             "",
             "Examples:",
             "  holdfast run nightly-report --once-per 1d --max-time 2h ./report.sh",

@@ -17,7 +17,10 @@ public enum ExitCode {
     /** The software has a bug; the message asks for a report. */
     INTERNAL(70),
 
-    /** A command, or work that it had left, was stopped at a time limit. The program {@code timeout} has the same code for that. */
+    /**
+     * A command, or work that it had left, was stopped at a time limit. The program {@code timeout} has the same code
+     * for that.
+     */
     OVER_TIME(124);
 
     private final int code;

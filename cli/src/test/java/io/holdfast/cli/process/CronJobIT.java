@@ -1,6 +1,5 @@
 package io.holdfast.cli.process;
 
-import io.holdfast.client.Owner;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -11,6 +10,7 @@ import io.holdfast.client.Grant;
 import io.holdfast.client.HeldLock;
 import io.holdfast.client.Holder;
 import io.holdfast.client.LockRequest;
+import io.holdfast.client.Owner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -92,7 +92,8 @@ final class CronJobIT {
     }
 
     @Test
-    void a_start_is_silent_while_the_run_of_its_period_continues_and_fails_if_that_host_has_vanished() throws Exception {
+    void a_start_is_silent_while_the_run_of_its_period_continues_and_fails_if_that_host_has_vanished()
+            throws Exception {
         String line = "run vanishes --once-per 1d --ttl 1h --label ";
         Process first = holdfast(line + "web-1 sh -c 'echo $HOLDFAST_OWNER; exec sleep 1000'");
         Owner owner = new Owner.OneShot(first.inputReader().readLine());

@@ -1,8 +1,5 @@
 package io.holdfast.cli.process;
 
-import java.util.OptionalLong;
-import io.holdfast.client.ReleaseResult;
-import io.holdfast.client.Owner;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -12,6 +9,8 @@ import io.holdfast.cli.FreePort;
 import io.holdfast.cli.output.ExitCode;
 import io.holdfast.client.HeldLock;
 import io.holdfast.client.HoldfastClient;
+import io.holdfast.client.Owner;
+import io.holdfast.client.ReleaseResult;
 import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.ConfigText;
 import io.holdfast.server.config.MemberConfig;
@@ -22,6 +21,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -368,9 +368,10 @@ final class RunIT {
 
     @Test
     void the_java_options_of_a_job_reach_the_job_and_change_no_command() throws Exception {
-        Process run = shell("export JAVA_TOOL_OPTIONS=-XX:+UseG1GC JDK_JAVA_OPTIONS=-Xmx1k _JAVA_OPTIONS=-no; exec 2>&1; "
-                + LAUNCHER + " run options sh -c 'env | grep JAVA.*_OPTIONS= | LC_ALL=C sort' && " + LAUNCHER
-                + " acquire options >/dev/null");
+        Process run =
+                shell("export JAVA_TOOL_OPTIONS=-XX:+UseG1GC JDK_JAVA_OPTIONS=-Xmx1k _JAVA_OPTIONS=-no; exec 2>&1; "
+                        + LAUNCHER + " run options sh -c 'env | grep JAVA.*_OPTIONS= | LC_ALL=C sort' && " + LAUNCHER
+                        + " acquire options >/dev/null");
 
         assertThat(output(run))
                 .isEqualTo("JAVA_TOOL_OPTIONS=-XX:+UseG1GC\nJDK_JAVA_OPTIONS=-Xmx1k\n_JAVA_OPTIONS=-no\n");

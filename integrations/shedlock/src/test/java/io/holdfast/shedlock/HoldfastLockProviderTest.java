@@ -351,16 +351,16 @@ class HoldfastLockProviderTest {
         List<Runnable> extensions = new ArrayList<>();
         try (ScheduledThreadPoolExecutor byHand = new ScheduledThreadPoolExecutor(1) {
             @Override
-            public ScheduledFuture<?> scheduleAtFixedRate(Runnable step, long delay, long period, TimeUnit unit) {
+            public ScheduledFuture<?> schedule(Runnable step, long delay, TimeUnit unit) {
                 extensions.add(step);
-                return schedule(() -> {}, 0, unit);
+                return super.schedule(() -> {}, 0, unit);
             }
         }) {
             SimpleLock lock =
                     take(new KeepAliveLockProvider(new HoldfastLockProvider(worker), byHand), ofSeconds(30), ZERO);
             for (int i = 0; i < 10; i++) {
                 holdfast.advance(ofSeconds(15));
-                extensions.get(0).run();
+                extensions.get(i).run();
             }
             assertThat(isFree(other)).isFalse();
 

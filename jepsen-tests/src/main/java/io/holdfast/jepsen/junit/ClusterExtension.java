@@ -36,7 +36,7 @@ public final class ClusterExtension
 
     @Override
     public void beforeAll(ExtensionContext context) {
-        Clusters all = context.getRoot().getStore(NAMESPACE).getOrComputeIfAbsent(Clusters.class);
+        Clusters all = context.getRoot().getStore(NAMESPACE).computeIfAbsent(Clusters.class);
         context.getStore(NAMESPACE).put(Borrowed.class, all.borrow());
     }
 

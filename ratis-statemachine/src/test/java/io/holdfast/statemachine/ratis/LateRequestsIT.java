@@ -135,7 +135,7 @@ class LateRequestsIT {
         config = Replicas.withLongElectionTimeout(Replicas.config("test", ID, nodes, empty));
         node = RaftNode.startUnchecked(config, new LockStateMachine(recorder, recorder), null);
         ratis = (RaftServer) ReflectionSupport.tryToReadFieldValue(RaftNode.class.getDeclaredField("server"), node)
-                .get();
+                .getNonNull();
         InstallSnapshotRequestProto piece = piece("n1", 5, 7, members(0, 0, "n1", "n2"));
         ThrowingCallable request =
                 isPiece ? () -> install(piece) : () -> append("n1", 5, -1, members(5, 0, "n1", "n2"));

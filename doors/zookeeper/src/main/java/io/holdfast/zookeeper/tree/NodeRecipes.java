@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /** Tells from the stored nodes which recipe their clients follow. The result is only for diagnosis. */
 final class NodeRecipes {
@@ -49,7 +48,7 @@ final class NodeRecipes {
                         it -> isNumbered(it, path),
                         "is beside the path of the lock instead of below it"))
                 .or(() -> find(
-                        Stream.ofNullable(tree.get(path)).toList(),
+                        Optional.ofNullable(tree.get(path)).stream().toList(),
                         NodeRecipes::isPersistentData,
                         "is persistent, so it is not a lock"))
                 .or(() ->

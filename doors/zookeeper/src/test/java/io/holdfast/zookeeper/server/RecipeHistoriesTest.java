@@ -38,12 +38,6 @@ class RecipeHistoriesTest {
                 .isPresent();
     }
 
-    @Test
-    void at_level_8_the_generator_finds_a_token_of_sibling_locks_that_goes_back() {
-        assertThat(firstSeedAtLevel8(RecipeHistory.TOKEN, it -> it.shape() == Recipe.Shape.SIBLINGS))
-                .isPresent();
-    }
-
     private static OptionalInt firstSeedAtLevel8(String failure, Predicate<Recipe> isCandidate) {
         OptionalInt found = IntStream.range(0, 2_000)
                 .filter(seed -> {

@@ -125,7 +125,12 @@ public final class RemovalCheck {
         List<String> ids = RaftPeers.members(own.getRaftConf().getCurrentPeers()).stream()
                 .map(RaftNodeConfig.Member::nodeId)
                 .toList();
-        long ownIndex = own.getRaftLog().getNextIndex() - 1;
+        long ownIndex;
+        try {
+            ownIndex = own.getRaftLog().getNextIndex() - 1;
+        } catch (IllegalStateException closed) {
+            return List.of(); // Ratis closes the log of a removed node, which expects no leader
+        }
         return round.informed()
                 .filter(node -> ids.contains(node.nodeId()) && node.last().getIndex() > ownIndex)
                 .flatMap(node -> node.members().stream())
