@@ -180,7 +180,7 @@ test("the request after a denial goes to the next node", async () => {
 });
 
 test("invalid settings are reported without credentials", () => {
-  assert.throws(() => connect("http://me:secret@a:1"), /endpoint is "http:\/\/\.\.\.@a:1"/);
+  assert.throws(() => connect("http://me:secret@a:1"), (error: Error) => /is not shown/.test(error.message) && !error.message.includes("secret"));
   assert.throws(() => connect("a:1", { tlsCA: "ca.pem" } as Settings), /unknown setting tlsCA/);
 });
 
