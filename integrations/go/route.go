@@ -91,7 +91,7 @@ func (r *route) closeIdleConnections() {
 // response is what one node has sent for one request.
 type response struct {
 	status    int
-	answer    wire.Answer  // with status 200
+	answer    wire.Answer  // with status 200, which also stands for a refusal of the lock model
 	problem   wire.Problem // with any other status
 	roundTrip time.Duration
 }
@@ -126,6 +126,9 @@ func (r *route) exchange(request *http.Request, limit time.Duration) (*response,
 	}
 	if json.Unmarshal(text, body) != nil {
 		return nil, nodeFailure(fmt.Sprintf("the answer with HTTP status %d is not from Holdfast", result.status), true)
+	}
+	if result.status == http.StatusConflict && result.problem.Answer != nil {
+		result.status, result.answer = http.StatusOK, *result.problem.Answer
 	}
 	return result, nil
 }

@@ -29,7 +29,7 @@ const { clients, done } = require("node:worker_threads").workerData;
 const post = (client, url, body) => new Promise((resolve, reject) => {
   const options = { ...client.tls, method: "POST", headers: client.headers, signal: AbortSignal.timeout(3000) };
   require(url.split(":")[0]).request(url, options, (answer) => {
-    if (answer.statusCode === 200) resolve(require("node:stream/consumers").json(answer));
+    if ([200, 409].includes(answer.statusCode)) resolve(require("node:stream/consumers").json(answer));
     else reject(answer.resume());
   }).on("error", reject).end(JSON.stringify(body));
 });

@@ -71,6 +71,8 @@ export interface Body {
   detail?: string;
   mayHaveHappened?: boolean;
   metadata?: Record<string, string>;
+  /** The answer in a refusal of the lock model. Nodes of 0.7.0 send it alone, with status 200. */
+  answer?: Body;
 }
 
 export interface Answer {
@@ -307,12 +309,13 @@ export class Nodes implements Transport {
 
   async #attempt(route: Route, node: number, path: string, data: object | null, ms: number, signal?: AbortSignal) {
     const sent = readClocks();
-    const { status, body } = await this.#exchange(route, node, path, data, ms, signal).catch((error: unknown) => {
+    const { status, body: whole } = await this.#exchange(route, node, path, data, ms, signal).catch((error: unknown) => {
       const blockMs = (data as { blockMs?: number } | null)?.blockMs ?? 0;
       if (signal?.aborted) this.#noteCallerLeft(route, node, sent.monotonic + blockMs);
       throw error;
     });
-    if (status !== 200) throw this.#failure(route, node, status, body);
+    const body = status === 200 ? whole : status === 409 && whole.answer;
+    if (!body) throw this.#failure(route, node, status, whole);
     // The success of another service must not count as a renewal.
     if (!body.header && !body.nodeId && !body.term) throw new Retry("the answer is not from Holdfast", true);
     const clusterId = (body.header ?? body).clusterId || this.clusterId;
@@ -450,7 +453,7 @@ export class Nodes implements Transport {
       let sentAt = performance.now();
       request.on("finish", () => (sentAt = performance.now())); // the time to connect does not count
       request.on("response", (response) => {
-        if (response.statusCode === 200) {
+        if (response.statusCode === 200 || response.statusCode === 409) {
           this.roundTripMs = Math.min(this.roundTripMs ?? Infinity, performance.now() - sentAt);
         }
         const status = response.statusCode ?? 0;

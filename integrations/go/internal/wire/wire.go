@@ -49,7 +49,7 @@ type Renewal struct {
 	TTLMillis int64  `json:"ttlMs"`
 }
 
-// Answer is the body of each answer with status 200.
+// Answer is the body of a success, or the details of a refusal.
 type Answer struct {
 	Header *Header `json:"header,omitempty"`
 	Status
@@ -125,4 +125,7 @@ type Problem struct {
 	Metadata        struct {
 		ClusterID string `json:"cluster_id"`
 	} `json:"metadata"`
+
+	// Answer is set for a refusal of the lock model. Nodes of 0.7.0 send it alone, with status 200.
+	Answer *Answer `json:"answer"`
 }

@@ -240,7 +240,9 @@ class Nodes:
         except BaseException:  # such as the exception of a signal handler, or gevent.Timeout
             self._note_caller_left(route, node, sent + (body or {}).get("blockMs", 0) / 1000)
             raise
-        if status != 200:
+        if status == 409 and "answer" in answer:  # a refusal of the lock model, which 0.7.0 sends with status 200
+            answer = answer["answer"]
+        elif status != 200:
             raise self._failure(route, node, status, answer)
         cluster = answer.get("header", answer).get("clusterId") or self.cluster_id
         if cluster and not self.cluster_id:

@@ -10,6 +10,7 @@ class Problem extends Error {
     this.status = status
     this.reason = body.reason || ''
     this.metadata = body.metadata || {}
+    this.answer = body.answer
     this.mayHaveHappened = body.mayHaveHappened === true
   }
 }

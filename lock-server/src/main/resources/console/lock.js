@@ -135,6 +135,7 @@ function revoke(name, hold) {
     button: 'Revoke the lock',
     run: async ({ reason, by, grace }) => {
       const answer = await post('/v1/lock/revoke', { name, ifToken: hold.token, graceMs: String(grace * 1000), reason, by })
+        .catch(problem => problem.answer?.notHeld ? problem.answer : Promise.reject(problem))
       if (answer.notHeld) return `${who} did not hold the lock any more. Nothing was changed.`
       return answer.revoked ? `The lock was taken from ${who}.` : `${who} must release the lock within ${duration(grace * 1000)}.`
     },

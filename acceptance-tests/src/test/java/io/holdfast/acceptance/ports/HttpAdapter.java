@@ -77,12 +77,13 @@ final class HttpAdapter implements PortAdapter {
                     .build();
         }
 
-        /** Repeats a request until it has a response, which can be an error. */
+        /** Repeats a request until it has a response, which can be an error or the answer in a refusal. */
         private JsonNode send(HttpRequest request) throws IOException, InterruptedException {
             while (true) {
                 try {
-                    return JSON.readTree(
+                    JsonNode body = JSON.readTree(
                             http.send(request, BodyHandlers.ofByteArray()).body());
+                    return body.has("answer") ? body.get("answer") : body;
                 } catch (IOException e) {
                     if (isClosed) {
                         throw e;
@@ -212,8 +213,7 @@ final class HttpAdapter implements PortAdapter {
                 get(path + name);
             }
             for (String path : List.of("lock/renew", "lock/release")) {
-                // With `strict`, the text of the error names the holder.
-                send(change(path, Map.of("name", name, "owner", "another owner", "strict", true)));
+                send(change(path, Map.of("name", name, "owner", "another owner")));
             }
         }
 

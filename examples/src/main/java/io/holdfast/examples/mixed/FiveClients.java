@@ -149,7 +149,7 @@ public final class FiveClients {
         do {
             answer = post(
                     api + "acquire", Map.of("name", LOCK, "owner", owner, "ttlMs", TTL.toMillis(), "wait", "forever"));
-        } while (answer.has("waiting"));
+        } while (isWaiting(answer));
         work("HTTP", answer.at("/granted/token").asLong());
         var unused = post(api + "release", Map.of("name", LOCK, "owner", owner));
     }
@@ -173,10 +173,15 @@ public final class FiveClients {
                 .build();
         try (HttpClient client = HttpClient.newHttpClient()) {
             HttpResponse<String> response = client.send(request, HttpResponse.BodyHandlers.ofString());
-            if (response.statusCode() != 200) {
+            JsonNode answer = JSON.readTree(response.body());
+            if (response.statusCode() != 200 && !isWaiting(answer)) {
                 throw new IOException(url + " answered " + response.statusCode() + ": " + response.body());
             }
-            return JSON.readTree(response.body());
+            return answer;
         }
+    }
+
+    private static boolean isWaiting(JsonNode answer) {
+        return answer.path("reason").asText().equals("WAITING");
     }
 }

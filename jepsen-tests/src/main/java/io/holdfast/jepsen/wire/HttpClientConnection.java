@@ -36,7 +36,9 @@ public final class HttpClientConnection extends PipelinedConnection {
 
     @Override
     void read(DataInputStream input) throws IOException {
-        boolean isOk = textLine(input).startsWith("HTTP/1.1 200");
+        String status = textLine(input);
+        // As with gRPC, a refusal of the lock model is an answer.
+        boolean isOk = status.startsWith("HTTP/1.1 200") || status.startsWith("HTTP/1.1 409");
         int length = -1;
         for (String header = textLine(input); !header.isEmpty(); header = textLine(input)) {
             if (header.toLowerCase(Locale.ROOT).startsWith(LENGTH)) {

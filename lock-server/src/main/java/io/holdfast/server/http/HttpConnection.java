@@ -494,7 +494,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
                 client,
                 method,
                 key,
-                form.isStrict() ? StrictAnswers.of(message) : answer -> Optional.empty(),
+                Refusals.of(message),
                 site.largeBodies(route),
                 origin);
     }

@@ -46,6 +46,9 @@ final class RequestForm {
     private static final long DEFAULT_TTL_MILLIS = Bounds.USUAL_TTL_NANOS / 1_000_000;
     private static final int MAX_SHOWN_CHARS = 64;
 
+    /** A client that also calls nodes of 0.7.0 sends this, because those report a refusal with status 200 otherwise. */
+    private static final String STRICT = "strict";
+
     /** For a number in quotes. The time to convert a number grows with the square of its length. */
     private static final int MAX_NUMBER_CHARS = 100;
 
@@ -56,7 +59,6 @@ final class RequestForm {
     private static final JsonFormat.Parser PARSER = JsonFormat.parser();
 
     private final Message.Builder message;
-    private boolean isStrict;
 
     /** Whether the request uses nothing but the JSON mapping of protobuf. */
     private boolean isPlain = true;
@@ -76,9 +78,9 @@ final class RequestForm {
      */
     RequestForm(Message prototype, ObjectNode json) {
         message = prototype.newBuilderForType();
-        JsonNode strict = json.remove(StrictAnswers.PARAMETER);
+        JsonNode strict = json.remove(STRICT);
         if (strict != null) {
-            readStrict(strict.isTextual() ? strict.asText() : strict.toString());
+            checkStrict(strict.isTextual() ? strict.asText() : strict.toString());
         }
         try {
             PARSER.merge(expand(prototype.getDescriptorForType(), json, "", "").toString(), message);
@@ -96,11 +98,6 @@ final class RequestForm {
         return message;
     }
 
-    /** {@return whether the client wants a refusal to have an error status} */
-    boolean isStrict() {
-        return isStrict;
-    }
-
     /**
      * Reads the query of a POST, which can contain only {@code strict}. A parameter such as {@code ttl=1h} would have
      * no effect, so it is refused. A plain request can have any query, because existing clients may rely on that.
@@ -109,8 +106,8 @@ final class RequestForm {
         List<String> others = new ArrayList<>();
         for (String parameter : query.split("[&;]", -1)) {
             String[] parts = parameter.split("=", 2);
-            if (parts[0].equalsIgnoreCase(StrictAnswers.PARAMETER)) {
-                readStrict(parts.length == 2 ? parts[1] : "");
+            if (parts[0].equalsIgnoreCase(STRICT)) {
+                checkStrict(parts.length == 2 ? parts[1] : "");
             } else if (!parameter.isEmpty()) {
                 others.add(cut(parts[0]));
             }
@@ -119,17 +116,16 @@ final class RequestForm {
             throw invalid(
                     others.getFirst(),
                     "in the URL",
-                    "a field of the body, because the URL of a POST takes only strict");
+                    "a field of the body");
         }
     }
 
-    /** Reads the parameter {@code strict}, which can be in the body and in the URL. */
-    private void readStrict(String value) {
+    /** Checks the parameter {@code strict}, which can be in the body and in the URL. */
+    private void checkStrict(String value) {
         isPlain = false;
-        if (!List.of("true", "false", "").contains(value)) {
-            throw invalid(StrictAnswers.PARAMETER, cut(value), "true or false");
+        if (!List.of("true", "").contains(value)) {
+            throw invalid(STRICT, cut(value), "true or absent, because a refusal always has status 409");
         }
-        isStrict |= !value.equals("false");
     }
 
     /** {@return the client's name for each field of the API, or its name in JSON if the client has left it out} */

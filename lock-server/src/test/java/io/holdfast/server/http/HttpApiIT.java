@@ -83,9 +83,9 @@ class HttpApiIT {
 
         assertThat(first.body().at("/granted/token")).isEqualTo(again.body().at("/granted/token"));
         assertThat(first.key()).isEqualTo("key-1");
-        assertThat(another.body().at("/notGranted/reason").textValue()).isEqualTo("OWNER_BUSY");
+        assertThat(another.body().at("/answer/notGranted/reason").textValue()).isEqualTo("OWNER_BUSY");
         assertThat(another.key()).isNotEmpty();
-        assertThat(ofAnother.body().at("/notGranted/holder/owner/id").textValue())
+        assertThat(ofAnother.body().at("/answer/notGranted/holder/owner/id").textValue())
                 .isEqualTo("A");
     }
 
@@ -111,7 +111,7 @@ class HttpApiIT {
         Answer left = post("/v1/lock/give-up", "wait-1", "{\"owner\": {\"id\": \"B\"}, \"name\": \"queue\"}");
 
         assertThat(left.body().at("/ended/how").textValue()).isEqualTo("GAVE_UP");
-        assertThat(JSON.readTree(waiting.join().body()).at("/ended/how").textValue())
+        assertThat(JSON.readTree(waiting.join().body()).at("/answer/ended/how").textValue())
                 .isEqualTo("GAVE_UP");
     }
 

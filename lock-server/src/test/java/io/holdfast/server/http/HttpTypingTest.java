@@ -122,8 +122,8 @@ class HttpTypingTest {
                 "'owner': '' | owner | owner is ",
                 "'owner': 7 | owner | it must be a text, or an object",
                 "'ttl': '1s' | owner | owner is missing; it must be an id or a sessionId",
-                "'owner': 'x', 'strict': 1 | strict | strict is 1; it must be true or false",
-                "'owner': 'x', 'strict': 'yes' | strict | it must be true or false",
+                "'owner': 'x', 'strict': 1 | strict | strict is 1; it must be true or absent",
+                "'owner': 'x', 'strict': false | strict | a refusal always has status 409",
             })
     void an_error_names_the_field_as_it_was_written(String fields, String field, String detail) throws IOException {
         Answer answer = post("lock/acquire", "{'name': 'invalid', " + fields + "}");
@@ -142,28 +142,28 @@ class HttpTypingTest {
     }
 
     @Test
-    void with_strict_each_refusal_has_status_409() throws IOException {
+    void each_refusal_has_status_409() throws IOException {
         String mine = "{'name': 'strict', 'owner': 'x', 'ttl': '1h'}";
         String other = "{'name': 'strict', 'owner': 'y'";
-        String token = post("lock/acquire?strict=true", mine).at("/granted/token");
+        String token = post("lock/acquire", mine).at("/granted/token");
 
-        assertThat(post("lock/acquire", other + "}").status()).isEqualTo(200);
-        assertThat(post("lock/acquire?strict=false", other + "}").status()).isEqualTo(200);
+        assertRefused(post("lock/acquire", other + "}"), "HELD");
+        assertThat(post("lock/acquire?strict=false", other + "}").status()).isEqualTo(400);
         assertRefused(post("lock/acquire?strict", other + "}"), "HELD");
         Answer held = post("lock/acquire", other + ", 'strict': true}");
         assertRefused(held, "HELD");
         assertThat(held.at("/answer/notGranted/holder/owner/id")).isEqualTo("x");
-        assertRefused(post("lock/acquire?strict=true", mine), "OWNER_BUSY");
-        assertRefused(post("locks/acquire?strict=true", "{'wants': ['strict', 'z'], 'owner': 'y'}"), "HELD");
-        assertRefused(post("lock/renew?strict=true", other + "}"), "NOT_HELD");
-        assertRefused(post("lock/release?strict=true", other + "}"), "NOT_HELD");
-        assertRefused(post("sessions/renew?strict=true", "{'sessionIds': [" + SESSION + "]}"), "GONE");
-        assertRefused(post("leases/renew?strict=true", "{'holds': [" + other + "}]}"), "GONE");
-        assertRefused(get("/v1/lock/check?name=strict&token=1&strict=true", UTF_8), "STALE");
-        assertThat(get("/v1/lock/check?name=strict&strict=true&token=" + token, UTF_8)
+        assertRefused(post("lock/acquire", mine), "OWNER_BUSY");
+        assertRefused(post("locks/acquire", "{'wants': ['strict', 'z'], 'owner': 'y'}"), "HELD");
+        assertRefused(post("lock/renew", other + "}"), "NOT_HELD");
+        assertRefused(post("lock/release", other + "}"), "NOT_HELD");
+        assertRefused(post("sessions/renew", "{'sessionIds': [" + SESSION + "]}"), "GONE");
+        assertRefused(post("leases/renew", "{'holds': [" + other + "}]}"), "GONE");
+        assertRefused(get("/v1/lock/check?name=strict&token=1", UTF_8), "STALE");
+        assertThat(get("/v1/lock/check?name=strict&token=" + token, UTF_8)
                         .status())
                 .isEqualTo(200);
-        assertThat(post("lock/renew?strict=true", mine).status()).isEqualTo(200);
+        assertThat(post("lock/renew", mine).status()).isEqualTo(200);
     }
 
     @Test
@@ -187,7 +187,7 @@ class HttpTypingTest {
                 .setWaiting(AcquireResponse.Waiting.getDefaultInstance())
                 .build();
 
-        var refusal = StrictAnswers.of(AcquireRequest.getDefaultInstance());
+        var refusal = Refusals.of(AcquireRequest.getDefaultInstance());
 
         assertThat(refusal.apply(waiting).map(ProblemDetails::reason)).contains("WAITING");
         assertThat(refusal.apply(AcquireResponse.getDefaultInstance())).isPresent();
@@ -197,7 +197,7 @@ class HttpTypingTest {
     void the_rest_of_a_set_is_a_refusal() throws IOException {
         Want want = Want.getDefaultInstance();
         var refusal =
-                StrictAnswers.of(AcquireAllRequest.newBuilder().addWants(want).addWants(want));
+                Refusals.of(AcquireAllRequest.newBuilder().addWants(want).addWants(want));
         var answer = AcquireAllResponse.newBuilder();
 
         answer.getGrantedBuilder().addHoldsBuilder();

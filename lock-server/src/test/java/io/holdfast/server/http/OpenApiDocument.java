@@ -207,7 +207,7 @@ final class OpenApiDocument {
                 .put(
                         "description",
                         "The HTTP API of a lock store. Every node accepts every request. A refusal that is part of the"
-                                + " lock model, such as a lock that another owner holds, is a normal answer, unless the request has the parameter strict. 64-bit"
+                                + " lock model, such as a lock that another owner holds, has status 409. 64-bit"
                                 + " numbers are strings. docs/developers/http.md explains the API with examples.")
                 .putObject("license")
                 .put("name", "Apache-2.0")
@@ -296,15 +296,6 @@ final class OpenApiDocument {
                 }
             }
         }
-        if (canBeRefused(route)) {
-            parameters
-                    .addObject()
-                    .put("name", StrictAnswers.PARAMETER)
-                    .put("in", "query")
-                    .put("description", "If true, a refusal has status 409 and is a ProblemDetails with the answer.")
-                    .putObject("schema")
-                    .put("type", "boolean");
-        }
         ObjectNode responses = operation.putObject("responses");
         ObjectNode ok = responses.putObject("200").put("description", "The answer.");
         switch (route.path()) {
@@ -337,8 +328,17 @@ final class OpenApiDocument {
             }
             default -> ok.putObject("content").putObject(JSON).set("schema", reference(response(route)));
         }
-        ObjectNode error = responses.putObject("default").put("description", "An error.");
-        error.putObject("content")
+        if (canBeRefused(route)) {
+            addProblem(responses, "409", "A refusal. The field answer has the form of the response with status 200.");
+        }
+        addProblem(responses, "default", "An error.");
+    }
+
+    private static void addProblem(ObjectNode responses, String status, String description) {
+        responses
+                .putObject(status)
+                .put("description", description)
+                .putObject("content")
                 .putObject(ProblemDetails.CONTENT_TYPE)
                 .putObject("schema")
                 .put("$ref", "#/components/schemas/ProblemDetails");
@@ -426,7 +426,7 @@ final class OpenApiDocument {
         properties
                 .putObject("answer")
                 .put("type", "object")
-                .put("description", "For a refusal of a request with strict: the answer that it has without strict.");
+                .put("description", "For a refusal of the lock model: the response, with the details of the refusal.");
         return schema;
     }
 

@@ -19,11 +19,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 
-/** Turns a refusal of the lock model into an error with status 409, for clients that check only the status. */
-final class StrictAnswers {
-    /** The parameter with which a client asks for this. */
-    static final String PARAMETER = "strict";
-
+/** Turns a refusal of the lock model into an error with status 409, because many clients check only that. */
+final class Refusals {
     /** Every other result is a refusal, also one that only a newer leader knows. */
     private static final Set<String> SUCCESSES = Set.of(
             "granted",
@@ -38,7 +35,7 @@ final class StrictAnswers {
             "current",
             "known");
 
-    private StrictAnswers() {}
+    private Refusals() {}
 
     /** {@return what finds the error in the answer to a request; empty if the request has succeeded} */
     static Function<Message, Optional<ProblemDetails>> of(MessageOrBuilder request) {
