@@ -102,31 +102,39 @@ const LONGEST_GRACE_SECONDS = 86_400
 
 /**
  * The preset grace period, and what the operator must know to change it. A holder can renew just before the revocation, so
- * only its whole TTL is certain to reach its deadline.
+ * it relies on the lock for its whole TTL. A ZooKeeper client gives up its session only after 4/3 of the timeout.
  */
 function graceOf(hold) {
-  const ttl = Math.ceil(hold.ttlMs / 1000)
-  const protocol = hold.origin?.protocol
-  if (['etcd', 'zookeeper'].includes(protocol) || (protocol === 'redis' && ttl > LONGEST_GRACE_SECONDS)) {
-    return { seconds: USUAL_GRACE_SECONDS, hint: 'Time until the lock is taken away.' }
-  }
-  if (ttl > LONGEST_GRACE_SECONDS) {
-    return { seconds: '', hint: `The TTL is ${duration(hold.ttlMs)}, so the holder may not learn of the revocation within any grace period.` }
+  const relies = Math.ceil(hold.ttlMs / 1000 * (hold.ownerLabel === 'ZooKeeper client' ? 1.5 : 1))
+  if (relies > LONGEST_GRACE_SECONDS) {
+    return { seconds: '', hint: 'The lease is longer than any grace period, so the holder may not learn of the revocation in time.' }
   }
   return {
-    seconds: Math.max(ttl, USUAL_GRACE_SECONDS),
-    hint: `Time for the holder to stop and release the lock itself. With less than its TTL of ${duration(hold.ttlMs)}, it may not learn of the revocation in time.`,
+    seconds: Math.max(relies, USUAL_GRACE_SECONDS),
+    hint: `Time for the holder to stop and release the lock itself. With less than ${duration(relies * 1000)}, it may not learn of the revocation in time.`,
   }
 }
 
-function revoke(name, hold) {
+/** Says what else ends with the session or lease of a holder. */
+async function sessionText(name, hold) {
+  const start = ' This client learns of a revocation by the end of its session or lease'
+  try {
+    const { keys = [], keyCount = 0 } = await get('/v1/lock/session-keys', { name, token: hold.token })
+    const shown = keys.slice(0, 10)
+    return `${start}, so these nodes or keys end: ${shown.map(visible).join(', ')}${keyCount > shown.length ? ` and ${number(keyCount - shown.length)} more` : ''}.`
+  } catch (problem) {
+    return `${start}, so all its nodes or keys end. They are not known: ${problemText(problem)}`
+  }
+}
+
+async function revoke(name, hold) {
   const who = ownerText(hold.owner, hold.ownerLabel, hold.origin)
   const { seconds, hint } = graceOf(hold)
+  const hasSession = ['etcd client', 'ZooKeeper client'].includes(hold.ownerLabel)
   confirm({
     title: `Revoke the lock from ${who}?`,
     risk: `Another client can get ${visible(name)} after the grace period, while ${who} may still be working. Only a storage that checks fencing tokens refuses its late writes.`
-      + (['etcd', 'zookeeper'].includes(hold.origin?.protocol) ? ' This client may not notice the revocation. To end its session or lease too, use the command holdfast revoke --end-session.' : '')
-      + (hold.origin?.protocol === 'redis' ? ' This client is not told before its key is gone.' : ''),
+      + (hasSession ? await sessionText(name, hold) : ''),
     fields: [
       field('Reason', { name: 'reason', required: true, maxlength: 512, autocomplete: 'off' }, 'The holder and the history show it.'),
       field('Your name', { name: 'by', maxlength: 256, autocomplete: 'username' }),
@@ -134,7 +142,8 @@ function revoke(name, hold) {
     ],
     button: 'Revoke the lock',
     run: async ({ reason, by, grace }) => {
-      const answer = await post('/v1/lock/revoke', { name, ifToken: hold.token, graceMs: String(grace * 1000), reason, by })
+      const path = hasSession ? '/v1/lock/revoke-with-session' : '/v1/lock/revoke'
+      const answer = await post(path, { name, ifToken: hold.token, graceMs: String(grace * 1000), reason, by })
         .catch(problem => problem.answer?.notHeld ? problem.answer : Promise.reject(problem))
       if (answer.notHeld) return `${who} did not hold the lock any more. Nothing was changed.`
       return answer.revoked ? `The lock was taken from ${who}.` : `${who} must release the lock within ${duration(grace * 1000)}.`

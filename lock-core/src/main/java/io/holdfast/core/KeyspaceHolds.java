@@ -1,5 +1,6 @@
 package io.holdfast.core;
 
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.KeyspaceQueues;
@@ -76,7 +77,11 @@ final class KeyspaceHolds implements KeyspaceLocks {
         }
         // Without a holder, the lock is reserved for the first waiter, which waits for other locks too.
         LeaseState lease = holder != null ? holder.lease : Objects.requireNonNull(lock.queue.first()).lease;
-        return Optional.of(new OtherOwner(Optional.of(lease.owner()), lease.remainingNanos(state.clockNanos())));
+        long remaining = lease.remainingNanos(state.clockNanos());
+        if (holder != null && holder.notice != null && state.featureLevel() >= FeatureLevel.REFUSED_RENEWALS) {
+            remaining = Math.min(remaining, holder.notice.deadlineNanos() - state.clockNanos());
+        }
+        return Optional.of(new OtherOwner(Optional.of(lease.owner()), remaining));
     }
 
     @Override
@@ -173,10 +178,16 @@ final class KeyspaceHolds implements KeyspaceLocks {
         }
     }
 
-    /** The hold of this keyspace; null if the lock is free or another client holds it. */
+    /**
+     * The hold of this keyspace; null if the lock is free or another client holds it. A revoked hold has lost its key,
+     * and keeps the lock like that of another client.
+     */
     private @Nullable Hold hold(LockName name) {
         Lock lock = state.lock(name);
         Hold hold = lock == null ? null : lock.holders.first();
-        return hold != null && hold.lease.keyspace().equals(keyspace) ? hold : null;
+        if (hold == null || !hold.lease.keyspace().equals(keyspace)) {
+            return null;
+        }
+        return hold.notice != null && state.featureLevel() >= FeatureLevel.REFUSED_RENEWALS ? null : hold;
     }
 }

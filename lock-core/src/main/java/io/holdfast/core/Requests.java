@@ -1,5 +1,6 @@
 package io.holdfast.core;
 
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.keyspace.HostedKeyspace;
@@ -204,6 +205,9 @@ final class Requests {
                     Objects.requireNonNull(hold.notice).deadlineNanos());
         }
         if (!hold.isExpired(state.clockNanos())) {
+            if (keyspace != null && state.featureLevel() >= FeatureLevel.REFUSED_RENEWALS) {
+                keyspace.holdEnded(hold.name()); // a key has no place for a notice, so its renewal must fail
+            }
             return new Outcome.Revoking(hold.view(state.clockNanos()));
         }
         grants.endHold(hold, EndReason.REVOKED);

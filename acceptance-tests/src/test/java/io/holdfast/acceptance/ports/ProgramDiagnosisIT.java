@@ -176,6 +176,8 @@ class ProgramDiagnosisIT {
                     .isInstanceOf(HoldfastException.Denied.class);
             assertThat(holdfast(revoke))
                     .contains("would end too", "/app/leader/", "/app/other/", "nothing was changed");
+            assertThat(holdfast(revoke.replace("--end-session", "--yes"), 2))
+                    .contains("nothing was changed", "/app/other/", "Add --end-session");
             assertThat(leader.isLost()).isFalse();
 
             assertThat(holdfast(revoke + " --yes --output json")).containsPattern("\"keyCount\": ?2");
@@ -212,6 +214,10 @@ class ProgramDiagnosisIT {
 
     /** {@return the output of a command of the administrator, in one line} Only a slow disk may cause a problem. */
     private static String holdfast(String arguments) throws IOException, InterruptedException {
+        return holdfast(arguments, 0);
+    }
+
+    private static String holdfast(String arguments, int code) throws IOException, InterruptedException {
         Path folder = cluster.nodes().folder();
         List<String> line =
                 new ArrayList<>(ClassArchive.quickJava().running(RealCluster.MAIN, arguments.split(" ", -1)));
@@ -220,7 +226,7 @@ class ProgramDiagnosisIT {
         command.environment().putAll(Map.of("HOME", folder.toString(), "HOLDFAST_ACCESS_TOKEN", HarnessToken.VALUE));
         Process process = command.start();
         String output = new String(process.getInputStream().readAllBytes(), UTF_8).replaceAll("\\s+", " ");
-        assertThat(process.waitFor()).as(output).isEqualTo(output.contains("problem disks") ? 1 : 0);
+        assertThat(process.waitFor()).as(output).isEqualTo(output.contains("problem disks") ? 1 : code);
         return output;
     }
 }

@@ -23,14 +23,14 @@ final class MissingHold {
      * Creates the error: who holds the lock, and for each holder the complete command to copy.
      *
      * @param verb what the command does, such as {@code release}
-     * @param missing the arguments that are missing, for a holder with that token
+     * @param missing the arguments that are missing, for a holder
      */
     static CommandFailure failure(
             HoldfastClient client,
             String name,
             CommandSpec command,
             String verb,
-            Function<String, List<String>> missing)
+            Function<Holder, List<String>> missing)
             throws InterruptedException {
         List<Holder> holders;
         try {
@@ -48,7 +48,7 @@ final class MissingHold {
                 holders.stream()
                         .limit(MAX_SHOWN)
                         .map(holder -> lock + " is locked by " + LockText.holding(holder) + ". To " + verb + " it:\n  "
-                                + ShellWords.typed(command, missing.apply(Long.toString(holder.token()))))
+                                + ShellWords.typed(command, missing.apply(holder)))
                         .collect(Collectors.joining("\n")));
     }
 }

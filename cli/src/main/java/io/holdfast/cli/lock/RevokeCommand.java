@@ -1,5 +1,6 @@
 package io.holdfast.cli.lock;
 
+import io.holdfast.client.HoldfastException;
 import io.holdfast.cli.options.ClientCommand;
 import io.holdfast.cli.options.LeaseOptions;
 import io.holdfast.cli.options.NameConverter;
@@ -38,8 +39,9 @@ import picocli.CommandLine.Spec;
         footer = {
             "",
             "With NAME alone, shows who holds the lock and how to revoke it. Without --yes, nothing is changed.",
-            "The holder sees the notice and its reason at its next renewal, usually within a third of its TTL, and has the rest of --grace to stop. Then the next client in the queue gets the lock. Only the fencing token stops a holder that writes on.",
-            "Most ZooKeeper and etcd programs watch only their session or lease, and do not notice this. With --end-session, the session or lease ends too, with all its nodes or keys, at the latest after --grace. Run the command without --yes to see them.",
+            "The holder learns of it at its next renewal, usually within a third of its TTL, and has the rest of the grace period to stop. Then the next client in the queue gets the lock. Only the fencing token stops a holder that writes on.",
+            "An etcd or ZooKeeper client learns of it by the end of its lease or session. If that has other keys or nodes too, the command lists them and needs --end-session.",
+            "A shorter --grace and --keep-session force the revocation: the next client can then start before the holder knows.",
             "Exit code: 0 revoked or shown, 1 nobody holds the lock with that token.",
             "",
             "Examples:",
@@ -48,10 +50,8 @@ import picocli.CommandLine.Spec;
             "  holdfast revoke app/leader --if-token 1376256 --reason stuck --end-session"
         })
 public final class RevokeCommand extends ClientCommand {
-    private static final Duration LONGEST_LEASE = Duration.ofNanos(Bounds.MAX_TTL_NANOS);
     private static final Duration USUAL_GRACE = Duration.ofSeconds(30);
     private static final Duration LONGEST_GRACE = Duration.ofNanos(Bounds.MAX_GRACE_NANOS);
-    private static final String REDIS_LABEL = "Redis client";
     private static final String ETCD_LABEL = "etcd client";
     private static final String ZOOKEEPER_LABEL = "ZooKeeper client";
 
@@ -72,7 +72,7 @@ public final class RevokeCommand extends ClientCommand {
             names = "--grace",
             paramLabel = "DURATION",
             converter = Durations.Converter.class,
-            description = "How long the holder has to stop, up to 24h (default: its TTL, at least 30s).")
+            description = "How long the holder has to stop, up to 24h (default: its TTL, for ZooKeeper half as much again, at least 30s).")
     private @Nullable Duration chosenGrace;
 
     @Option(names = "--reason", paramLabel = "TEXT", description = "Why: shown to the holder and in the history.")
@@ -83,33 +83,49 @@ public final class RevokeCommand extends ClientCommand {
 
     @Option(
             names = "--end-session",
-            description = "Also end the ZooKeeper session or the etcd lease of the holder, with all its locks.")
-    private boolean endsSession;
+            description = "End the ZooKeeper session or the etcd lease of the holder even if it has other locks.")
+    private boolean endsOtherKeys;
+
+    @Option(
+            names = "--keep-session",
+            description = "Delete only the node or key. Most ZooKeeper and etcd programs do not notice that.")
+    private boolean keepsSession;
 
     @Option(names = "--yes", description = "Revoke the lock; without it, only show the holder.")
     private boolean isConfirmed;
 
-    /** What ends with the session of the holder; empty without --end-session. */
+    /** What ends with the session of the holder; empty if no session ends. */
     private Optional<SessionKeys> sessionKeys = Optional.empty();
 
     @Override
     protected ExitCode run(HoldfastClient client) throws InterruptedException {
+        if (endsOtherKeys && keepsSession) {
+            throw CommandFailure.usage("keep-session", "--end-session and --keep-session exclude each other");
+        }
         name = NameConverter.existing(client, name);
         if (token == null || reason == null) {
             throw MissingHold.failure(client, name, spec, "revoke", this::missing);
         }
-        if (endsSession) {
-            sessionKeys = Optional.of(client.inspect().sessionKeys(name, token));
-        }
         Optional<Holder> holder = holderOf(client, token);
+        boolean endsSession = endsOtherKeys || (!keepsSession && holder.filter(RevokeCommand::hasSession).isPresent());
+        if (endsSession) {
+            sessionKeys = Optional.of(readSessionKeys(client, token));
+        }
         if (!isConfirmed) {
             return show(token, holder, client);
+        }
+        if (needsEndSession()) {
+            throw CommandFailure.usage(
+                    "end-session",
+                    "nothing was changed; the holder learns of a revocation only by the end of its session or lease,"
+                            + " which has these nodes or keys:" + list(sessionKeys.orElseThrow())
+                            + "\nAdd --end-session to end them all");
         }
         Duration grace = chosenGrace != null
                 ? chosenGrace
                 : holder.map(it -> defaultGrace(it).orElseThrow(() -> needsGrace(it)))
                         .orElse(USUAL_GRACE);
-        holder.ifPresent(it -> noteNextRenewal(it, grace));
+        holder.flatMap(it -> warning(it, grace, keepsSession)).ifPresent(Printer::note);
         String revoker = by == null ? LeaseOptions.userAtHost() : by;
         Revocation result = endsSession
                 ? client.holds().revokeWithSession(name, token, grace, reason, revoker)
@@ -117,9 +133,6 @@ public final class RevokeCommand extends ClientCommand {
         return switch (result) {
             case Revocation.Revoking it -> {
                 Duration left = it.holder().notice().map(Notice::remaining).orElse(Duration.ZERO);
-                if (endsSession && it.holder().ownerLabel().equals(ZOOKEEPER_LABEL)) {
-                    left = it.holder().remaining(); // the session ends with the grace period or its TTL
-                }
                 yield print(
                         json(token, "REVOKING").put("holder", LockJson.holder(it.holder())),
                         InvisibleCharacters.showName(name) + " is revoked; " + LockText.name(it.holder()) + " has "
@@ -145,21 +158,40 @@ public final class RevokeCommand extends ClientCommand {
         return client.get(name, false).map(LockInfo::holders).orElse(List.of());
     }
 
-    /**
-     * Returns a grace period that does not end before the deadline of the holder. That needs the whole TTL, because the
-     * holder can renew just before the revocation.
-     *
-     * @return empty if the TTL is longer than any grace period
-     */
-    static Optional<Duration> defaultGrace(Holder holder) {
-        boolean isTooLong = holder.ttl().compareTo(LONGEST_GRACE) > 0 || !holder.canExpire();
-        boolean isNeverTold = holder.ownerLabel().equals(ETCD_LABEL)
-                || holder.ownerLabel().equals(ZOOKEEPER_LABEL)
-                || (holder.ownerLabel().equals(REDIS_LABEL) && isTooLong);
-        if (isNeverTold || holder.ttl().compareTo(USUAL_GRACE) < 0) {
-            return Optional.of(USUAL_GRACE);
+    /** {@return whether no renewal of a holder shows a notice, so that only the end of its session tells it} */
+    private static boolean hasSession(Holder holder) {
+        return holder.ownerLabel().equals(ETCD_LABEL) || holder.ownerLabel().equals(ZOOKEEPER_LABEL);
+    }
+
+    private SessionKeys readSessionKeys(HoldfastClient client, long ifToken) throws InterruptedException {
+        try {
+            return client.inspect().sessionKeys(name, ifToken);
+        } catch (HoldfastException.Denied e) {
+            Printer.note("ending the session or lease of the holder needs the permissions read and revoke for all locks");
+            throw e;
         }
-        return isTooLong ? Optional.empty() : Optional.of(holder.ttl());
+    }
+
+    private boolean needsEndSession() {
+        return !endsOtherKeys && sessionKeys.filter(it -> it.count() > 1).isPresent();
+    }
+
+    /**
+     * {@return how long a holder can rely on its lock after the revocation} That is its whole TTL, because it can renew
+     * just before. A ZooKeeper client gives up its session only after 4/3 of the timeout.
+     */
+    private static Duration reliance(Holder holder) {
+        return holder.ownerLabel().equals(ZOOKEEPER_LABEL)
+                ? holder.ttl().plus(holder.ttl().dividedBy(2))
+                : holder.ttl();
+    }
+
+    /** {@return a grace period that lasts as long as the holder relies on its lock; empty if none is that long} */
+    static Optional<Duration> defaultGrace(Holder holder) {
+        Duration needed = reliance(holder);
+        return !holder.canExpire() || needed.compareTo(LONGEST_GRACE) > 0
+                ? Optional.empty()
+                : Optional.of(needed.compareTo(USUAL_GRACE) < 0 ? USUAL_GRACE : needed);
     }
 
     private static CommandFailure needsGrace(Holder holder) {
@@ -167,7 +199,7 @@ public final class RevokeCommand extends ClientCommand {
     }
 
     private static String whyGraceIsNeeded(Holder holder) {
-        return "the holder has a TTL of " + Durations.text(holder.ttl())
+        return "the holder has " + (holder.canExpire() ? "a TTL of " + Durations.text(holder.ttl()) : "no TTL")
                 + ", and may not learn of the revocation within"
                 + " the longest grace period, 24h. Stop its process, or accept that by adding --grace";
     }
@@ -180,76 +212,44 @@ public final class RevokeCommand extends ClientCommand {
         if (keys.count() == 0) {
             return "the holder has no ZooKeeper session or etcd lease, so --end-session ends nothing else";
         }
-        StringBuilder text = new StringBuilder(
-                "its session or lease " + (isConfirmed ? "ends" : "would end") + " too, with these nodes or keys:");
+        return "its session or lease " + (isConfirmed ? "ends" : "would end") + " too, with these nodes or keys:"
+                + list(keys);
+    }
+
+    private static String list(SessionKeys keys) {
+        StringBuilder text = new StringBuilder();
         keys.first().forEach(key -> text.append("\n  ").append(InvisibleCharacters.escape(key)));
         int more = keys.count() - keys.first().size();
         return text + (more > 0 ? "\n  and " + more + " more" : "");
     }
 
-    private void noteNextRenewal(Holder holder, Duration left) {
-        boolean hasChosenGrace = chosenGrace != null;
-        Optional<String> text =
-                endsSession ? sessionWarning(holder, left, hasChosenGrace) : warning(holder, left, hasChosenGrace);
-        text.ifPresent(Printer::note);
-    }
-
-    /**
-     * Says how long the holder can continue without knowing of the revocation, unless the user has allowed for that.
-     */
-    static Optional<String> warning(Holder holder, Duration left, boolean hasChosenGrace) {
-        if (holder.ownerLabel().equals(ETCD_LABEL)) {
-            return Optional.of("an etcd client is not told, because it loses its key and keeps its lease;"
-                    + " only the fencing token stops it. To end the lease too, use --end-session");
+    /** {@return what the operator accepts by forcing a revocation; empty if the holder learns of it in time} */
+    static Optional<String> warning(Holder holder, Duration grace, boolean keepsSession) {
+        if (keepsSession && hasSession(holder)) {
+            return Optional.of("the holder keeps its session or lease, so it notices this only if it watches its node or"
+                    + " key; otherwise only the fencing token stops it");
         }
-        if (holder.ownerLabel().equals(ZOOKEEPER_LABEL)) {
-            return Optional.of(
-                    "a ZooKeeper client loses its node and keeps its session, so only a revocable Curator lock"
-                            + " notices this; the fencing token stops all others. To end the session too, use --end-session");
-        }
-        if (holder.ownerLabel().equals(REDIS_LABEL) && holder.canExpire()) {
-            return Optional.of("a Redis client is not told before its key is gone; only the fencing token stops it");
-        }
-        return renewalWarning(holder, left, hasChosenGrace);
-    }
-
-    private static Optional<String> sessionWarning(Holder holder, Duration left, boolean hasChosenGrace) {
-        if (holder.ownerLabel().equals(ZOOKEEPER_LABEL)) {
-            return Optional.of(
-                    "a ZooKeeper client is disconnected at once; unless it stops at SUSPENDED, it can work beside its successor until it reconnects");
-        }
-        return holder.ownerLabel().equals(ETCD_LABEL)
-                ? Optional.of(
-                        "an etcd client learns of this at its first renewal after the grace period; until then it can work beside its successor")
-                : renewalWarning(holder, left, hasChosenGrace);
-    }
-
-    private static Optional<String> renewalWarning(Holder holder, Duration left, boolean hasChosenGrace) {
-        boolean isTooShort = left.compareTo(holder.remaining()) < 0;
-        if (!isTooShort && hasChosenGrace) {
-            return Optional.empty();
-        }
-        // Only a key of a client of another protocol can be without a lease.
-        if (holder.remaining().compareTo(LONGEST_LEASE) > 0) {
+        if (!holder.canExpire()) {
             return Optional.of("the holder has no lease to renew and is not told; only the fencing token stops it");
         }
-        Duration interval = holder.ttl().dividedBy(3);
-        return Optional.of("the holder may continue until its next renewal: usually within "
-                + Durations.text(interval.compareTo(holder.remaining()) < 0 ? interval : holder.remaining())
-                + ", and for " + Durations.text(holder.remaining()) + " if it does not renew"
-                + (isTooShort ? "; the next client can get the lock before that" : ""));
+        Duration needed = reliance(holder);
+        return grace.compareTo(needed) >= 0
+                ? Optional.empty()
+                : Optional.of("the holder may continue until its next renewal: usually within "
+ + Durations.text(holder.ttl().dividedBy(3)) + ", and for up to " + Durations.text(needed)
+                        + " if it does not renew; the next client can get the lock before that");
     }
 
-    /** {@return the arguments that the user has still to add, for a holder with that token} */
-    private List<String> missing(String holderToken) {
+    /** {@return the arguments that the user has still to add, for a holder} */
+    private List<String> missing(Holder holder) {
         List<String> arguments = new ArrayList<>();
         if (token == null) {
-            arguments.addAll(List.of("--if-token", holderToken));
+            arguments.addAll(List.of("--if-token", Long.toString(holder.token())));
         }
         if (reason == null) {
             arguments.addAll(List.of("--reason", "WHY"));
         }
-        if (!isConfirmed && !endsSession) { // the user should first see what else ends
+        if (!isConfirmed && !endsOtherKeys) { // the user should first see what else ends
             arguments.add("--yes");
         }
         return arguments;
@@ -265,9 +265,9 @@ public final class RevokeCommand extends ClientCommand {
                 InvisibleCharacters.showName(name) + " is locked by " + LockText.holding(holder) + sessionText());
         Optional<Duration> grace = Optional.ofNullable(chosenGrace).or(() -> defaultGrace(holder));
         Printer.note("nothing was changed; "
-                + grace.map(it -> "add --yes to revoke it, with a grace of " + Durations.text(it))
+                + grace.map(it -> "add " + (needsEndSession() ? "--end-session " : "") + "--yes to revoke it, with a grace of " + Durations.text(it))
                         .orElseGet(() -> whyGraceIsNeeded(holder)));
-        grace.ifPresent(it -> noteNextRenewal(holder, it));
+        grace.flatMap(it -> warning(holder, it, keepsSession)).ifPresent(Printer::note);
         return shown;
     }
 

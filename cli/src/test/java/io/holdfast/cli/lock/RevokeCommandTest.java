@@ -13,17 +13,15 @@ class RevokeCommandTest {
     private static final Duration TTL = Duration.ofSeconds(9);
 
     @Test
-    void no_grace_period_is_long_enough_for_an_etcd_client_because_its_renewals_succeed() {
-        Duration grace = TTL.multipliedBy(2);
+    void only_a_forced_revocation_has_a_warning() {
+        Duration enough = TTL.multipliedBy(2);
 
-        assertThat(RevokeCommand.warning(holder("worker"), grace, true)).isEmpty();
-        assertThat(RevokeCommand.warning(holder("etcd client"), grace, true))
-                .hasValueSatisfying(it -> assertThat(it).contains("is not told"));
-    }
-
-    @Test
-    void the_warning_about_a_zookeeper_client_promises_no_notice_at_a_renewal() {
-        assertThat(RevokeCommand.warning(holder("ZooKeeper client"), TTL.multipliedBy(2), true))
+        for (String label : List.of("worker", "Redis client", "etcd client", "ZooKeeper client")) {
+            assertThat(RevokeCommand.warning(holder(label), enough, false)).isEmpty();
+            assertThat(RevokeCommand.warning(holder(label), TTL.minusSeconds(1), false))
+                    .isPresent();
+        }
+        assertThat(RevokeCommand.warning(holder("etcd client"), enough, true))
                 .hasValueSatisfying(it -> assertThat(it).contains("keeps its session"));
     }
 
@@ -39,11 +37,14 @@ class RevokeCommandTest {
     }
 
     @Test
-    void a_client_that_no_renewal_tells_gets_30_seconds_and_a_warning() {
+    void the_default_grace_period_lasts_as_long_as_a_client_of_another_protocol_relies_on_its_lock() {
+        assertThat(RevokeCommand.defaultGrace(holder("etcd client", Duration.ofMinutes(4))))
+                .hasValue(Duration.ofMinutes(4));
+        assertThat(RevokeCommand.defaultGrace(holder("ZooKeeper client", Duration.ofSeconds(40))))
+                .hasValue(Duration.ofSeconds(60));
         for (String label : List.of("etcd client", "ZooKeeper client", "Redis client")) {
-            Holder holder = holder(label, Duration.ofDays(2));
-            assertThat(RevokeCommand.defaultGrace(holder)).hasValue(Duration.ofSeconds(30));
-            assertThat(RevokeCommand.warning(holder, Duration.ofDays(3), true)).isPresent();
+            assertThat(RevokeCommand.defaultGrace(holder(label, Duration.ofDays(2))))
+                    .isEmpty();
         }
     }
 

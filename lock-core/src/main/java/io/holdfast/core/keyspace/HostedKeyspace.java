@@ -68,7 +68,7 @@ public interface HostedKeyspace {
     default void expireDue(long leaseTimeNanos) {}
 
     /**
-     * Deletes a key, because the lock table has ended its hold: the lease expired, or an operator revoked it. Does
+     * Deletes a key, because the lease of its hold has expired, or an operator revokes the hold. Does
      * nothing if the key does not exist. Must not call {@link KeyspaceLocks}.
      *
      * @param name the lock with the name of the key
@@ -166,13 +166,12 @@ public interface HostedKeyspace {
     }
 
     /**
-     * Sets an end for the session of a request that no renewal can move. Its client must not be told that the session
-     * has ended before its keys are deleted, because no original server does that. Does nothing if the request has no
-     * session. Must not change the lock table.
+     * Ends the renewals of the session of a request, so that its client stops. The keys stay until the deadline, so that
+     * no successor starts before that. Does nothing if the request has no session. Must not change the lock table.
      *
      * @param name the lock
      * @param owner the name of the request
-     * @param deadlineNanos the lease time at which the session expires at the latest, in ns
+     * @param deadlineNanos the lease time at which the session expires, in ns; an earlier revocation stays in force
      */
     default void revokeSession(LockName name, LeaseOwner.OneShot owner, long deadlineNanos) {}
 

@@ -14,5 +14,11 @@ public final class FeatureLevel {
     /** From this feature level on, a principal can have the permission for backups. */
     public static final int BACKUP_PERMISSION = 13;
 
+    /**
+     * From this feature level on, a revocation ends the renewals of a Redis key, an etcd lease or a ZooKeeper session at
+     * once, and other clients wait for the grace period.
+     */
+    public static final int REFUSED_RENEWALS = 13;
+
     private FeatureLevel() {}
 }

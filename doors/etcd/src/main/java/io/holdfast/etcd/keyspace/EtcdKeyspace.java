@@ -383,7 +383,8 @@ public final class EtcdKeyspace implements HostedKeyspace {
     @Override
     public void revokeSession(LockName name, LeaseOwner.OneShot owner, long deadlineNanos) {
         findLease(name, owner)
-                .ifPresent(lease -> state.setLease(lease.getId(), LeaseRequests.revokedAt(lease, deadlineNanos)));
+                .map(lease -> LeaseRequests.revokedAt(lease, deadlineNanos, locks.featureLevel()))
+                .ifPresent(lease -> state.setLease(lease.getId(), lease));
     }
 
     @Override

@@ -50,11 +50,12 @@ record EtcdRequest(
      * {@return a lease that can be renewed and can get keys; null for any other} A lease from before a restore cannot:
      * its client can have got a lock after the backup, and only the end of the lease tells it of the loss (invariant
      * I10). The client can also have renewed it since, so its deadline is too early for a new lock (invariant I3).
+     * Neither can a lease that an operator has revoked.
      */
     @Nullable
     LeaseRecord usableLease(long id) {
         LeaseRecord lease = liveLease(id);
-        return lease == null || lease.getRestores() != restores ? null : lease;
+        return lease == null || lease.getRestores() != restores || lease.getIsEnding() ? null : lease;
     }
 
     /** Refuses to change a key of a lock without the permission for that lock, whose name is shorter than the key. */
@@ -76,6 +77,17 @@ record EtcdRequest(
         LeaseRecord lease = stored.getIsUntested() ? state.lease(stored.getKv().getLease()) : null;
         if (lease == null || !sender.owns(lease)) {
             requireWriteOfLock(key, stored.getRole());
+        }
+    }
+
+    /** Refuses to put a key of a revoked lease. Patroni would move it to a new lease, and stay the leader. */
+    void requireNotRevoked(StoredKeyValue stored) {
+        LeaseRecord lease = state.lease(stored.getKv().getLease());
+        if (lease != null && lease.getIsEnding()) {
+            throw EtcdError.own(
+                            EtcdCode.FAILED_PRECONDITION,
+                            "an operator has revoked the lease of this key; delete the key, or wait until it is deleted")
+                    .exception();
         }
     }
 

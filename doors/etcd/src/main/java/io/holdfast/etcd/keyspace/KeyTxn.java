@@ -149,7 +149,7 @@ final class KeyTxn {
                         .exception();
             }
             request.requireChange(key, before);
-
+            request.requireNotRevoked(before);
             if (put.getPrevKv()) {
                 response.setPrevKv(reads.output(before.getKv()));
             }

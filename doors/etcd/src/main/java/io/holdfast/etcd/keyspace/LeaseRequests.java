@@ -1,5 +1,6 @@
 package io.holdfast.etcd.keyspace;
 
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.etcd.v1.EmptyResponse;
 import io.holdfast.etcd.v1.LeaseId;
 import io.holdfast.etcd.v1.LeaseLeasesResponse;
@@ -91,15 +92,14 @@ final class LeaseRequests {
         return EmptyResponse.getDefaultInstance();
     }
 
-    /**
-     * {@return a lease that ends at a time at the latest} It stays usable until then. If a renewal were refused while
-     * its keys exist, Patroni would put its key again with a new lease, and stay the leader.
-     */
-    static LeaseRecord revokedAt(LeaseRecord lease, long nanos) {
+    /** {@return a lease that ends at a time} In the logs of lower levels, it can be renewed until then. */
+    static LeaseRecord revokedAt(LeaseRecord lease, long nanos, int featureLevel) {
         long end = lease.hasRevokedAtNanos() ? Math.min(nanos, lease.getRevokedAtNanos()) : nanos;
+        boolean isEnding = featureLevel >= FeatureLevel.REFUSED_RENEWALS;
         return lease.toBuilder()
                 .setRevokedAtNanos(end)
-                .setDeadlineNanos(Math.min(end, lease.getDeadlineNanos()))
+                .setIsEnding(isEnding)
+                .setDeadlineNanos(isEnding ? end : Math.min(end, lease.getDeadlineNanos()))
                 .build();
     }
 

@@ -1,5 +1,6 @@
 package io.holdfast.zookeeper.tree;
 
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.UnsavedRecords;
 import io.holdfast.core.model.Bytes;
@@ -145,13 +146,14 @@ final class TreeSessions {
 
     /**
      * Takes a session from its connection for good. To its client, this is a network partition until the session
-     * expires, at the latest at the deadline.
+     * expires at the deadline. The deadline can be later than the timeout, because a client counts that only from now.
      */
     void revoke(TreeSession session, long deadlineNanos) {
+        boolean isExtended = locks.featureLevel() >= FeatureLevel.REFUSED_RENEWALS && !session.secret.isEmpty();
         session.secret = "";
         move(session, ++session.handshakes); // no connection has this number
         byDeadline.remove(session);
-        session.deadlineNanos = Math.min(session.deadlineNanos, deadlineNanos);
+        session.deadlineNanos = isExtended ? deadlineNanos : Math.min(session.deadlineNanos, deadlineNanos);
         byDeadline.add(session);
         unsaved.changed(session.id, true);
     }

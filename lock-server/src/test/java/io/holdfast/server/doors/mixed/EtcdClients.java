@@ -83,11 +83,11 @@ record EtcdClients(SharedTable table) implements ProtocolClients {
     }
 
     /** Puts a key without a txn. The lease can be 0. */
-    void put(String key, long lease) {
+    EtcdReply put(String key, long lease) {
         run(command()
                 .setGrant(
                         LeaseGrantRequest.newBuilder().setID(Math.max(1, lease)).setTTL(SharedTable.TTL)));
-        run(command().setPut(PutRequest.newBuilder().setKey(bytes(key)).setLease(lease)));
+        return run(command().setPut(PutRequest.newBuilder().setKey(bytes(key)).setLease(lease)));
     }
 
     /** {@return the TTL in the answer to a renewal} */

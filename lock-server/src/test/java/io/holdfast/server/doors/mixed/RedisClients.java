@@ -29,7 +29,7 @@ record RedisClients(SharedTable table) implements ProtocolClients {
         return hold.owner().toString().equals("redis");
     }
 
-    private RedisReply run(String... words) {
+    RedisReply run(String... words) {
         return ReplicatedKeyspace.decodeReply(table.run("redis", ReplicatedKeyspace.encode(List.of(words))));
     }
 }

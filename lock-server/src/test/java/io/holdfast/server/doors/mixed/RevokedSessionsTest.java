@@ -1,5 +1,6 @@
 package io.holdfast.server.doors.mixed;
 
+import io.holdfast.redis.value.RedisReply;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.command.Command;
@@ -11,16 +12,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A revocation with the session ends all locks of the holder, at the latest after the grace period. */
+/** A revocation ends the renewals of a holder at once, and other clients wait for the grace period. */
 class RevokedSessionsTest {
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
     private static final LockName LEADER = new LockName("leader");
 
-    private final SharedTable table = new SharedTable();
+    private SharedTable table = new SharedTable();
 
     @ParameterizedTest
-    @CsvSource({"3, 3", "30, 10"})
-    void a_zookeeper_client_is_disconnected_and_learns_of_the_expiry_only_when_its_nodes_are_gone(int grace, int end) {
+    @CsvSource({"12, 3, 3", "12, 30, 10", "13, 3, 3", "13, 30, 30"})
+    void a_zookeeper_client_is_disconnected_and_learns_of_the_expiry_only_when_its_nodes_are_gone(int level, int grace, int end) {
+        table = new SharedTable(level);
         ZooKeeperClients clients = new ZooKeeperClients(table);
         clients.create("/leader/latch-");
         clients.create("/other");
@@ -60,7 +62,8 @@ class RevokedSessionsTest {
     }
 
     @Test
-    void an_etcd_lease_can_be_renewed_for_as_long_as_its_keys_exist() {
+    void at_level_12_an_etcd_lease_can_be_renewed_for_as_long_as_its_keys_exist() {
+        table = new SharedTable(12);
         EtcdClients clients = new EtcdClients(table);
         clients.enqueue("leader", 1, "host-a");
         clients.put("other", 1);
@@ -80,6 +83,57 @@ class RevokedSessionsTest {
         table.pass(1);
         assertThat(clients.renew(1)).isZero();
         assertThat(table.table.lockCount()).isZero();
+    }
+
+    @Test
+    void an_etcd_holder_cannot_renew_or_move_its_key_and_the_next_one_waits_for_the_grace_period() {
+        EtcdClients clients = new EtcdClients(table);
+        clients.enqueue("leader", 1, "host-a");
+        clients.enqueue("leader", 2, "host-b");
+        FencingToken token = table.holders("leader").getFirst().token();
+
+        table.run(revocation(token, 15, true));
+        table.run(revocation(token, 60, true));
+        table.restore(0);
+
+        assertThat(clients.renew(1)).isZero();
+        assertThat(clients.put("leader/1", 3).getError()).contains("an operator has revoked the lease");
+        table.pass(8 * SECOND);
+        assertThat(clients.renew(2)).isPositive();
+        table.pass(7 * SECOND - 1);
+        assertThat(table.holders("leader").getFirst().token()).isEqualTo(token);
+        table.pass(1);
+        assertThat(table.holders("leader").getFirst().owner()).hasToString("etcd:2");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"3, 3", "30, 10"})
+    void a_redis_holder_cannot_renew_and_nobody_gets_its_key_while_it_relies_on_it(int grace, int end) {
+        RedisClients clients = new RedisClients(table);
+        clients.run("SET", "leader", "x", "NX", "EX", "10");
+
+        table.run(revocation(table.holders("leader").getFirst().token(), grace, false));
+        table.restore(0);
+
+        assertThat(clients.claims("leader")).isEmpty();
+        assertThat(clients.run("PEXPIRE", "leader", "60000")).isNotEqualTo(new RedisReply.Int(1));
+        clients.run("DEL", "leader");
+        assertThat(clients.run("PTTL", "leader")).isEqualTo(new RedisReply.Int(end * 1_000L));
+        table.pass(end * SECOND - 1);
+        assertThat(clients.run("SETNX", "leader", "y")).isEqualTo(new RedisReply.Int(0));
+        table.pass(SECOND / 100);
+        assertThat(clients.run("SETNX", "leader", "y")).isEqualTo(new RedisReply.Int(1));
+    }
+
+    @Test
+    void at_level_12_a_redis_holder_keeps_its_key_during_the_grace_period() {
+        table = new SharedTable(12);
+        RedisClients clients = new RedisClients(table);
+        clients.run("SET", "leader", "x", "NX", "EX", "10");
+
+        table.run(revocation(table.holders("leader").getFirst().token(), 30, false));
+
+        assertThat(clients.run("PEXPIRE", "leader", "60000")).isEqualTo(new RedisReply.Int(1));
     }
 
     private Command revocation(FencingToken token, int graceSeconds, boolean endsSession) {

@@ -25,8 +25,12 @@ final class SharedTable extends KeyspaceTable {
     private long index;
 
     SharedTable() {
-        super(FeatureLevel.NEWEST, NodeKeyspaces.ALL);
-        restarted = new KeyspaceTable(FeatureLevel.NEWEST, NodeKeyspaces.ALL).table;
+        this(FeatureLevel.NEWEST);
+    }
+
+    SharedTable(int featureLevel) {
+        super(featureLevel, NodeKeyspaces.ALL);
+        restarted = new KeyspaceTable(featureLevel, NodeKeyspaces.ALL).table;
         index = table.appliedIndex();
     }
 
