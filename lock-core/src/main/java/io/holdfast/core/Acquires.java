@@ -50,6 +50,7 @@ final class Acquires {
             return queued(context.waiter());
         }
         Optional<Outcome> refusal = history.refusalToRemember(acquire.request(), context.session())
+                .or(() -> context.hasHoldOrWaiter() ? Optional.empty() : state.refusalOfSpelling(acquire.name()))
                 .or(() -> refusalOverLimits(acquire, context));
         if (refusal.isPresent()) {
             return refusal.get();

@@ -67,7 +67,7 @@ final class KeyspaceHolds implements KeyspaceLocks {
     public Optional<OtherOwner> otherOwner(LockName name) {
         leases.expireDue(name);
         state.beforeUse(keyspace, name);
-        Lock lock = state.lock(name);
+        Lock lock = Optional.ofNullable(state.lock(name)).or(() -> state.lockSpelled(name)).orElse(null);
         if (lock == null || hold(name) != null) {
             return Optional.empty();
         }

@@ -90,6 +90,11 @@ final class KeyspaceRequests implements KeyspaceQueues {
     }
 
     @Override
+    public Optional<String> otherSpelling(LockName name) {
+        return state.lockSpelled(name).map(lock -> new Outcome.OtherSpelling(name, lock.name).message());
+    }
+
+    @Override
     public Optional<String> refusal(LockName name, String principal) {
         Lock lock = current(name);
         if (lock != null && lock.capacity != 0) {

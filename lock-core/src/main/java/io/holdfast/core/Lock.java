@@ -50,6 +50,12 @@ final class Lock {
         return holders.isEmpty() && queue.isEmpty() && delay == null;
     }
 
+    /** Whether a client of a keyspace holds the lock or waits for it. */
+    boolean isUsedBy(String keyspace) {
+        return holders.all().stream().anyMatch(it -> it.lease.keyspace().equals(keyspace))
+                || queue.all().stream().anyMatch(it -> it.lease.keyspace().equals(keyspace));
+    }
+
     boolean isHeldExclusively() {
         Hold first = holders.first();
         return first != null && first.terms.mode() instanceof HoldMode.Exclusive;

@@ -149,6 +149,10 @@ final class MultiLocks {
             return overLimit;
         }
         for (RequestedLock requested : all.locks()) {
+            Optional<Outcome> spelling = state.refusalOfSpelling(requested.name());
+            if (spelling.isPresent()) {
+                return spelling;
+            }
             Lock lock = state.lock(requested.name());
             if (lock != null && lock.capacity != requested.terms().mode().capacity()) {
                 Outcome otherKind = new Outcome.OtherKind(requested.name(), lock.capacity);

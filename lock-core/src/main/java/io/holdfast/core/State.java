@@ -1,5 +1,6 @@
 package io.holdfast.core;
 
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.command.Event;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.history.Digest;
@@ -428,6 +429,28 @@ final class State {
     /** {@return the label to store for a lease that a keyspace requests now} */
     String labelWithOrigin(String label) {
         return labels.share(ClientOrigin.attach(label, origin));
+    }
+
+    /**
+     * {@return the lock that clients of another protocol hold or wait for, and write in the same way as this name} No
+     * new client gets the name meanwhile, because both would believe that they hold the same lock.
+     */
+    Optional<Lock> lockSpelled(LockName name) {
+        if (featureLevel < FeatureLevel.PATHS_EXCLUDE_NAMES) {
+            return Optional.empty();
+        }
+        for (Map.Entry<String, HostedKeyspace> keyspace : keyspaces.entrySet()) {
+            Lock lock = keyspace.getValue().lockSpelled(name).map(locks::get).orElse(null);
+            if (lock != null && lock.isUsedBy(keyspace.getKey())) {
+                return Optional.of(lock);
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Refuses a new request for a name that is {@linkplain #lockSpelled in use as another lock}. */
+    Optional<Outcome> refusalOfSpelling(LockName name) {
+        return lockSpelled(name).map(lock -> new Outcome.OtherSpelling(name, lock.name));
     }
 
     /** Runs a part of a command whose new leases have this origin. */

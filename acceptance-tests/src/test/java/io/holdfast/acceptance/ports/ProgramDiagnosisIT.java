@@ -150,7 +150,7 @@ class ProgramDiagnosisIT {
     void doctor_names_a_lock_that_two_protocols_spell_differently() throws Exception {
         try (PortProgram etcd = connect("etcd");
                 PortProgram zookeeper = connect("zookeeper")) {
-            for (String name : List.of("/app/job", "/app/mail", "/app/only-etcd", "app/only-etcd")) {
+            for (String name : List.of("app/job/", "/app/mail", "/app/only-etcd", "app/only-etcd")) {
                 assertThat(etcd.tryLock(name)).isPresent();
             }
             assertThat(zookeeper.tryLock("app/job")).isPresent();
@@ -158,7 +158,7 @@ class ProgramDiagnosisIT {
                     .contains(":1");
 
             assertThat(holdfast("doctor"))
-                    .contains("may not exclude each other at /app/job: another protocol uses app/job")
+                    .contains("may not exclude each other at app/job/: another protocol uses app/job")
                     .contains("app/mail@redis-db1: another protocol uses /app/mail")
                     .doesNotContain("only-etcd");
         }

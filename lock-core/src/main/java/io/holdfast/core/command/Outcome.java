@@ -281,6 +281,20 @@ public sealed interface Outcome {
     record OtherRequest() implements Outcome {}
 
     /**
+     * ZooKeeper clients use the requested name as their path; nothing changed.
+     *
+     * @param name the requested name
+     * @param lock the lock that they hold or wait for
+     */
+    record OtherSpelling(LockName name, LockName lock) implements Outcome {
+        /** {@return the reason and the remedy, for people} */
+        public String message() {
+            return "ZooKeeper clients lock the path " + name + ", which is the lock " + lock
+                    + "; use that name to wait for them";
+        }
+    }
+
+    /**
      * A principal may not use this session or hold; nothing changed.
      *
      * @param principal the sender; empty if the principal of the session lacks the permission

@@ -155,6 +155,17 @@ public interface HostedKeyspace {
     }
 
     /**
+     * Returns the lock that clients of this keyspace mean by a text, if that lock has another name. Changes nothing, and
+     * must be quick, because each new request of another client asks.
+     *
+     * @param text the name that a client of another protocol requests
+     * @return the lock; can be empty if this keyspace has no request for it
+     */
+    default Optional<LockName> lockSpelled(LockName text) {
+        return Optional.empty();
+    }
+
+    /**
      * Returns what would end with the session of a request. Changes nothing.
      *
      * @param name the lock

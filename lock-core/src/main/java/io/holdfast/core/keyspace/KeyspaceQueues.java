@@ -64,6 +64,15 @@ public interface KeyspaceQueues {
     boolean isSemaphore(LockName name);
 
     /**
+     * Checks that no client of another protocol uses a name {@linkplain HostedKeyspace#lockSpelled for another lock}.
+     * Call it before a request.
+     *
+     * @param name the lock
+     * @return the reason for a refusal, for people; empty if the request is possible
+     */
+    Optional<String> otherSpelling(LockName name);
+
+    /**
      * Checks the limits of the store before a request, and that the name is no semaphore.
      *
      * @param name the lock

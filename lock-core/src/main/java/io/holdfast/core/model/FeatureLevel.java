@@ -20,5 +20,8 @@ public final class FeatureLevel {
      */
     public static final int REFUSED_RENEWALS = 13;
 
+    /** From this feature level on, the ZooKeeper path {@code /a} and the lock {@code /a} are never in use together. */
+    public static final int PATHS_EXCLUDE_NAMES = 13;
+
     private FeatureLevel() {}
 }

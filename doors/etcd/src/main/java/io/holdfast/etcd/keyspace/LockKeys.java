@@ -80,8 +80,11 @@ final class LockKeys {
         return locks.queues().ahead(name);
     }
 
-    /** Refuses a new lock key if the store is at a limit. */
+    /** Refuses a new lock key if the store is at a limit, or if ZooKeeper clients use its name as their path. */
     void checkLimits(String key, Role role, KeyPermissions sender) {
+        locks.queues().otherSpelling(LockKeyNames.lockName(key, role)).ifPresent(reason -> {
+            throw EtcdError.own(EtcdCode.FAILED_PRECONDITION, reason).exception();
+        });
         locks.queues()
                 .refusal(LockKeyNames.lockName(key, role), sender.principal())
                 .ifPresent(reason -> {

@@ -320,6 +320,15 @@ public final class TreeKeyspace implements HostedKeyspace {
     }
 
     @Override
+    public Optional<LockName> lockSpelled(LockName text) {
+        if (!text.value().startsWith("/")) {
+            return Optional.empty();
+        }
+        String path = Bytes.encodeUtf8(text.value());
+        return tree.get(path) == null ? Optional.empty() : LockNodeNames.lockAt(path);
+    }
+
+    @Override
     public Optional<String> unknownRecipe(LockName name) {
         return NodeRecipes.unknownUse(tree, name);
     }

@@ -1,5 +1,6 @@
 package io.holdfast.zookeeper.tree;
 
+import io.holdfast.core.model.FeatureLevel;
 import static io.holdfast.zookeeper.tree.KeeperFailure.require;
 
 import io.holdfast.core.keyspace.Budget;
@@ -435,7 +436,16 @@ final class TreeWrites {
         throw new KeeperFailure(KeeperError.NO_AUTH);
     }
 
+    /** Refuses a lock while another protocol uses its whole path as a name. No gate can wait for that other lock. */
+    private void requireUnusedPath(LockName lock) {
+        String path = "/" + lock.value();
+        if (update.hasLevel(FeatureLevel.PATHS_EXCLUDE_NAMES) && Bounds.name(path).isEmpty()) {
+            require(locks.queues().isOpenTo(new LockName(path), HoldMode.EXCLUSIVE), KeeperError.BAD_ARGUMENTS);
+        }
+    }
+
     private Znode.Claim newClaim(LockName lock, HoldMode mode) {
+        requireUnusedPath(lock);
         String principal = Bytes.decodeUtf8(access.principal());
         require(
                 claims.newRequests() < Bounds.MAX_SET

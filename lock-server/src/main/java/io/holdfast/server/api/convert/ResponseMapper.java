@@ -371,6 +371,7 @@ public final class ResponseMapper {
                         "tag",
                         "that of a request with other locks, mode, permits, TTL or token",
                         "a new one, or a new Idempotency-Key, unless the request is an unchanged retry")));
+            case Outcome.OtherSpelling it -> ApiException.because(ErrorReason.INVALID_FIELD, it.message());
             case Outcome.NotPermitted it -> denied(it);
             case Outcome.LimitReached it -> ApiException.limit(it.what(), it.limit());
             case Outcome.Deferred it -> throw new IllegalArgumentException("the proposer answers no deferred command");
