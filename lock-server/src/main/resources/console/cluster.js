@@ -3,13 +3,13 @@
 import { identify, may } from './access.js'
 import { connection, get, text } from './api.js'
 import { announce, number, problemText, repeat } from './ui.js'
-import { deadlocks, ownerKey } from './waits.js'
+import { UNKNOWN_DEADLOCKS, deadlocks, lacksDeadlocks, ownerKey } from './waits.js'
 
 const SAMPLES = 60
 const SMOOTHED = 5
 
 /** Sends `change` after each update. `samples` are the values of the charts, two seconds apart. */
-export const cluster = Object.assign(new EventTarget(), { members: [], limits: [], waits: null, probableDeadlock: [], samples: [], leader: '', term: 0, problem: null })
+export const cluster = Object.assign(new EventTarget(), { members: [], limits: [], waits: null, probableDeadlock: [], lacksDeadlocks: false, samples: [], leader: '', term: 0, problem: null })
 
 export function follow() {
   // Each read has its own loop, because some wait for a leader.
@@ -26,8 +26,8 @@ export function follow() {
   const ofAllLocks = path => () => identify().then(() => may('READ') && get(path))
   keep(1000, () => get('/v1/nodes'), it => readMembers(it.members), problem => Object.assign(cluster, { members: [], problem }))
   keep(900, ofAllLocks('/v1/limits'), it => { cluster.limits = it.limits || [] }, () => { cluster.limits = [] })
-  keep(900, ofAllLocks('/v1/waits'), it => Object.assign(cluster, { waits: it.edges || null, probableDeadlock: it.probableDeadlock || [] }),
-    () => Object.assign(cluster, { waits: null, probableDeadlock: [] }))
+  keep(900, ofAllLocks('/v1/waits'), it => Object.assign(cluster, { waits: it.edges || null, probableDeadlock: it.probableDeadlock || [], lacksDeadlocks: lacksDeadlocks(it) }),
+    () => Object.assign(cluster, { waits: null, probableDeadlock: [], lacksDeadlocks: false }))
   keep(2000, () => text('/metrics'), readMetrics, () => { cluster.samples = [] })
 }
 
@@ -165,6 +165,9 @@ export function health() {
   }
   if (deadlocks(cluster.waits || []).length) {
     return { level: 'warn', title: 'The cluster works, but some clients wait for each other.', advice: '', more }
+  }
+  if (cluster.lacksDeadlocks) {
+    return { level: 'warn', title: 'The cluster works, but the state of its locks is not known.', advice: UNKNOWN_DEADLOCKS, more }
   }
   return {
     level: 'good',

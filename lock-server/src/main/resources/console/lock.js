@@ -5,7 +5,7 @@ import { get, getOrStale, post } from './api.js'
 import {
   confirm, duration, field, h, leaseBar, live, number, originText, ownerName, ownerText, plural, problemText, table, time, visible,
 } from './ui.js'
-import { chain, cycles, deadlockNote, ownerKey, waitLine } from './waits.js'
+import { UNKNOWN_DEADLOCKS, chain, cycles, deadlockNote, lacksDeadlocks, ownerKey, waitLine } from './waits.js'
 
 const MODES = { EXCLUSIVE: 'exclusive', SHARED: 'shared', SEMAPHORE: 'semaphore' }
 
@@ -26,11 +26,11 @@ export function lock(root, { name = '' }) {
       get('/v1/lock/history', { name, maxEvents: 500 }, { signal }).catch(problem => ({ problem })),
       may('READ') && get('/v1/waits', {}, { signal }).catch(() => ({})),
     ])
-    return { ...now, history, edges: waits.edges || [], probable: waits.probableDeadlock || [] }
+    return { ...now, history, edges: waits.edges || [], probable: waits.probableDeadlock || [], isDeadlockUnknown: lacksDeadlocks(waits) }
   }, data => page(name, data))
 }
 
-function page(name, { lock: now, history, edges, probable, isStale }) {
+function page(name, { lock: now, history, edges, probable, isDeadlockUnknown, isStale }) {
   const holders = now?.holders || []
   const waiters = now?.waiters || []
   const past = holds(history.events || [])
@@ -40,6 +40,7 @@ function page(name, { lock: now, history, edges, probable, isStale }) {
     h('h1', { class: name.length > 80 ? 'lock-name long' : 'lock-name' }, h('bdi', null, visible(name))),
     h('p', { class: 'summary' }, summary(now, holders, past, isStale)),
     deadlockNote(cycle, probable.some(it => it.name === name) ? probable : []),
+    isDeadlockUnknown && cycle.length === 0 && h('p', { class: 'quiet' }, UNKNOWN_DEADLOCKS),
     holders.length > 0 && [h('h2', null, holders.length > 1 ? `Holders (${number(now.holderCount)})` : 'Holder'), holderTable(name, holders, past)],
     holders.length > 0 && cycle.length === 0 && ahead.length > 0 && [
       h('h2', null, 'What the holder waits for'), h('ul', { class: 'waits' }, ahead.slice(0, 20).map(waitLine))],

@@ -7,6 +7,11 @@ export const ownerKey = owner => owner.id ?? `session ${owner.sessionId}`
 /** The edges that belong to deadlocks. Without them, each chain of waits ends at a client that can continue. */
 export const deadlocks = edges => cycles(edges.filter(it => it.blocking !== 'PROBABLE'))
 
+/** Whether an answer of `/v1/waits` can lack deadlocks. */
+export const lacksDeadlocks = waits => Boolean(waits.isCut && !waits.hasAllDeadlocks)
+
+export const UNKNOWN_DEADLOCKS = 'Too many clients wait to tell whether there is a deadlock.'
+
 /** The edges of certain and of probable deadlocks. */
 export function cycles(edges) {
   let rest = edges.filter(it => it.blocking !== 'NONE')

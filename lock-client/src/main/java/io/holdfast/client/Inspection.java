@@ -134,7 +134,8 @@ public final class Inspection {
                 response.getIsCut(),
                 response.getProbableDeadlockList().stream()
                         .map(ResponseReader::edge)
-                        .toList());
+                        .toList(),
+                response.getHasAllDeadlocks() || !response.getIsCut());
     }
 
     /**

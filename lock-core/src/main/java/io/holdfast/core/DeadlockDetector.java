@@ -1,5 +1,10 @@
 package io.holdfast.core;
 
+import java.util.Optional;
+import java.util.Objects;
+import java.util.Set;
+import io.holdfast.core.view.LockView;
+import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.HoldMode;
@@ -119,6 +124,77 @@ final class DeadlockDetector {
             }
         }
         return new WaitForGraph(edges, false);
+    }
+
+    /**
+     * Returns the part of the wait-for graph that can contain a cycle. It leaves out each waiter that blocks no thread,
+     * or that is in nobody's way outside its queue, so its size does not depend on the length of ordinary queues.
+     */
+    WaitForGraph graphOfBlockers(int maxEdges) {
+        List<Lock> contended = contendedLocks();
+        Set<LeaseOwner> holding = new TreeSet<>();
+        contended.forEach(lock -> lock.holders.all().forEach(hold -> holding.add(hold.lease.owner())));
+        List<WaitForEdge> edges = new ArrayList<>();
+        for (Lock lock : contended) {
+            LeaseState ahead = null;
+            for (QueuedWaiter waiter : lock.queue.all()) {
+                LeaseState lease = waiter.lease;
+                boolean isInTheWay = waiter.isForSet() || lease.waitCount() > 1 || holding.contains(lease.owner());
+                WaitForEdge.Blocking blocking = isInTheWay ? blocking(waiter, lock) : WaitForEdge.Blocking.NONE;
+                if (blocking == WaitForEdge.Blocking.NONE) {
+                    continue;
+                }
+                if (ahead != null) {
+                    edges.add(lease.waitsFor(ahead, lock.name, false).with(blocking));
+                } else {
+                    lock.holders
+                            .all()
+                            .forEach(hold -> edges.add(
+                                    lease.waitsFor(hold.lease, lock.name, true).with(blocking)));
+                }
+                ahead = lease;
+                if (edges.size() > maxEdges) {
+                    return new WaitForGraph(edges.subList(0, maxEdges), true);
+                }
+            }
+        }
+        return new WaitForGraph(edges, false);
+    }
+
+    private List<Lock> contendedLocks() {
+        return state.waiterCount == 0
+                ? List.of()
+                : state.locks.sorted().values().stream()
+                        .filter(lock -> !lock.queue.isEmpty())
+                        .toList();
+    }
+
+    /** See {@link LockTable#stalledLocks}. */
+    Optional<List<LockView>> stalledLocks(long minAgeNanos, int maxClients) {
+        long now = state.clockNanos();
+        List<Lock> stalled = contendedLocks().stream()
+                .filter(lock -> lock.capacity == 0
+                        && now - Objects.requireNonNull(lock.queue.first()).queuedAtNanos >= minAgeNanos
+                        && lock.holders.all().stream().anyMatch(hold -> now - hold.grantedAtNanos >= minAgeNanos))
+                .toList();
+        if (stalled.size() < 2) {
+            return Optional.of(List.of());
+        }
+        if (stalled.stream().mapToLong(it -> it.holders.size() + (long) it.queue.size()).sum() > maxClients) {
+            return Optional.empty();
+        }
+        return Optional.of(stalled.stream()
+                .map(lock -> new LockView(
+                        lock.name,
+                        lock.holders.views(now),
+                        lock.queue.all().stream()
+                                .takeWhile(waiter -> now - waiter.queuedAtNanos >= minAgeNanos)
+                                .filter(this::blocksThread)
+                                .map(waiter -> waiter.view(lock.name, now))
+                                .toList(),
+                        lock.queue.size(),
+                        0))
+                .toList());
     }
 
     private WaitForEdge.Blocking blocking(QueuedWaiter waiter, Lock lock) {

@@ -676,6 +676,28 @@ public final class LockTable {
     }
 
     /**
+     * Returns a smaller graph with all deadlocks of the wait-for graph. It skips the waiters that cannot be their cause.
+     *
+     * @param maxEdges the maximum number of edges, ≥ 0
+     * @return the current graph
+     */
+    public WaitForGraph graphOfBlockers(int maxEdges) {
+        return deadlocks.graphOfBlockers(maxEdges);
+    }
+
+    /**
+     * Returns the locks, without semaphores, that have been held and waited for for some time. Each lists the waiters of
+     * that age that block a thread.
+     *
+     * @param minAgeNanos that time, in ns
+     * @param maxClients the maximum number of their holders and waiters
+     * @return no lock if there is only one, which makes no deadlock; empty if they have too many clients
+     */
+    public Optional<List<LockView>> stalledLocks(long minAgeNanos, int maxClients) {
+        return deadlocks.stalledLocks(minAgeNanos, maxClients);
+    }
+
+    /**
      * Returns the locks that two clients believe they hold, because of data from before an upgrade.
      *
      * @param max the maximum number of locks for each keyspace, ≥ 1

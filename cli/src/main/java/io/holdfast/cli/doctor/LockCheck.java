@@ -44,6 +44,10 @@ final class LockCheck {
             if (cycle.isPresent()) {
                 return deadlock(cycle.get());
             }
+            if (!graph.hasAllDeadlocks()) {
+                String top = ShellWords.program() + " top" + options;
+                return new Finding("locks", Finding.State.UNKNOWN, List.of(WaitCycle.UNKNOWN), List.of(top));
+            }
             List<String> names =
                     graph.edges().stream().map(WaitEdge::name).distinct().toList();
             List<LockInfo> blocked = new ArrayList<>();

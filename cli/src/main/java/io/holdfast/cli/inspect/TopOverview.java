@@ -1,5 +1,6 @@
 package io.holdfast.cli.inspect;
 
+import io.holdfast.client.WaitGraph;
 import io.holdfast.cli.cluster.ClusterCommand;
 import io.holdfast.cli.doctor.ClusterProblems;
 import io.holdfast.cli.output.Durations;
@@ -44,7 +45,7 @@ record TopOverview(
         List<LimitInfo> limits,
         List<LockInfo> longestQueues,
         List<LockInfo> longestHeld,
-        Optional<WaitCycle> deadlock,
+        Optional<WaitGraph> waits,
         String problem,
         Instant time) {
     /** Number of locks in each list. */
@@ -79,15 +80,22 @@ record TopOverview(
                     .filter(lock ->
                             lock.holders().stream().anyMatch(it -> it.held().compareTo(STUCK) > 0))
                     .count();
-            Optional<WaitCycle> deadlock = status.leader().isPresent() && (stuck > 1 || queues.size() == MOST_LOCKS)
-                    ? WaitCycle.of(client.inspect().waits())
+            Optional<WaitGraph> waits = status.leader().isPresent() && (stuck > 1 || queues.size() == MOST_LOCKS)
+                    ? Optional.of(client.inspect().waits())
                     : Optional.empty();
-            return new TopOverview(
-                    status, limits, queues, client.inspect().longestHeld(MOST_LOCKS), deadlock, "", time);
+            return new TopOverview(status, limits, queues, client.inspect().longestHeld(MOST_LOCKS), waits, "", time);
         } catch (HoldfastException e) {
             String problem = "The locks cannot be read: " + e.getMessage();
             return new TopOverview(status, List.of(), List.of(), List.of(), Optional.empty(), problem, time);
         }
+    }
+
+    private Optional<WaitCycle> deadlock() {
+        return waits.flatMap(WaitCycle::of);
+    }
+
+    private boolean isDeadlockUnknown() {
+        return waits.filter(it -> !it.hasAllDeadlocks()).isPresent() && deadlock().isEmpty();
     }
 
     private OptionalInt used(String limit) {
@@ -104,7 +112,8 @@ record TopOverview(
                 .put("sessions", used("sessions").isPresent() ? used("sessions").getAsInt() : null)
                 .put("longestQueues", json(longestQueues))
                 .put("longestHeld", json(longestHeld))
-                .putIfPresent("deadlock", deadlock.map(WaitCycle::json))
+                .putIfPresent("deadlock", deadlock().map(WaitCycle::json))
+                .put("isDeadlockUnknown", isDeadlockUnknown())
                 .putUnlessEmpty("locksProblem", problem);
     }
 
@@ -130,8 +139,11 @@ record TopOverview(
         List<String> problems = ClusterProblems.of(status);
         (problems.isEmpty() ? List.of("All nodes work.") : problems)
                 .forEach(it -> lines.addAll(TextTable.wrap(it, width)));
-        deadlock.ifPresent(cycle ->
+        deadlock().ifPresent(cycle ->
                 cycle.lines().stream().limit(1 + MOST_EDGES).forEach(it -> lines.addAll(TextTable.wrap(it, width))));
+        if (isDeadlockUnknown()) {
+            lines.add(WaitCycle.UNKNOWN);
+        }
         if (!problem.isEmpty()) {
             lines.addAll(TextTable.wrap(problem, width));
         }

@@ -1,5 +1,6 @@
 package io.holdfast.cli.inspect;
 
+import io.holdfast.client.WaitGraph;
 import io.holdfast.cli.options.ClientCommand;
 import io.holdfast.cli.options.NameConverter;
 import io.holdfast.cli.options.OwnerOptions;
@@ -70,10 +71,15 @@ public final class WhyCommand extends ClientCommand {
             throws InterruptedException {
         StringBuilder text = new StringBuilder(details);
         try {
-            WaitCycle.through(name, client.inspect().waits()).ifPresent(cycle -> {
-                json.put("deadlock", cycle.json());
-                text.append("\n\n").append(String.join("\n  ", cycle.lines()));
-            });
+            WaitGraph graph = client.inspect().waits();
+            Optional<WaitCycle> cycle = WaitCycle.through(name, graph);
+            if (cycle.isPresent()) {
+                json.put("deadlock", cycle.get().json());
+                text.append("\n\n").append(String.join("\n  ", cycle.get().lines()));
+            } else if (!graph.hasAllDeadlocks()) {
+                json.put("isDeadlockUnknown", true);
+                explain(WaitCycle.UNKNOWN);
+            }
         } catch (HoldfastException e) {
             explain("deadlocks were not checked: " + e.getMessage());
         }

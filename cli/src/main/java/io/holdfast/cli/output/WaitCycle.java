@@ -1,5 +1,9 @@
 package io.holdfast.cli.output;
 
+import java.util.function.UnaryOperator;
+import java.util.Objects;
+import java.util.Deque;
+import java.util.ArrayDeque;
 import io.holdfast.client.WaitEdge;
 import io.holdfast.client.WaitGraph;
 import java.util.ArrayList;
@@ -18,19 +22,50 @@ import java.util.stream.Stream;
  * @param isProbable whether the cycle can still end by itself, or its threads need not be blocked
  */
 public record WaitCycle(List<WaitEdge> edges, boolean isProbable) {
+    /** What to say if a graph shows no deadlock, but does not {@linkplain WaitGraph#hasAllDeadlocks have all}. */
+    public static final String UNKNOWN = "too many clients wait to tell whether there is a deadlock";
+
     /** {@return a deadlock in a graph; a certain one if there is any} */
     public static Optional<WaitCycle> of(WaitGraph graph) {
-        return all(graph).findFirst();
+        return all(graph, WaitCycle::in).findFirst();
     }
 
     /** {@return a deadlock that has a lock in its cycle} */
     public static Optional<WaitCycle> through(String name, WaitGraph graph) {
-        return all(graph)
+        return all(graph, edges -> through(name, edges))
                 .filter(it -> it.edges.stream().anyMatch(edge -> edge.name().equals(name)))
                 .findFirst();
     }
 
-    private static Stream<WaitCycle> all(WaitGraph graph) {
+    private static List<WaitEdge> through(String name, List<WaitEdge> edges) {
+        Map<Party, List<WaitEdge>> waits = edges.stream().collect(Collectors.groupingBy(Party::waiter));
+        return edges.stream()
+                .filter(it -> it.name().equals(name))
+                .map(it -> shortestCycle(it, waits))
+                .filter(it -> !it.isEmpty())
+                .findFirst()
+                .orElse(List.of());
+    }
+
+    /** {@return the shortest cycle that begins with an edge; empty if there is none} */
+    private static List<WaitEdge> shortestCycle(WaitEdge first, Map<Party, List<WaitEdge>> waits) {
+        Map<Party, WaitEdge> reachedBy = new HashMap<>();
+        Deque<WaitEdge> open = new ArrayDeque<>(List.of(first));
+        while (!open.isEmpty()) {
+            WaitEdge edge = open.remove();
+            if (Party.blocker(edge).equals(Party.waiter(first))) {
+                return Stream.iterate(edge, Objects::nonNull, it -> reachedBy.get(Party.waiter(it)))
+                        .toList()
+                        .reversed();
+            }
+            if (reachedBy.putIfAbsent(Party.blocker(edge), edge) == null) {
+                open.addAll(waits.getOrDefault(Party.blocker(edge), List.of()));
+            }
+        }
+        return List.of();
+    }
+
+    private static Stream<WaitCycle> all(WaitGraph graph, UnaryOperator<List<WaitEdge>> search) {
         List<WaitEdge> blocked = graph.edges().stream()
                 .filter(it -> it.blocking() != WaitEdge.Blocking.NONE)
                 .toList();
@@ -38,8 +73,8 @@ public record WaitCycle(List<WaitEdge> edges, boolean isProbable) {
                 .filter(it -> it.blocking() == WaitEdge.Blocking.CERTAIN)
                 .toList();
         return Stream.of(
-                        new WaitCycle(in(certain), false),
-                        new WaitCycle(in(blocked), true),
+                        new WaitCycle(search.apply(certain), false),
+                        new WaitCycle(search.apply(blocked), true),
                         new WaitCycle(graph.probableDeadlock(), true))
                 .filter(it -> !it.edges.isEmpty());
     }

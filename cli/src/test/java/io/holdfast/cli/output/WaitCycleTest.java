@@ -30,9 +30,19 @@ class WaitCycleTest {
     @CsvSource({"CERTAIN, false", "PROBABLE, true", "NONE,"})
     void a_cycle_is_as_certain_as_its_weakest_edge(WaitEdge.Blocking blocking, @Nullable Boolean isProbable) {
         WaitGraph graph = new WaitGraph(
-                List.of(edge("a", "b", WaitEdge.Blocking.CERTAIN), edge("b", "a", blocking)), false, List.of());
+                List.of(edge("a", "b", WaitEdge.Blocking.CERTAIN), edge("b", "a", blocking)), false, List.of(), true);
 
         assertThat(WaitCycle.of(graph).map(WaitCycle::isProbable)).isEqualTo(Optional.ofNullable(isProbable));
+    }
+
+    @Test
+    void the_deadlock_of_a_lock_is_found_beside_another_one() {
+        List<WaitEdge> edges = List.of(edge("a", "b"), edge("b", "a"), edge("c", "d"), edge("d", "c"), edge("e", "f"));
+        WaitGraph graph = new WaitGraph(edges, false, List.of(), true);
+
+        assertThat(WaitCycle.through("lock of c", graph).map(WaitCycle::edges))
+                .hasValue(List.of(edge("d", "c"), edge("c", "d")));
+        assertThat(WaitCycle.through("lock of f", graph)).isEmpty();
     }
 
     private static WaitEdge edge(String waiter, String blocker, WaitEdge.Blocking blocking) {

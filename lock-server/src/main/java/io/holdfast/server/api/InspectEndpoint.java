@@ -121,30 +121,16 @@ final class InspectEndpoint extends InspectServiceGrpc.InspectServiceImplBase {
         router.read(InspectServiceGrpc.getListWaitsMethod(), request, out, InspectEndpoint::query, this::waits);
     }
 
-    /** The graph, and the locks in it as far as the search for deadlocks needs them. */
-    private record Waits(WaitForGraph graph, List<ProbableDeadlock.BlockedLock> locks) {}
-
-    private static Function<LockTable, Waits> query(ListWaitsRequest request) {
+    private static Function<LockTable, WaitReport> query(ListWaitsRequest request) {
         RequestValidator fields = new RequestValidator();
         fields.inRange("max_edges", request.getMaxEdges(), 0, MAX_EDGES, "");
         fields.done();
         int most = request.getMaxEdges() == 0 ? DEFAULT_EDGES : request.getMaxEdges();
-        return table -> {
-            WaitForGraph graph = table.waitForGraph(most);
-            return new Waits(graph, ProbableDeadlock.locksOf(graph, table));
-        };
+        return table -> WaitReport.read(table, most);
     }
 
-    private ListWaitsResponse waits(Answer<Waits> answer) {
-        WaitForGraph graph = answer.value().graph();
-        List<WaitEdge> edges = ViewMapper.fitting(graph.edges(), ViewMapper::edgeWithOrigins);
-        List<WaitForEdge> cycle = ProbableDeadlock.among(answer.value().locks());
-        return ListWaitsResponse.newBuilder()
-                .setHeader(responses.header(answer))
-                .addAllEdges(edges)
-                .addAllProbableDeadlock(ViewMapper.fitting(cycle, ViewMapper::edgeWithOrigins))
-                .setIsCut(graph.isTruncated() || edges.size() < graph.edges().size())
-                .build();
+    private ListWaitsResponse waits(Answer<WaitReport> answer) {
+        return answer.value().response().setHeader(responses.header(answer)).build();
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.holdfast.server.api;
 
+import java.util.Optional;
 import io.holdfast.core.LockTable;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
@@ -30,40 +31,31 @@ import java.util.stream.Collectors;
 final class ProbableDeadlock {
     static final long MIN_AGE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /** Limits the work for locks with many holders and many waiters. */
-    private static final int MAX_PAIRS = 20_000;
+    /** Limits the time for which the search reads the lock table. */
+    private static final int MAX_CLIENTS = 50_000;
 
-    /** A lock, and those of its waiters whose threads can be blocked. */
-    record BlockedLock(LockName name, List<HoldView> holders, List<WaiterView> waiters) {}
+    /** Limits the work for locks with many holders and many waiters. */
+    private static final int MAX_PAIRS = 200_000;
 
     private record Step(WaitForEdge edge, String waiter, String holder) {}
 
     private ProbableDeadlock() {}
 
-    /** {@return the locks of a graph, without the one at which it was cut} They are no larger than the graph. */
-    static List<BlockedLock> locksOf(WaitForGraph graph, LockTable table) {
-        List<LockName> names =
-                graph.edges().stream().map(WaitForEdge::name).distinct().toList();
-        Map<LockName, Set<LeaseOwner>> blocked = graph.edges().stream()
-                .filter(it -> it.blocking() != WaitForEdge.Blocking.NONE)
-                .collect(Collectors.groupingBy(
-                        WaitForEdge::name, Collectors.mapping(WaitForEdge::waiter, Collectors.toSet())));
-        return names.subList(0, Math.max(0, names.size() - (graph.isTruncated() ? 1 : 0))).stream()
-                .flatMap(name -> table.lock(name, graph.edges().size()).stream())
-                .map(lock -> withWaiters(lock, blocked.getOrDefault(lock.name(), Set.of())))
-                .toList();
+    /** {@return the locks that the search needs; empty if they have too many clients} */
+    static Optional<List<LockView>> locksOf(LockTable table) {
+        return table.stalledLocks(MIN_AGE_NANOS, MAX_CLIENTS);
     }
 
-    private static BlockedLock withWaiters(LockView lock, Set<LeaseOwner> owners) {
-        List<WaiterView> blocked = lock.waiters().stream()
-                .filter(it -> owners.contains(it.owner()) && it.terms().value().isEmpty())
-                .toList();
-        return new BlockedLock(lock.name(), lock.holders(), blocked);
+    /**
+     * Searches for a cycle.
+     *
+     * @return its edges in their order, each from a waiter to a holder, or no edge; empty if the search was cut short
+     */
+    static Optional<List<WaitForEdge>> among(List<LockView> locks) {
+        return steps(locks).map(ProbableDeadlock::cycle);
     }
 
-    /** {@return the edges of one cycle in their order, each from a waiter to a holder; empty if there is none} */
-    static List<WaitForEdge> among(List<BlockedLock> locks) {
-        Map<String, List<Step>> steps = steps(locks);
+    private static List<WaitForEdge> cycle(Map<String, List<Step>> steps) {
         Set<String> visited = new HashSet<>();
         for (String first : steps.keySet()) {
             // A depth-first search. The path has one step less than there are iterators.
@@ -97,22 +89,27 @@ final class ProbableDeadlock {
         return List.of();
     }
 
-    /** {@return for each process, its waits for other processes} */
-    private static Map<String, List<Step>> steps(List<BlockedLock> locks) {
+    /** {@return for each process that holds one of the locks, its waits for other processes; empty if too many} */
+    private static Optional<Map<String, List<Step>>> steps(List<LockView> locks) {
+        List<Map<String, HoldView>> holdersOfLocks =
+                locks.stream().map(ProbableDeadlock::holdersByProcess).toList();
+        Set<String> holding = new HashSet<>();
+        holdersOfLocks.forEach(it -> holding.addAll(it.keySet()));
         Map<String, List<Step>> steps = new LinkedHashMap<>();
         int pairs = 0;
-        for (BlockedLock lock : locks) {
-            Map<String, HoldView> holders = new LinkedHashMap<>();
-            lock.holders().stream()
-                    .filter(it ->
-                            it.heldNanos() >= MIN_AGE_NANOS && it.terms().mode().capacity() == 0)
-                    .forEach(it -> holders.putIfAbsent(ClientKeys.process(it.owner(), it.label()), it));
+        for (int i = 0; i < locks.size(); i++) {
+            LockView lock = locks.get(i);
+            Map<String, HoldView> holders = holdersOfLocks.get(i);
+            Set<String> waiting = new HashSet<>();
             for (WaiterView waiter : lock.waiters()) {
-                if (holders.isEmpty() || waiter.waitedNanos() < MIN_AGE_NANOS || pairs > MAX_PAIRS) {
-                    break; // the later ones are younger
+                String process = ClientKeys.process(waiter.owner(), waiter.label());
+                if (!waiter.terms().value().isEmpty() || !holding.contains(process) || !waiting.add(process)) {
+                    continue;
                 }
                 pairs += holders.size();
-                String process = ClientKeys.process(waiter.owner(), waiter.label());
+                if (pairs > MAX_PAIRS) {
+                    return Optional.empty();
+                }
                 holders.forEach((other, hold) -> {
                     if (!other.equals(process)) {
                         WaitForEdge edge = new WaitForEdge(
@@ -128,6 +125,14 @@ final class ProbableDeadlock {
                 });
             }
         }
-        return steps;
+        return Optional.of(steps);
+    }
+
+    private static Map<String, HoldView> holdersByProcess(LockView lock) {
+        Map<String, HoldView> holders = new LinkedHashMap<>();
+        lock.holders().stream()
+                .filter(it -> it.heldNanos() >= MIN_AGE_NANOS)
+                .forEach(it -> holders.putIfAbsent(ClientKeys.process(it.owner(), it.label()), it));
+        return holders;
     }
 }

@@ -1,5 +1,7 @@
 package io.holdfast.server.api;
 
+import io.holdfast.v1.ListWaitsResponse;
+import java.util.stream.IntStream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.LockTable;
@@ -62,7 +64,7 @@ class ProbableDeadlockTest {
     private List<String> cycleAfter(long seconds) {
         nanos += TimeUnit.SECONDS.toNanos(seconds);
         apply();
-        return ProbableDeadlock.among(ProbableDeadlock.locksOf(table.waitForGraph(100), table)).stream()
+        return ProbableDeadlock.locksOf(table).flatMap(ProbableDeadlock::among).orElseThrow().stream()
                 .map(it -> it.name().value())
                 .toList();
     }
@@ -90,6 +92,34 @@ class ProbableDeadlockTest {
         request("http", "z", "Python process host 2", "a", candidate);
 
         assertThat(cycleAfter(60)).isEmpty();
+    }
+
+    @Test
+    void a_long_queue_before_or_inside_a_deadlock_does_not_hide_it() {
+        request("http", "x", "", "y");
+        request("http", "w", "", "z");
+        python(1, "p");
+        python(2, "q");
+        for (String lock : List.of("a", "p", "y")) {
+            IntStream.range(0, 1_100).forEach(i -> python(100 + i, lock));
+        }
+        request("http", "x", "", "z");
+        python(1, "q");
+        assertThat(cycleAfter(60)).isEmpty();
+        assertThat(WaitReport.read(table, 1_000).response().getHasAllDeadlocks()).isTrue();
+
+        request("http", "w", "", "y");
+        python(2, "p");
+
+        assertThat(cycleAfter(60)).containsExactlyInAnyOrder("p", "q");
+        ListWaitsResponse.Builder response = WaitReport.read(table, 1_000).response();
+        assertThat(response.getEdgesList().subList(0, 2))
+                .extracting(it -> it.getWaiter().getId() + it.getName() + it.getBlocker().getId())
+                .containsExactly("wyx", "xzw");
+        assertThat(response.getIsCut()).isTrue();
+        assertThat(response.getHasAllDeadlocks()).isTrue();
+        assertThat(WaitReport.read(table, 1).response().getHasAllDeadlocks()).isFalse();
+        assertThat(table.stalledLocks(0, 1_000)).isEmpty();
     }
 
     @Test
