@@ -146,7 +146,7 @@ final class OperatorsIT {
         assertThat(holdfast("cluster", "limits", "-o", "json").out())
                 .contains("{\"name\":\"leases\",\"most\":4000000,", "{\"name\":\"waiters-per-lock\",");
         assertThat(holdfast("cluster", "limits", "locks-per-set=129"))
-                .isEqualTo(new CommandLineRun(2, "", "holdfast: most is 129; it must be 0 to 128\n"));
+                .isEqualTo(new CommandLineRun(2, "", "holdfast: locks-per-set is 129; it must be 0 to 128\n"));
         assertThat(holdfast("cluster", "limits", "lock=1").code()).isEqualTo(2);
         assertThat(holdfast("cluster", "limits", "locks").code()).isEqualTo(2);
     }

@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
         description = "Shows the limits of the cluster and their use, or sets one.",
         footer = {
             "",
-            "A limit applies to the whole cluster at once. Lowering it refuses new entries and keeps those that exist. For limits per namespace or principal, USED shows the FULLEST one.",
+            "A limit applies to the whole cluster at once. Lowering it refuses new entries and keeps those that exist. For limits per namespace or principal, USED shows the FULLEST one. store-mib can be raised only while all nodes answer, and only as far as the smallest heap holds it.",
             "",
             "Keys that are no locks are refused when the store uses store-percent-for-data of store-mib, so that room remains for locks. One principal can use store-percent-per-principal of it. 100 switches a share off.",
             "",
@@ -58,6 +58,11 @@ final class LimitsCommand extends ClientCommand {
         } catch (NumberFormatException e) {
             throw CommandFailure.usage(
                     "limit", "'" + change + "' is not a limit; write it as locks-per-namespace=50000");
+        }
+        for (LimitInfo limit : client.admin().limits()) {
+            if (limit.name().equals(name) && (value < 0 || value > limit.highest())) {
+                throw CommandFailure.usage("limit", name + " is " + value + "; it must be 0 to " + limit.highest());
+            }
         }
         var unused = client.admin().setLimit(name, value);
         return name;

@@ -1,5 +1,9 @@
 package io.holdfast.server.api;
 
+import io.holdfast.server.error.ApiException;
+import io.holdfast.server.routing.HeapRule;
+import io.holdfast.core.model.Limit;
+import io.holdfast.core.command.Command;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.core.LockTable;
@@ -175,32 +179,34 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
 
     @Override
     public void listNodeStatuses(ListNodeStatusesRequest request, StreamObserver<ListNodeStatusesResponse> out) {
-        List<CompletableFuture<MemberStatus>> statuses = cluster.view().members().stream()
-                .sorted(Comparator.comparing(Cluster.Member::id))
-                .map(this::memberStatus)
-                .toList();
         CallAnswers.answer(
                 ClusterServiceGrpc.getListNodeStatusesMethod(),
                 out,
-                CompletableFuture.allOf(statuses.toArray(CompletableFuture[]::new))
-                        .thenApply(done -> ListNodeStatusesResponse.newBuilder()
-                                .addAllMembers(statuses.stream()
-                                        .map(CompletableFuture::join)
-                                        .toList())
+                memberStatuses(isCallerKnown())
+                        .thenApply(it -> ListNodeStatusesResponse.newBuilder()
+                                .addAllMembers(it)
                                 .build()));
     }
 
+    private CompletableFuture<List<MemberStatus>> memberStatuses(boolean withData) {
+        List<CompletableFuture<MemberStatus>> statuses = cluster.view().members().stream()
+                .sorted(Comparator.comparing(Cluster.Member::id))
+                .map(it -> memberStatus(it, withData))
+                .toList();
+        return CompletableFuture.allOf(statuses.toArray(CompletableFuture[]::new))
+                .thenApply(done -> statuses.stream().map(CompletableFuture::join).toList());
+    }
+
     /** {@return the state of a member, or the reason why it is unknown; never fails} */
-    private CompletableFuture<MemberStatus> memberStatus(Cluster.Member member) {
+    private CompletableFuture<MemberStatus> memberStatus(Cluster.Member member, boolean withData) {
         MemberStatus.Builder answer = MemberStatus.newBuilder().setMember(member(member));
-        boolean isKnown = isCallerKnown();
         CompletionStage<GetNodeStatusResponse> status =
                 member.id().equals(identity.nodeId()) ? reads.readHere(() -> status()) : peers.status(member);
         return status.toCompletableFuture()
                 .copy()
                 .orTimeout(STATUS_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
                 .handle((found, failure) -> failure == null
-                        ? answer.setStatus(isKnown ? found : withoutData(found)).build()
+                        ? answer.setStatus(withData ? found : withoutData(found)).build()
                         : answer.setError(reason(member, failure)).build());
     }
 
@@ -349,7 +355,47 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
 
     @Override
     public void setLimit(SetLimitRequest request, StreamObserver<SetLimitResponse> out) {
-        router.submit(ClusterServiceGrpc.getSetLimitMethod(), request, out, commands::setLimit, responses::limitSet);
+        router.route(ClusterServiceGrpc.getSetLimitMethod(), request, out, properties -> {
+            Command.SetLimit command = commands.setLimit(request);
+            return Operation.write(() -> checkHeaps(command)
+                    .thenCompose(checked -> router.submitHere(command, properties))
+                    .thenApply(responses::limitSet));
+        });
+    }
+
+    /** Asks all members for their heaps if a command raises the limit for memory. A lower limit is always possible. */
+    private CompletionStage<?> checkHeaps(Command.SetLimit command) {
+        if (command.limit() != Limit.STORE_MIB
+                || command.most() <= store.readStale(LockTable::storeMib).value()) {
+            return CompletableFuture.completedFuture(true);
+        }
+        return memberStatuses(false).thenAccept(members -> requireHeaps(command.most(), members));
+    }
+
+    /** Refuses a limit for memory unless each member has said that its heap holds it. */
+    static void requireHeaps(int storeMib, List<MemberStatus> members) {
+        MemberStatus smallest = members.stream()
+                .filter(MemberStatus::hasStatus)
+                .min(Comparator.comparingLong(it -> it.getStatus().getHeapMib()))
+                .orElse(null);
+        long heapMib = smallest == null ? 0 : smallest.getStatus().getHeapMib();
+        if (smallest != null && storeMib > HeapRule.largestStore(heapMib)) {
+            throw ApiException.because(
+                    ErrorReason.INVALID_FIELD,
+                    "store-mib is " + storeMib + "; it must be at most " + HeapRule.largestStore(heapMib)
+                            + ", because node " + smallest.getMember().getNodeId() + " has a heap of " + heapMib
+                            + " MiB. First restart each node with HOLDFAST_SERVER_OPTS=-Xmx"
+                            + HeapRule.heapFor(storeMib) + "m");
+        }
+        for (MemberStatus member : members) {
+            if (!member.hasStatus()) {
+                throw ApiException.because(
+                        ErrorReason.MEMBER_NOT_READY,
+                        "store-mib was not raised, because the heap of node "
+                                + member.getMember().getNodeId() + " is not known: " + member.getError()
+                                + ". Start that node, or remove it from the cluster");
+            }
+        }
     }
 
     private static List<Member> members(List<Cluster.Member> members) {

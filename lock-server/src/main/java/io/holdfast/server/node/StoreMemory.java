@@ -1,5 +1,6 @@
 package io.holdfast.server.node;
 
+import io.holdfast.server.routing.HeapRule;
 import io.holdfast.core.LockTable;
 import io.holdfast.core.model.Limit;
 import io.holdfast.core.view.LimitView;
@@ -21,12 +22,6 @@ record StoreMemory(long bytes, int limitMib, List<LimitView> shares) {
 
     private static final int MIB_SHIFT = 20;
 
-    /** The heap that a node needs without any lock: for the histories, the cache of the log, and its buffers. */
-    private static final long BASE_MIB = 192;
-
-    /** Each MiB of the store needs as much again, for a snapshot and as room for the garbage collector. */
-    private static final long HEAP_PER_MIB = 2;
-
     private static final int NEARLY_FULL_PERCENT = 90;
 
     static StoreMemory of(LockTable table) {
@@ -41,14 +36,9 @@ record StoreMemory(long bytes, int limitMib, List<LimitView> shares) {
         return Runtime.getRuntime().maxMemory() >> MIB_SHIFT;
     }
 
-    /** {@return the largest limit that a heap carries; at least 0} */
-    static int limitFor(long heapMib) {
-        return Math.clamp((heapMib - BASE_MIB) / HEAP_PER_MIB, 0, Limit.STORE_MIB.highest());
-    }
-
     /** {@return the limit with which a cluster starts: what its heaps carry, or a quarter more than it stores} */
     int firstLimit(long heapMib) {
-        return Math.clamp(usedMib() + Math.ceilDiv(usedMib(), 4), limitFor(heapMib), Limit.STORE_MIB.highest());
+        return Math.clamp(usedMib() + Math.ceilDiv(usedMib(), 4), HeapRule.limitFor(heapMib), Limit.STORE_MIB.highest());
     }
 
     /** {@return the used part of a limit in {@link #shares}, where 1 means that it is reached} */
@@ -74,11 +64,11 @@ record StoreMemory(long bytes, int limitMib, List<LimitView> shares) {
     }
 
     Optional<Trouble> heapTooSmall(long heapMib) {
-        long neededMib = BASE_MIB + HEAP_PER_MIB * Math.max(limitMib, usedMib());
-        // Some collectors report a little less than -Xmx.
-        if (heapMib >= neededMib - neededMib / 16) {
+        long storeMib = Math.max(limitMib, usedMib());
+        if (storeMib <= HeapRule.largestStore(heapMib)) {
             return Optional.empty();
         }
+        long neededMib = HeapRule.heapFor(storeMib);
         boolean isData = usedMib() > limitMib;
         return Optional.of(new Trouble(
                 Kind.HEAP_TOO_SMALL,

@@ -54,6 +54,7 @@ class LimitsTest {
     void an_unknown_limit_and_a_number_out_of_range_are_refused_by_field() {
         assertThat(refused(set(Limit.Name.NAME_UNSPECIFIED, 1))).isEqualTo("name is 0; it must be one of Limit.Name");
         assertThat(refused(set(Limit.Name.LOCKS_PER_SET, 129))).isEqualTo("most is 129; it must be 0 to 128");
+        assertThat(refused(set(Limit.Name.STORE_MIB, 1 << 20))).startsWith("store-mib is 1048576; it must be at most ");
         assertThat(refused(set(Limit.Name.LOCKS, -1))).isEqualTo("most is -1; it must be 0 to 100000000");
     }
 

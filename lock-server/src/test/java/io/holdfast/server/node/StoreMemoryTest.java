@@ -1,5 +1,6 @@
 package io.holdfast.server.node;
 
+import io.holdfast.server.routing.HeapRule;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.model.Limit;
@@ -15,7 +16,7 @@ class StoreMemoryTest {
 
     @Test
     void the_default_heap_carries_the_default_limit() {
-        assertThat(StoreMemory.limitFor(512)).isEqualTo(Limit.STORE_MIB.usual());
+        assertThat(HeapRule.limitFor(512)).isEqualTo(Limit.STORE_MIB.usual());
         assertThat(new StoreMemory(100 * MIB, 160, List.of()).troubles(512)).isEmpty();
     }
 
