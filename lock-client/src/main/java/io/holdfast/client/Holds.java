@@ -237,8 +237,8 @@ public final class Holds {
     }
 
     /**
-     * Takes a lock away from its holder, as administrators do. Affects only the hold with the given token. An
-     * etcd or ZooKeeper holder learns of it only if it watches its key or node, so use {@link #revokeWithSession} for it.
+     * Takes a lock away from its holder, as administrators do. Affects only the hold with the given token. An etcd or
+     * ZooKeeper holder learns of it only if it watches its key or node, so use {@link #revokeWithSession} for it.
      *
      * @param name the lock
      * @param token the token of the hold
@@ -256,8 +256,8 @@ public final class Holds {
 
     /**
      * Does the same as {@link #revoke}, and also ends the ZooKeeper session or the etcd lease of the holder.
-     * {@linkplain Inspection#sessionKeys All its nodes or keys} are deleted after the grace period, and its renewals fail at once. Needs
-     * the permission to revoke all locks.
+     * {@linkplain Inspection#sessionKeys All its nodes or keys} are deleted after the grace period, and its renewals
+     * fail at once. Needs the permission to revoke all locks.
      *
      * @param name the lock
      * @param token the token of the hold

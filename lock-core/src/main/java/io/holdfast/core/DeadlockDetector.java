@@ -1,15 +1,12 @@
 package io.holdfast.core;
 
-import java.util.Optional;
-import java.util.Objects;
-import java.util.Set;
-import io.holdfast.core.view.LockView;
-import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.HoldMode;
+import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.RequestedLock;
+import io.holdfast.core.view.LockView;
 import io.holdfast.core.view.WaitForEdge;
 import io.holdfast.core.view.WaitForGraph;
 import java.util.ArrayDeque;
@@ -19,6 +16,9 @@ import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
 import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -180,7 +180,10 @@ final class DeadlockDetector {
         if (stalled.size() < 2) {
             return Optional.of(List.of());
         }
-        if (stalled.stream().mapToLong(it -> it.holders.size() + (long) it.queue.size()).sum() > maxClients) {
+        if (stalled.stream()
+                        .mapToLong(it -> it.holders.size() + (long) it.queue.size())
+                        .sum()
+                > maxClients) {
             return Optional.empty();
         }
         return Optional.of(stalled.stream()

@@ -1,11 +1,11 @@
 package io.holdfast.core;
 
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.KeyspaceQueues;
 import io.holdfast.core.keyspace.StoreShare;
 import io.holdfast.core.model.EndReason;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
@@ -67,7 +67,9 @@ final class KeyspaceHolds implements KeyspaceLocks {
     public Optional<OtherOwner> otherOwner(LockName name) {
         leases.expireDue(name);
         state.beforeUse(keyspace, name);
-        Lock lock = Optional.ofNullable(state.lock(name)).or(() -> state.lockSpelled(name)).orElse(null);
+        Lock lock = Optional.ofNullable(state.lock(name))
+                .or(() -> state.lockSpelled(name))
+                .orElse(null);
         if (lock == null || hold(name) != null) {
             return Optional.empty();
         }

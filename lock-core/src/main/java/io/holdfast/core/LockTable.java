@@ -676,7 +676,8 @@ public final class LockTable {
     }
 
     /**
-     * Returns a smaller graph with all deadlocks of the wait-for graph. It skips the waiters that cannot be their cause.
+     * Returns a smaller graph with all deadlocks of the wait-for graph. It skips the waiters that cannot be their
+     * cause.
      *
      * @param maxEdges the maximum number of edges, ≥ 0
      * @return the current graph
@@ -686,8 +687,8 @@ public final class LockTable {
     }
 
     /**
-     * Returns the locks, without semaphores, that have been held and waited for for some time. Each lists the waiters of
-     * that age that block a thread.
+     * Returns the locks, without semaphores, that have been held and waited for for some time. Each lists the waiters
+     * of that age that block a thread.
      *
      * @param minAgeNanos that time, in ns
      * @param maxClients the maximum number of their holders and waiters

@@ -1,6 +1,5 @@
 package io.holdfast.core;
 
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.command.Event;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.history.Digest;
@@ -24,6 +23,7 @@ import io.holdfast.core.keyspace.StoreShare.Use;
 import io.holdfast.core.model.ClientOrigin;
 import io.holdfast.core.model.CountsByName;
 import io.holdfast.core.model.EndReason;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HeapSizes;
 import io.holdfast.core.model.Limit;

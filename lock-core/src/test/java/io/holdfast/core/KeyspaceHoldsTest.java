@@ -121,10 +121,10 @@ class KeyspaceHoldsTest {
     }
 
     @Test
-    void a_revoked_key_is_deleted() {
+    void a_revoked_key_is_deleted_at_once_and_its_hold_stays_for_the_grace_period() {
         long token = set("order redis-1");
         store.run(store.revoking("order", token, Duration.ofSeconds(1)));
-        assertThat(run("set order redis-2")).isEqualTo("held by a key");
+        assertThat(run("set order redis-2")).isEqualTo("held by redis-1");
 
         store.pass(Duration.ofSeconds(1));
 

@@ -65,7 +65,7 @@ public final class DoctorCommand extends ClientCommand {
     }
 
     private static long problems(List<Finding> findings) {
-        return findings.stream().filter(it -> it.state() == State.PROBLEM).count();
+        return findings.stream().filter(Finding::needsAttention).count();
     }
 
     private static List<String> unknown(List<Finding> findings) {

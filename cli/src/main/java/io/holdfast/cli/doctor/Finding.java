@@ -29,6 +29,11 @@ public record Finding(String check, State state, List<String> messages, List<Str
         next = List.copyOf(next);
     }
 
+    /** {@return whether it is a problem, or a result that stays unknown until the operator acts} */
+    boolean needsAttention() {
+        return state == State.PROBLEM || (state == State.UNKNOWN && !next.isEmpty());
+    }
+
     static Finding ok(String check, String message) {
         return new Finding(check, State.OK, List.of(message), List.of());
     }

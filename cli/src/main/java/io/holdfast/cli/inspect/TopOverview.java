@@ -1,6 +1,5 @@
 package io.holdfast.cli.inspect;
 
-import io.holdfast.client.WaitGraph;
 import io.holdfast.cli.cluster.ClusterCommand;
 import io.holdfast.cli.doctor.ClusterProblems;
 import io.holdfast.cli.output.Durations;
@@ -15,6 +14,7 @@ import io.holdfast.client.HoldfastException;
 import io.holdfast.client.LimitInfo;
 import io.holdfast.client.LockInfo;
 import io.holdfast.client.Origin;
+import io.holdfast.client.WaitGraph;
 import io.holdfast.protocol.InvisibleCharacters;
 import java.time.Duration;
 import java.time.Instant;
@@ -95,7 +95,8 @@ record TopOverview(
     }
 
     private boolean isDeadlockUnknown() {
-        return waits.filter(it -> !it.hasAllDeadlocks()).isPresent() && deadlock().isEmpty();
+        return waits.filter(it -> !it.hasAllDeadlocks()).isPresent()
+                && deadlock().isEmpty();
     }
 
     private OptionalInt used(String limit) {
@@ -113,8 +114,7 @@ record TopOverview(
                 .put("longestQueues", json(longestQueues))
                 .put("longestHeld", json(longestHeld))
                 .putIfPresent("deadlock", deadlock().map(WaitCycle::json))
-                .put("isDeadlockUnknown", isDeadlockUnknown())
-                .putUnlessEmpty("locksProblem", problem);
+                .putUnlessEmpty("locksProblem", isDeadlockUnknown() ? WaitCycle.UNKNOWN : problem);
     }
 
     /** {@return null if the locks could not be read, because an empty list would say that there are none} */
@@ -139,8 +139,10 @@ record TopOverview(
         List<String> problems = ClusterProblems.of(status);
         (problems.isEmpty() ? List.of("All nodes work.") : problems)
                 .forEach(it -> lines.addAll(TextTable.wrap(it, width)));
-        deadlock().ifPresent(cycle ->
-                cycle.lines().stream().limit(1 + MOST_EDGES).forEach(it -> lines.addAll(TextTable.wrap(it, width))));
+        deadlock()
+                .ifPresent(cycle -> cycle.lines().stream()
+                        .limit(1 + MOST_EDGES)
+                        .forEach(it -> lines.addAll(TextTable.wrap(it, width))));
         if (isDeadlockUnknown()) {
             lines.add(WaitCycle.UNKNOWN);
         }

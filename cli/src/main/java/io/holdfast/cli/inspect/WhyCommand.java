@@ -1,6 +1,5 @@
 package io.holdfast.cli.inspect;
 
-import io.holdfast.client.WaitGraph;
 import io.holdfast.cli.options.ClientCommand;
 import io.holdfast.cli.options.NameConverter;
 import io.holdfast.cli.options.OwnerOptions;
@@ -17,6 +16,7 @@ import io.holdfast.client.LockInfo;
 import io.holdfast.client.Origin;
 import io.holdfast.client.Owner;
 import io.holdfast.client.Wait;
+import io.holdfast.client.WaitGraph;
 import io.holdfast.protocol.InvisibleCharacters;
 import java.util.List;
 import java.util.Optional;

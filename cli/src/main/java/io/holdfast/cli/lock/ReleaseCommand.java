@@ -107,7 +107,8 @@ public final class ReleaseCommand extends ClientCommand {
         }
 
         if (hold.token().isEmpty()) {
-            throw MissingHold.failure(client, names.get(0), spec, "release", it -> List.of("--token", Long.toString(it.token())));
+            throw MissingHold.failure(
+                    client, names.get(0), spec, "release", it -> List.of("--token", Long.toString(it.token())));
         }
         if (permits != null && permits < 1) {
             throw new HoldfastException.InvalidArgument(

@@ -1,6 +1,5 @@
 package io.holdfast.cli.lock;
 
-import io.holdfast.client.HoldfastException;
 import io.holdfast.cli.options.ClientCommand;
 import io.holdfast.cli.options.LeaseOptions;
 import io.holdfast.cli.options.NameConverter;
@@ -14,6 +13,7 @@ import io.holdfast.cli.output.LockText;
 import io.holdfast.cli.output.Printer;
 import io.holdfast.client.Holder;
 import io.holdfast.client.HoldfastClient;
+import io.holdfast.client.HoldfastException;
 import io.holdfast.client.LockInfo;
 import io.holdfast.client.Notice;
 import io.holdfast.client.Revocation;
@@ -72,7 +72,8 @@ public final class RevokeCommand extends ClientCommand {
             names = "--grace",
             paramLabel = "DURATION",
             converter = Durations.Converter.class,
-            description = "How long the holder has to stop, up to 24h (default: its TTL, for ZooKeeper half as much again, at least 30s).")
+            description =
+                    "How long the holder has to stop, up to 24h (default: its TTL, for ZooKeeper half as much again, at least 30s).")
     private @Nullable Duration chosenGrace;
 
     @Option(names = "--reason", paramLabel = "TEXT", description = "Why: shown to the holder and in the history.")
@@ -107,7 +108,8 @@ public final class RevokeCommand extends ClientCommand {
             throw MissingHold.failure(client, name, spec, "revoke", this::missing);
         }
         Optional<Holder> holder = holderOf(client, token);
-        boolean endsSession = endsOtherKeys || (!keepsSession && holder.filter(RevokeCommand::hasSession).isPresent());
+        boolean endsSession = endsOtherKeys
+                || (!keepsSession && holder.filter(RevokeCommand::hasSession).isPresent());
         if (endsSession) {
             sessionKeys = Optional.of(readSessionKeys(client, token));
         }
@@ -167,7 +169,8 @@ public final class RevokeCommand extends ClientCommand {
         try {
             return client.inspect().sessionKeys(name, ifToken);
         } catch (HoldfastException.Denied e) {
-            Printer.note("ending the session or lease of the holder needs the permissions read and revoke for all locks");
+            Printer.note(
+                    "ending the session or lease of the holder needs the permissions read and revoke for all locks");
             throw e;
         }
     }
@@ -226,8 +229,9 @@ public final class RevokeCommand extends ClientCommand {
     /** {@return what the operator accepts by forcing a revocation; empty if the holder learns of it in time} */
     static Optional<String> warning(Holder holder, Duration grace, boolean keepsSession) {
         if (keepsSession && hasSession(holder)) {
-            return Optional.of("the holder keeps its session or lease, so it notices this only if it watches its node or"
-                    + " key; otherwise only the fencing token stops it");
+            return Optional.of(
+                    "the holder keeps its session or lease, so it notices this only if it watches its node or"
+                            + " key; otherwise only the fencing token stops it");
         }
         if (!holder.canExpire()) {
             return Optional.of("the holder has no lease to renew and is not told; only the fencing token stops it");
@@ -236,7 +240,7 @@ public final class RevokeCommand extends ClientCommand {
         return grace.compareTo(needed) >= 0
                 ? Optional.empty()
                 : Optional.of("the holder may continue until its next renewal: usually within "
- + Durations.text(holder.ttl().dividedBy(3)) + ", and for up to " + Durations.text(needed)
+                        + Durations.text(holder.ttl().dividedBy(3)) + ", and for up to " + Durations.text(needed)
                         + " if it does not renew; the next client can get the lock before that");
     }
 
@@ -265,7 +269,8 @@ public final class RevokeCommand extends ClientCommand {
                 InvisibleCharacters.showName(name) + " is locked by " + LockText.holding(holder) + sessionText());
         Optional<Duration> grace = Optional.ofNullable(chosenGrace).or(() -> defaultGrace(holder));
         Printer.note("nothing was changed; "
-                + grace.map(it -> "add " + (needsEndSession() ? "--end-session " : "") + "--yes to revoke it, with a grace of " + Durations.text(it))
+                + grace.map(it -> "add " + (needsEndSession() ? "--end-session " : "")
+                                + "--yes to revoke it, with a grace of " + Durations.text(it))
                         .orElseGet(() -> whyGraceIsNeeded(holder)));
         grace.flatMap(it -> warning(holder, it, keepsSession)).ifPresent(Printer::note);
         return shown;

@@ -1,17 +1,17 @@
 package io.holdfast.cli.output;
 
-import java.util.function.UnaryOperator;
-import java.util.Objects;
-import java.util.Deque;
-import java.util.ArrayDeque;
 import io.holdfast.client.WaitEdge;
 import io.holdfast.client.WaitGraph;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 

@@ -68,8 +68,8 @@ public interface HostedKeyspace {
     default void expireDue(long leaseTimeNanos) {}
 
     /**
-     * Deletes a key, because the lease of its hold has expired, or an operator revokes the hold. Does
-     * nothing if the key does not exist. Must not call {@link KeyspaceLocks}.
+     * Deletes a key, because the lease of its hold has expired, or an operator revokes the hold. Does nothing if the
+     * key does not exist. Must not call {@link KeyspaceLocks}.
      *
      * @param name the lock with the name of the key
      */
@@ -155,8 +155,8 @@ public interface HostedKeyspace {
     }
 
     /**
-     * Returns the lock that clients of this keyspace mean by a text, if that lock has another name. Changes nothing, and
-     * must be quick, because each new request of another client asks.
+     * Returns the lock that clients of this keyspace mean by a text, if that lock has another name. Changes nothing,
+     * and must be quick, because each new request of another client asks.
      *
      * @param text the name that a client of another protocol requests
      * @return the lock; can be empty if this keyspace has no request for it
@@ -177,8 +177,8 @@ public interface HostedKeyspace {
     }
 
     /**
-     * Ends the renewals of the session of a request, so that its client stops. The keys stay until the deadline, so that
-     * no successor starts before that. Does nothing if the request has no session. Must not change the lock table.
+     * Ends the renewals of the session of a request, so that its client stops. The keys stay until the deadline, so
+     * that no successor starts before that. Does nothing if the request has no session. Must not change the lock table.
      *
      * @param name the lock
      * @param owner the name of the request

@@ -15,8 +15,8 @@ public final class FeatureLevel {
     public static final int BACKUP_PERMISSION = 13;
 
     /**
-     * From this feature level on, a revocation ends the renewals of a Redis key, an etcd lease or a ZooKeeper session at
-     * once, and other clients wait for the grace period.
+     * From this feature level on, a revocation ends the renewals of a Redis key, an etcd lease or a ZooKeeper session
+     * at once, and other clients wait for the grace period.
      */
     public static final int REFUSED_RENEWALS = 13;
 

@@ -1,24 +1,24 @@
 package io.holdfast.server.api;
 
-import io.holdfast.server.error.ApiException;
-import io.holdfast.server.routing.HeapRule;
-import io.holdfast.core.model.Limit;
-import io.holdfast.core.command.Command;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.core.LockTable;
+import io.holdfast.core.command.Command;
+import io.holdfast.core.model.Limit;
 import io.holdfast.core.view.LimitView;
 import io.holdfast.server.access.CallProperties;
 import io.holdfast.server.access.Caller;
 import io.holdfast.server.api.convert.CommandMapper;
 import io.holdfast.server.api.convert.RequestValidator;
 import io.holdfast.server.api.convert.ResponseMapper;
+import io.holdfast.server.error.ApiException;
 import io.holdfast.server.error.StatusMapper;
 import io.holdfast.server.health.Health;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import io.holdfast.server.routing.CallAnswers;
 import io.holdfast.server.routing.Cluster;
+import io.holdfast.server.routing.HeapRule;
 import io.holdfast.server.routing.LeaderRouter;
 import io.holdfast.server.routing.LeaderRouter.Operation;
 import io.holdfast.server.routing.LocalReads;
@@ -194,7 +194,8 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
                 .map(it -> memberStatus(it, withData))
                 .toList();
         return CompletableFuture.allOf(statuses.toArray(CompletableFuture[]::new))
-                .thenApply(done -> statuses.stream().map(CompletableFuture::join).toList());
+                .thenApply(
+                        done -> statuses.stream().map(CompletableFuture::join).toList());
     }
 
     /** {@return the state of a member, or the reason why it is unknown; never fails} */
@@ -206,7 +207,8 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
                 .copy()
                 .orTimeout(STATUS_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
                 .handle((found, failure) -> failure == null
-                        ? answer.setStatus(withData ? found : withoutData(found)).build()
+                        ? answer.setStatus(withData ? found : withoutData(found))
+                                .build()
                         : answer.setError(reason(member, failure)).build());
     }
 

@@ -1,13 +1,9 @@
 package io.holdfast.server.api;
 
-import java.util.Optional;
 import io.holdfast.core.LockTable;
-import io.holdfast.core.model.LeaseOwner;
-import io.holdfast.core.model.LockName;
 import io.holdfast.core.view.HoldView;
 import io.holdfast.core.view.LockView;
 import io.holdfast.core.view.WaitForEdge;
-import io.holdfast.core.view.WaitForGraph;
 import io.holdfast.core.view.WaiterView;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -17,9 +13,9 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 
 /**
  * Finds processes that wait for each other, although each of their locks has an owner of its own.

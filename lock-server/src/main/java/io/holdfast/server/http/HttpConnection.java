@@ -489,14 +489,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
             return new BackupDownload(this, client, method);
         }
         Optional<String> key = IdempotencyKey.apply(route.path(), message, headers.get(IdempotencyKey.HEADER, ""));
-        return new ApiExchange.Single(
-                this,
-                client,
-                method,
-                key,
-                Refusals.of(message),
-                site.largeBodies(route),
-                origin);
+        return new ApiExchange.Single(this, client, method, key, Refusals.of(message), site.largeBodies(route), origin);
     }
 
     private void refuseMethod(FullHttpRequest request, HttpMethod allowed) {

@@ -113,10 +113,7 @@ final class RequestForm {
             }
         }
         if (!isPlain && !others.isEmpty()) {
-            throw invalid(
-                    others.getFirst(),
-                    "in the URL",
-                    "a field of the body");
+            throw invalid(others.getFirst(), "in the URL", "a field of the body");
         }
     }
 

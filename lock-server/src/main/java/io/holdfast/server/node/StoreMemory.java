@@ -1,11 +1,11 @@
 package io.holdfast.server.node;
 
-import io.holdfast.server.routing.HeapRule;
 import io.holdfast.core.LockTable;
 import io.holdfast.core.model.Limit;
 import io.holdfast.core.view.LimitView;
 import io.holdfast.server.health.Trouble;
 import io.holdfast.server.health.Trouble.Kind;
+import io.holdfast.server.routing.HeapRule;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -38,7 +38,8 @@ record StoreMemory(long bytes, int limitMib, List<LimitView> shares) {
 
     /** {@return the limit with which a cluster starts: what its heaps carry, or a quarter more than it stores} */
     int firstLimit(long heapMib) {
-        return Math.clamp(usedMib() + Math.ceilDiv(usedMib(), 4), HeapRule.limitFor(heapMib), Limit.STORE_MIB.highest());
+        return Math.clamp(
+                usedMib() + Math.ceilDiv(usedMib(), 4), HeapRule.limitFor(heapMib), Limit.STORE_MIB.highest());
     }
 
     /** {@return the used part of a limit in {@link #shares}, where 1 means that it is reached} */

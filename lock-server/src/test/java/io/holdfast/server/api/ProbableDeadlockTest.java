@@ -1,7 +1,5 @@
 package io.holdfast.server.api;
 
-import io.holdfast.v1.ListWaitsResponse;
-import java.util.stream.IntStream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.LockTable;
@@ -15,8 +13,10 @@ import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.Position;
 import io.holdfast.core.model.RequestIdentity;
+import io.holdfast.v1.ListWaitsResponse;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -106,7 +106,8 @@ class ProbableDeadlockTest {
         request("http", "x", "", "z");
         python(1, "q");
         assertThat(cycleAfter(60)).isEmpty();
-        assertThat(WaitReport.read(table, 1_000).response().getHasAllDeadlocks()).isTrue();
+        assertThat(WaitReport.read(table, 1_000).response().getHasAllDeadlocks())
+                .isTrue();
 
         request("http", "w", "", "y");
         python(2, "p");
@@ -114,7 +115,8 @@ class ProbableDeadlockTest {
         assertThat(cycleAfter(60)).containsExactlyInAnyOrder("p", "q");
         ListWaitsResponse.Builder response = WaitReport.read(table, 1_000).response();
         assertThat(response.getEdgesList().subList(0, 2))
-                .extracting(it -> it.getWaiter().getId() + it.getName() + it.getBlocker().getId())
+                .extracting(it ->
+                        it.getWaiter().getId() + it.getName() + it.getBlocker().getId())
                 .containsExactly("wyx", "xzw");
         assertThat(response.getIsCut()).isTrue();
         assertThat(response.getHasAllDeadlocks()).isTrue();

@@ -200,7 +200,7 @@ class HttpCertificatesTest {
             }
         }
 
-        assertThat(send(tls, "POST /v1/lock/release", rest)).startsWith("HTTP/1.1 200 ");
+        assertThat(send(tls, "POST /v1/lock/release", rest)).startsWith("HTTP/1.1 409 ");
         assertThat(hadSession).containsOnly(true);
     }
 

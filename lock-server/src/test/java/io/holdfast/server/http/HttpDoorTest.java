@@ -161,7 +161,7 @@ class HttpDoorTest {
     void a_large_request_is_not_started_by_a_thread_that_serves_connections() throws IOException {
         String large = RELEASE + " ".repeat(MessageJson.MAX_QUICK_BYTES);
         assertThat(post("/v1/lock/release", large, "Content-Type: application/json"))
-                .startsWith("HTTP/1.1 200 ");
+                .startsWith("HTTP/1.1 409 ");
 
         assertThat(callThreads).hasSize(1);
         assertThat(door.threads()).noneMatch(it -> it.inEventLoop(callThreads.getFirst()));
@@ -181,7 +181,7 @@ class HttpDoorTest {
 
         assertThat(answers.split("HTTP/1.1 ", -1))
                 .hasSize(5)
-                .satisfies(it -> assertThat(it[1]).startsWith("200 OK"))
+                .satisfies(it -> assertThat(it[1]).startsWith("409 Conflict"))
                 .satisfies(it -> assertThat(it[2]).startsWith("400 ").contains("INVALID_FIELD", "nome"))
                 .satisfies(it -> assertThat(it[3]).startsWith("400 ").contains("INVALID_FIELD", "owner"))
                 .satisfies(it -> assertThat(it[4]).startsWith("503 "));
@@ -203,7 +203,7 @@ class HttpDoorTest {
 
         await().atMost(Duration.ofSeconds(30))
                 .ignoreExceptionsInstanceOf(IOException.class)
-                .until(() -> send(largeRelease(RELEASE) + last).startsWith("HTTP/1.1 200 "));
+                .until(() -> send(largeRelease(RELEASE) + last).startsWith("HTTP/1.1 409 "));
     }
 
     @Test
@@ -352,7 +352,7 @@ class HttpDoorTest {
             origin.isEmpty() ? "X-None: 2" : "Origin: " + origin.replace("PORT", Integer.toString(door.port()))
         };
 
-        assertThat(post("/v1/lock/release", RELEASE, headers)).startsWith("HTTP/1.1 " + status);
+        assertThat(post("/v1/lock/release", RELEASE, headers)).startsWith("HTTP/1.1 " + (status == 200 ? 409 : status));
         assertThat(get("/v1/locks", headers)).startsWith("HTTP/1.1 " + status);
         assertThat(get("/metrics", headers)).startsWith("HTTP/1.1 " + status);
         assertThat(grpc.store.commandCount()).isEqualTo(status == 200 ? 1 : 0);
@@ -372,7 +372,7 @@ class HttpDoorTest {
         assertThat(post("/v1/lock/release", RELEASE, header)).startsWith("HTTP/1.1 415 ");
         assertThat(grpc.store.commandCount()).isZero();
         assertThat(post("/v1/lock/release", RELEASE, "Content-Type: application/JSON; charset=utf-8"))
-                .startsWith("HTTP/1.1 200 ");
+                .startsWith("HTTP/1.1 409 ");
     }
 
     @ParameterizedTest

@@ -160,8 +160,7 @@ class HttpTypingTest {
         assertRefused(post("sessions/renew", "{'sessionIds': [" + SESSION + "]}"), "GONE");
         assertRefused(post("leases/renew", "{'holds': [" + other + "}]}"), "GONE");
         assertRefused(get("/v1/lock/check?name=strict&token=1", UTF_8), "STALE");
-        assertThat(get("/v1/lock/check?name=strict&token=" + token, UTF_8)
-                        .status())
+        assertThat(get("/v1/lock/check?name=strict&token=" + token, UTF_8).status())
                 .isEqualTo(200);
         assertThat(post("lock/renew", mine).status()).isEqualTo(200);
     }
@@ -196,8 +195,7 @@ class HttpTypingTest {
     @Test
     void the_rest_of_a_set_is_a_refusal() throws IOException {
         Want want = Want.getDefaultInstance();
-        var refusal =
-                Refusals.of(AcquireAllRequest.newBuilder().addWants(want).addWants(want));
+        var refusal = Refusals.of(AcquireAllRequest.newBuilder().addWants(want).addWants(want));
         var answer = AcquireAllResponse.newBuilder();
 
         answer.getGrantedBuilder().addHoldsBuilder();

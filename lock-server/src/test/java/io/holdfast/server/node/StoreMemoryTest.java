@@ -1,11 +1,11 @@
 package io.holdfast.server.node;
 
-import io.holdfast.server.routing.HeapRule;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.model.Limit;
 import io.holdfast.core.view.LimitView;
 import io.holdfast.server.health.Trouble;
+import io.holdfast.server.routing.HeapRule;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;

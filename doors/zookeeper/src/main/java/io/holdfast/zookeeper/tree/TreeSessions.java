@@ -1,9 +1,9 @@
 package io.holdfast.zookeeper.tree;
 
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.UnsavedRecords;
 import io.holdfast.core.model.Bytes;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.zookeeper.tree.SessionStep.Result;
 import java.util.ArrayList;

@@ -80,7 +80,14 @@ class FirstSlashTest {
             case "lock" -> acquire();
             case "set" ->
                 table.run(new Command.AcquireAll(
-                        OWNER, List.of(new RequestedLock(TEXT, HoldTerms.PLAIN)), table.request(), TTL, 0, "", false, ""));
+                        OWNER,
+                        List.of(new RequestedLock(TEXT, HoldTerms.PLAIN), new RequestedLock(new LockName("other"), HoldTerms.PLAIN)),
+                        table.request(),
+                        TTL,
+                        0,
+                        "",
+                        false,
+                        ""));
             case "etcd queue" -> new EtcdClients(table).enqueue("/job", 1, "");
             case "etcd key" -> new EtcdClients(table).put("/job", 1);
             default -> new RedisClients(table).run("SET", "/job", "x", "NX");
