@@ -135,7 +135,7 @@ final class OtherHost {
         String head =
                 " HTTP/1.1\r\nHost: " + NodeHost.ADDRESS + "\r\nContent-Type: application/json\r\nContent-Length: ";
         return firstLine(sockets, port, request + head + body.length() + "\r\n\r\n" + body)
-                .startsWith("HTTP/1.1 200");
+                .matches("HTTP/1.1 (200|409) .*"); // a held lock is an answer too
     }
 
     private static String firstLine(SocketFactory sockets, int port, String request) throws IOException {

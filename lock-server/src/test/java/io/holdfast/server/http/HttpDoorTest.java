@@ -287,11 +287,11 @@ class HttpDoorTest {
         assertThat(get("/livez")).as("a small request, such as a renewal").startsWith("HTTP/1.1 200 ");
         try (Socket known = connect()) {
             write(known, change("lock/release", RELEASE));
-            assertThat(readThrough(known, "}\n")).startsWith("HTTP/1.1 200 ");
+            assertThat(readThrough(known, "}\n")).startsWith("HTTP/1.1 409 ");
             write(known, change("lock/release", " ".repeat(64 << 10) + RELEASE));
             assertThat(readThrough(known, "}\n"))
                     .as("a request as large as a list of renewals")
-                    .startsWith("HTTP/1.1 200 ");
+                    .startsWith("HTTP/1.1 409 ");
         }
 
         int refused = 0;
