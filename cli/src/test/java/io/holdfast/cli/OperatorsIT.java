@@ -285,7 +285,7 @@ final class OperatorsIT {
         String[] confirmed = {"restore", backup.toString(), "--config", config.toString(), "--force-new-epoch"};
         assertThat(CommandLineRun.of(confirmed).out())
                 .startsWith("restored   n1 of cluster next, in " + folder.resolve("new") + "\nfrom       " + backup)
-                .contains("principals and access tokens that were removed after the backup work again")
+                .contains("principals and access tokens are those of the backup")
                 .contains("from the backup, 1 with more than an hour left")
                 .containsPattern("\n +restored/1 +" + token(held) + " ")
                 .containsPattern("\n +long/month +" + monthLong + " +(29|30)d")

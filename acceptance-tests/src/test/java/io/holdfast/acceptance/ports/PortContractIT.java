@@ -366,6 +366,12 @@ class PortContractIT {
                     String name = freshName();
                     Holding held = connect(port, login(three, port, SHORT_TTL)).lockAndOnlyRenew(name);
                     assertThat(held.isLost()).as("lost too early").isFalse();
+                    // The renewals of Holdfast's own protocols succeed and show a notice. All others must fail.
+                    if (!List.of("gRPC", "HTTP").contains(port.title())) {
+                        Duration grace = Duration.ofHours(1);
+                        var unused = three.operator().holds().revokeWithSession(name, held.token(), grace, "stuck", "");
+                        await("the program stops during the grace period").until(held::isLost);
+                    }
                     var unused =
                             three.operator().holds().revokeWithSession(name, held.token(), Duration.ZERO, "stuck", "");
                     assertThat(isCurrent(three, name, held.token())).isFalse();

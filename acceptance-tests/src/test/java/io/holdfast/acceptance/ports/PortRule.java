@@ -16,7 +16,7 @@ enum PortRule {
     EXPIRED_CREDENTIALS("At the end date of its access token, a connected client loses its lock and its events"),
     CLOSED_ELSEWHERE("A holder learns that another connection has ended its session or hold"),
     REVOKE("A holder learns of `revoke`"),
-    REVOKED_SESSION("A holder that only renews learns of `revoke --end-session`"),
+    REVOKED_SESSION("A holder that only renews learns of `revoke` within its grace period"),
     RESTORE("A holder learns that a restore has lost its lock"),
     BACK_PRESSURE("A holder keeps its lock while it reads large replies slowly"),
     RATE_LIMIT("A holder keeps its lock while its other requests exceed the rate limit"),
