@@ -81,7 +81,9 @@ class FirstSlashTest {
             case "set" ->
                 table.run(new Command.AcquireAll(
                         OWNER,
-                        List.of(new RequestedLock(TEXT, HoldTerms.PLAIN), new RequestedLock(new LockName("other"), HoldTerms.PLAIN)),
+                        List.of(
+                                new RequestedLock(TEXT, HoldTerms.PLAIN),
+                                new RequestedLock(new LockName("other"), HoldTerms.PLAIN)),
                         table.request(),
                         TTL,
                         0,

@@ -119,7 +119,8 @@ class RevokedSessionsTest {
         assertThat(clients.claims("leader")).isEmpty();
         assertThat(clients.run("PEXPIRE", "leader", "60000")).isNotEqualTo(new RedisReply.Int(1));
         clients.run("DEL", "leader");
-        assertThat(((RedisReply.Int) clients.run("PTTL", "leader")).value() / 1_000).isEqualTo(end);
+        assertThat(((RedisReply.Int) clients.run("PTTL", "leader")).value() / 1_000)
+                .isEqualTo(end);
         table.pass(end * SECOND - 1);
         assertThat(clients.run("SETNX", "leader", "y")).isEqualTo(new RedisReply.Int(0));
         table.pass(SECOND / 100);
