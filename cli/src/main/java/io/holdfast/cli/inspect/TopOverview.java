@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * @param limits the limits of the cluster with what is in use; empty without a leader
  * @param longestQueues the locks for which the most clients wait
  * @param longestHeld the locks with the oldest holders
- * @param deadlock clients that wait for each other
+ * @param waits who waits for whom; empty if no deadlock is possible
  * @param problem why the locks could not be read; empty if they were
  * @param time when the nodes answered
  */
