@@ -192,7 +192,7 @@ final class DeadlockDetector {
                         lock.holders.views(now),
                         lock.queue.all().stream()
                                 .takeWhile(waiter -> now - waiter.queuedAtNanos >= minAgeNanos)
-                                .filter(this::blocksThread)
+                                .filter(waiter -> blocking(waiter, lock) != WaitForEdge.Blocking.NONE)
                                 .map(waiter -> waiter.view(lock.name, now))
                                 .toList(),
                         lock.queue.size(),

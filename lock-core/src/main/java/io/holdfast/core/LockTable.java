@@ -688,7 +688,7 @@ public final class LockTable {
 
     /**
      * Returns the locks, without semaphores, that have been held and waited for for some time. Each lists the waiters
-     * of that age that block a thread.
+     * of that age that can block a thread.
      *
      * @param minAgeNanos that time, in ns
      * @param maxClients the maximum number of their holders and waiters
