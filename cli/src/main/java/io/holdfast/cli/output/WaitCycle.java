@@ -8,7 +8,6 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
@@ -54,9 +53,11 @@ public record WaitCycle(List<WaitEdge> edges, boolean isProbable) {
         while (!open.isEmpty()) {
             WaitEdge edge = open.remove();
             if (Party.blocker(edge).equals(Party.waiter(first))) {
-                return Stream.iterate(edge, Objects::nonNull, it -> reachedBy.get(Party.waiter(it)))
-                        .toList()
-                        .reversed();
+                List<WaitEdge> cycle = new ArrayList<>();
+                for (WaitEdge step = edge; step != null; step = reachedBy.get(Party.waiter(step))) {
+                    cycle.add(step);
+                }
+                return List.copyOf(cycle.reversed());
             }
             if (reachedBy.putIfAbsent(Party.blocker(edge), edge) == null) {
                 open.addAll(waits.getOrDefault(Party.blocker(edge), List.of()));
