@@ -21,7 +21,8 @@ import org.slf4j.LoggerFactory;
  * <p>A node that loses contact keeps the permissions that it has, for the same reason. But if it then finds a leader,
  * and needs long for what it has missed, other nodes serve its clients better. It is closed until it has caught up.
  *
- * <p>A node below {@link FeatureLevel#OLDEST_SERVED} is closed too, so that its requests wait in the same way.
+ * <p>A node that has caught up is closed below {@link FeatureLevel#OLDEST_SERVED} too, so that its requests wait in the
+ * same way.
  */
 final class PermissionKnowledge implements BooleanSupplier {
     private static final Logger LOG = LoggerFactory.getLogger(PermissionKnowledge.class);
@@ -51,11 +52,8 @@ final class PermissionKnowledge implements BooleanSupplier {
     /** {@return whether the node knows the permissions} Thread safe. */
     @Override
     public boolean getAsBoolean() {
-        if (!isLevelServed.getAsBoolean()) {
-            return false;
-        }
         if (raft.catchUp().isComplete()) {
-            return !(raft.catchUp().lagsAfterOutage() && access.hasHadCredentials());
+            return isLevelServed.getAsBoolean() && !(raft.catchUp().lagsAfterOutage() && access.hasHadCredentials());
         }
         return freeOfPermissionsUpTo != NONE && freeOfPermissionsUpTo == lastIndexIfAlone();
     }

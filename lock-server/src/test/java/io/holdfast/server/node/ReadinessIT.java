@@ -63,8 +63,13 @@ class ReadinessIT {
 
     @Test
     void a_follower_that_cannot_reach_the_client_port_of_the_leader_says_so_at_each_port() throws Exception {
+        start(2, it -> "");
+        awaitReady();
+        running.parallelStream().forEach(Node::close);
+        running.clear();
+
         // Each node listens on another port than the one that the others know.
-        start(2, it -> "  client: " + TestNode.free() + "\n  redis: " + it.redis + "\n  etcd: " + it.etcd + "\n");
+        startMembers(it -> "  client: " + TestNode.free() + "\n  redis: " + it.redis + "\n  etcd: " + it.etcd + "\n");
 
         Member follower = await().atMost(PATIENCE)
                 .until(
@@ -172,6 +177,10 @@ class ReadinessIT {
                         TestNode.free(),
                         TestNode.free(),
                         TestNode.free())));
+        startMembers(settings);
+    }
+
+    private void startMembers(Function<Member, String> settings) throws Exception {
         List<MemberConfig> all = members.stream().map(Member::config).toList();
         for (Member member : members) {
             String id = member.config.id();
