@@ -6,10 +6,6 @@ import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.config.MemberConfig;
 import io.holdfast.server.config.ServerConfig;
-import java.time.Duration;
-import java.time.Instant;
-import java.time.format.DateTimeParseException;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -35,8 +31,6 @@ final class ConfigurationText {
 
     /** It is a comment, because only {@code setup} reads it. */
     private static final String FIRST_HOSTS = "# Keep this line for 'holdfast setup'. A checksum of the first hosts: ";
-
-    private static final String MADE_AT = "# Keep this line for 'holdfast setup'. The first 'holdfast init' ran at ";
 
     private ConfigurationText() {}
 
@@ -85,7 +79,6 @@ final class ConfigurationText {
         if (options.isDistant()) {
             lines.addAll(List.of("raft:", "  election-timeout-min: 2s"));
         }
-        lines.add(MADE_AT + Instant.now().truncatedTo(ChronoUnit.SECONDS));
         return String.join("\n", lines) + "\n";
     }
 
@@ -129,18 +122,6 @@ final class ConfigurationText {
         return text.lines()
                 .filter(it -> it.startsWith(FIRST_HOSTS))
                 .allMatch(it -> it.substring(FIRST_HOSTS.length()).strip().equals(checksumOf(members)));
-    }
-
-    /** {@return whether the first {@code init} ran at most this long ago; false if the configuration does not say} */
-    static boolean isMadeWithin(String text, Duration limit) {
-        try {
-            return text.lines()
-                    .filter(it -> it.startsWith(MADE_AT))
-                    .map(it -> Instant.parse(it.substring(MADE_AT.length()).strip()))
-                    .anyMatch(it -> Duration.between(it, Instant.now()).abs().compareTo(limit) <= 0);
-        } catch (DateTimeParseException e) {
-            return false;
-        }
     }
 
     /** {@return a configuration that remembers these hosts as its first ones, unless it remembers others} */

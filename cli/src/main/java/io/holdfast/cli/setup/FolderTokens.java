@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.cli.output.Printer;
 import io.holdfast.cli.process.SecretFiles;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.protocol.AccessTokenLines;
 import io.holdfast.server.access.AccessTokens;
 import java.io.IOException;
@@ -13,13 +14,22 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.security.SecureRandom;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
 
-/** The access tokens in the operator's folder, and the form in which hosts get them. See {@link AccessTokens}. */
+/**
+ * The access tokens in the operator's folder, and the form in which hosts get them. See {@link AccessTokens}.
+ *
+ * <p>Hosts can have had each token, unless {@code init} has recorded the opposite. If nothing shows that they
+ * understand hashes, they get the file as it is, until the operator hardens the folder.
+ */
 final class FolderTokens {
     private static final int TOKEN_BYTES = 32;
 
@@ -28,16 +38,22 @@ final class FolderTokens {
 
     private static final String OPERATOR = "# the operator";
 
+    /**
+     * Both files have this line, because the operator can overwrite one, and a lost folder gets only the other back.
+     */
+    private static final String UNEXPOSED =
+            "# Keep this line for 'holdfast init'. Hosts have only had hashes of the operator's tokens.";
+
     private final Path file;
     private final Path own;
 
-    /** Replaces a token of the operator that hosts have had, once they know the new one. */
-    private final Path next;
+    /** The file that was last made for the hosts. It shows which tokens the operator has removed since then. */
+    private final Path ofHosts;
 
     FolderTokens(Path folder) {
         this.file = folder.resolve(ConfigurationText.TOKENS);
         this.own = folder.resolve("ops-token");
-        this.next = folder.resolve("ops-token.next");
+        this.ofHosts = folder.resolve(ConfigurationText.TOKENS + ".hosts");
     }
 
     /** {@return the file with the token of the operator} */
@@ -45,59 +61,70 @@ final class FolderTokens {
         return own;
     }
 
-    /** {@return whether one of the files for hosts contains the token of the operator} */
-    boolean isExposedBy(List<HostFile> hostFiles) throws IOException {
-        List<String> tokens = Files.exists(own) ? tokensIn(own) : List.of();
-        return hostFiles.stream()
-                .map(it -> new String(it.files().getOrDefault(ConfigurationText.TOKENS, new byte[0]), UTF_8))
-                .anyMatch(text -> tokens.stream().anyMatch(text::contains));
+    /** {@return whether hosts can have had a token of the operator} */
+    boolean canBeExposed() throws IOException {
+        return !linesOf(file).contains(UNEXPOSED) && !linesOf(ofHosts).contains(UNEXPOSED);
+    }
+
+    private boolean doHostsGetHashes() throws IOException {
+        return !canBeExposed()
+                || Files.exists(ofHosts)
+                || linesOf(file).stream().anyMatch(it -> it.startsWith("sha256 "));
+    }
+
+    private static List<String> linesOf(Path file) throws IOException {
+        return Files.exists(file) ? Files.readAllLines(file) : List.of();
+    }
+
+    /** Withdraws all tokens, and makes one that no host has had. */
+    void replaceAll() throws IOException {
+        AccessTokens.Content content = read(file);
+        List<String> lines = new ArrayList<>(List.of(UNEXPOSED, OPERATOR, newToken()));
+        Stream.concat(content.withdrawn().stream(), content.hashes().stream())
+                .forEach(it -> lines.add("withdrawn " + it));
+        content.removedHosts().forEach((key, id) -> lines.add("removed " + id + " " + key));
+        // The token of a principal stays.
+        if (Files.exists(own) && tokensIn(own).stream().map(AccessTokens::hash).anyMatch(content.hashes()::contains)) {
+            Path before = own.resolveSibling(own.getFileName() + ".before");
+            Files.move(own, before, StandardCopyOption.ATOMIC_MOVE);
+            Printer.note(own + " has a new token, which works after 'holdfast setup'. Until then, use " + before);
+        }
+        save(lines);
+        Printer.note("the next 'holdfast setup' withdraws all earlier tokens of " + file + " for good");
     }
 
     /**
      * Completes the files.
      *
-     * @param isNew whether no host has had a file yet
-     * @param isExposed whether hosts have had the token of the operator
+     * @param isNewCluster whether this run has made the cluster
+     * @param hasHostFiles whether an earlier run has made files for hosts
      * @param nodesNeedToken whether the nodes do not recognize each other by their certificates
      */
-    void update(boolean isNew, boolean isExposed, boolean nodesNeedToken) throws IOException {
-        if (Files.notExists(file) && !isNew) {
+    void update(boolean isNewCluster, boolean hasHostFiles, boolean nodesNeedToken) throws IOException {
+        if (Files.exists(file)) {
+            var unused = read(file); // refuses a file that nodes would refuse
+        } else if (hasHostFiles) {
             throw CommandFailure.usage(
                     "dir", file + " is missing. Copy it from /etc/holdfast on a host, and repeat this command");
         }
-        List<String> lines = new ArrayList<>();
-        if (Files.exists(file)) {
-            var unused = content(); // refuses a file that nodes would refuse
-            lines.addAll(Files.readAllLines(file));
+        List<String> lines = new ArrayList<>(linesOf(file));
+        if ((isNewCluster || Files.notExists(file)) && !lines.contains(UNEXPOSED)) {
+            lines.addFirst(UNEXPOSED);
         }
-        Optional<String> ofNodes = ofNodes(lines);
-        if (ofNodes.isPresent() && !nodesNeedToken) {
-            lines.removeIf(it -> it.equals(NODES) || it.contains(ofNodes.get()));
-        } else if (ofNodes.isEmpty() && nodesNeedToken) {
-            lines.addAll(0, List.of(NODES, newToken()));
-        }
-        boolean isReplacing = !isExposed && Files.exists(next);
-        if (isReplacing && Files.exists(own)) {
-            List<String> replaced = tokensIn(own);
-            lines.removeIf(it -> replaced.stream().anyMatch(it::contains));
-        } else if (isExposed) {
-            if (Files.notExists(next)) {
-                SecretFiles.replace(next, newToken() + "\n");
+        if (lines.contains(UNEXPOSED) || doHostsGetHashes()) {
+            Optional<String> ofNodes = ofNodes(lines);
+            if (ofNodes.isPresent() && !nodesNeedToken) {
+                lines.removeIf(it -> it.equals(NODES) || it.contains(ofNodes.get()));
+            } else if (ofNodes.isEmpty() && nodesNeedToken) {
+                lines.addAll(0, List.of(NODES, newToken()));
             }
-            tokensIn(next).stream().filter(it -> !lines.contains(it)).forEach(lines::add);
-            Printer.note("the hosts have had the token in " + own + ". Run 'holdfast setup' on each, which removes it"
-                    + " there. The next 'holdfast init' then replaces it with a token that no host has had");
         }
         save(lines);
-        if (isReplacing) {
-            Files.move(next, own, StandardCopyOption.ATOMIC_MOVE);
-            Printer.note(own + " has a new token. The earlier one ends with the next 'holdfast setup'");
-        }
         completeOwn(lines);
     }
 
     private void save(List<String> lines) throws IOException {
-        SecretFiles.replace(file, String.join("\n", lines) + (lines.isEmpty() ? "" : "\n"));
+        SecretFiles.replace(file, bytesOf(lines));
     }
 
     private void completeOwn(List<String> lines) throws IOException {
@@ -110,7 +137,7 @@ final class FolderTokens {
                 save(lines);
             }
             SecretFiles.replace(own, usable.getLast() + "\n");
-        } else if (!content()
+        } else if (!read(file)
                 .hashes()
                 .containsAll(tokensIn(own).stream().map(AccessTokens::hash).toList())) {
             // It is not replaced, because it can be the only copy of the token of a principal.
@@ -131,7 +158,7 @@ final class FolderTokens {
                         .findFirst();
     }
 
-    private AccessTokens.Content content() throws IOException {
+    private static AccessTokens.Content read(Path file) {
         try {
             return AccessTokens.in(file).content();
         } catch (IOException e) {
@@ -141,7 +168,7 @@ final class FolderTokens {
 
     /** Records for good that a key belongs to a removed host. Does nothing in a folder without tokens. */
     void addRemovedHost(String nodeId, String key) throws IOException {
-        if (Files.exists(file) && !content().removedHosts().containsKey(key)) {
+        if (Files.exists(file) && !read(file).removedHosts().containsKey(key)) {
             List<String> lines = new ArrayList<>(Files.readAllLines(file));
             lines.add("removed " + nodeId + " " + key);
             save(lines);
@@ -149,21 +176,48 @@ final class FolderTokens {
     }
 
     /**
-     * {@return the file for the hosts}
+     * Makes the file for the hosts, and keeps a copy.
      *
      * @param keys the key of each member by its id
      */
-    byte[] forHosts(Map<String, String> keys) throws IOException {
-        AccessTokens.Content content = content();
+    byte[] packForHosts(Map<String, String> keys) throws IOException {
+        if (!doHostsGetHashes()) {
+            Printer.note("warning: the hosts get the tokens in " + file + " in clear text. When the cluster has feature"
+                    + " level " + FeatureLevel.ACCESS_REPORTS + ", run 'holdfast init --harden'");
+            return bytesOf(linesOf(file).stream()
+                    .filter(it -> !it.startsWith("removed "))
+                    .toList());
+        }
+        AccessTokens.Content content = read(file);
+        AccessTokens.Content last = Files.exists(ofHosts) ? read(ofHosts) : content;
+        if (!Collections.disjoint(content.hashes(), last.withdrawn())) {
+            throw CommandFailure.usage(
+                    "dir", file + " has a token that was withdrawn for good; replace it with a new one");
+        }
+        Set<String> withdrawn = new TreeSet<>(last.hashes());
+        withdrawn.removeAll(content.hashes());
+        withdrawn.addAll(last.withdrawn());
+        withdrawn.addAll(content.withdrawn());
+        Map<String, String> removedHosts = new TreeMap<>(last.removedHosts());
+        removedHosts.putAll(content.removedHosts());
+
         List<String> lines = new ArrayList<>();
-        Optional<String> ofNodes = ofNodes(Files.readAllLines(file));
+        Optional<String> ofNodes = ofNodes(linesOf(file));
         ofNodes.ifPresent(it -> lines.addAll(List.of(NODES, it)));
-        lines.add("# 'holdfast init' has made these hashes. They give no access to those who read them.");
+        if (!canBeExposed()) {
+            lines.add(UNEXPOSED);
+        }
         content.hashes().stream()
                 .filter(it -> !ofNodes.map(AccessTokens::hash).equals(Optional.of(it)))
                 .forEach(it -> lines.add("sha256 " + it));
+        withdrawn.forEach(it -> lines.add("withdrawn " + it));
         new TreeMap<>(keys).forEach((id, key) -> lines.add("host " + id + " " + key));
-        content.removedHosts().forEach((key, id) -> lines.add("removed " + id + " " + key));
+        removedHosts.forEach((key, id) -> lines.add("removed " + id + " " + key));
+        SecretFiles.replace(ofHosts, bytesOf(lines));
+        return bytesOf(lines);
+    }
+
+    private static byte[] bytesOf(List<String> lines) {
         return (String.join("\n", lines) + "\n").getBytes(UTF_8);
     }
 

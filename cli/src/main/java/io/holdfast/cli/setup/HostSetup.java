@@ -8,6 +8,7 @@ import io.holdfast.cli.output.ShellWords;
 import io.holdfast.cli.process.SecretFiles;
 import io.holdfast.cli.process.TemporaryFolder;
 import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.server.access.AccessTokens;
 import io.holdfast.server.config.ConfigException;
 import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.ConfigKeys;
@@ -51,11 +52,6 @@ final class HostSetup {
     private static final Set<String> ONLY_WARNINGS =
             Set.of("configuration", "certificates", "authority", "disk", "members");
 
-    /**
-     * A new machine cannot know whether the cluster of its file has served. After this time, the operator must say so.
-     */
-    private static final Duration FIRST_SETUP_TIME = Duration.ofHours(24);
-
     private final Optional<SystemService> service;
     private final Path folder;
     private final boolean isBehindNat;
@@ -78,16 +74,10 @@ final class HostSetup {
                 service.get().requirePossible();
             }
             Optional<ServerConfig> before = installed();
-            Optional<TokenHistory> tokens = check(content, title, before, isOnlyInstalling);
-            // The first call remembers the tokens of a host that was installed by hand.
-            remember(tokens);
+            check(content, title, before, isOnlyInstalling);
             boolean isChanged = install(content);
-            remember(tokens);
             ServerConfig config = StartCheck.configuration(configuration());
-            // --no-start is for a restore.
-            if ((isNewCluster || !isOnlyInstalling)
-                    && !config.hasOnlyLoopbackAddresses()
-                    && doubtAboutNewCluster(config, before).isEmpty()) {
+            if (isNewCluster && !config.hasOnlyLoopbackAddresses()) {
                 var unused = DataFolder.allowNewCluster(config);
             }
             Printer.note((isChanged ? "installed the files of " : "unchanged: the files of ") + config.node() + " in "
@@ -100,12 +90,6 @@ final class HostSetup {
             throw CommandFailure.usage("file", "cannot install " + title + " in " + folder + ": " + e);
         } catch (ConfigException | StartException e) {
             throw CommandFailure.usage("config", String.valueOf(e.getMessage()));
-        }
-    }
-
-    private static void remember(Optional<TokenHistory> tokens) throws IOException {
-        if (tokens.isPresent()) {
-            tokens.get().record();
         }
     }
 
@@ -130,9 +114,7 @@ final class HostSetup {
 
     // ---- the checks
 
-    /** {@return the history of the access tokens that the file will replace; empty if it has none} */
-    private Optional<TokenHistory> check(
-            HostFile content, String title, Optional<ServerConfig> before, boolean isOnlyInstalling)
+    private void check(HostFile content, String title, Optional<ServerConfig> before, boolean isOnlyInstalling)
             throws IOException, InterruptedException {
         try (TemporaryFolder draft = TemporaryFolder.create("setup")) {
             for (Map.Entry<String, byte[]> it : content.files().entrySet()) {
@@ -148,18 +130,20 @@ final class HostSetup {
                     requireUpgradedMembers(before.get(), config, title);
                 }
                 requireSameAuthority(config, title);
-                Optional<TokenHistory> tokens = requireCurrentTokens(config, title);
+                Optional<Path> tokens = replacedBy(config, config.get(ConfigKeys.ACCESS_TOKENS));
+                if (tokens.filter(Files::exists).isPresent()) {
+                    requireCurrentTokens(tokens.get(), config, title);
+                }
                 requireThisHost(config, title);
                 report(
                         MachineDoctor.check(
                                 withRealData(config), StartCheck.encryptionProblems(config), Optional.empty()),
                         draft.path());
-                requireNoSecondCluster(config, before, title, isOnlyInstalling);
-                if (tokens.isPresent() && tokens.get().lacksTokens() && !getsFirstTokens(before, tokens.get())) {
+                requireNoSecondCluster(config, title, isOnlyInstalling);
+                if (tokens.filter(Files::notExists).isPresent() && !getsFirstTokens(before)) {
                     requireAcceptedTokens(config, title);
                 }
                 before.ifPresent(it -> warnIfOpened(it, config, title));
-                return tokens;
             } catch (ConfigException | StartException e) {
                 throw refusal(title + " is not valid:\n"
                         + String.valueOf(e.getMessage()).replace(draft.path() + "/", ""));
@@ -167,9 +151,9 @@ final class HostSetup {
         }
     }
 
-    /** No other node can confirm the first tokens of a cluster, so a node that has never had tokens accepts them. */
-    private static boolean getsFirstTokens(Optional<ServerConfig> before, TokenHistory tokens) {
-        return before.isPresent() && before.get().get(ConfigKeys.ACCESS_TOKENS).isEmpty() && tokens.isEmpty();
+    /** No other node can confirm the first tokens of a cluster, so a node without tokens accepts them. */
+    private static boolean getsFirstTokens(Optional<ServerConfig> before) {
+        return before.isPresent() && before.get().get(ConfigKeys.ACCESS_TOKENS).isEmpty();
     }
 
     /** A relative data folder will be beside the installed configuration, not beside its draft. */
@@ -216,17 +200,26 @@ final class HostSetup {
         }
     }
 
-    private Optional<TokenHistory> requireCurrentTokens(ServerConfig draft, String title) throws IOException {
-        Optional<Path> offered = draft.get(ConfigKeys.ACCESS_TOKENS);
-        Optional<TokenHistory> history = replacedBy(draft, offered).map(TokenHistory::new);
-        if (history.isPresent()) {
-            Optional<String> conflict = history.get().conflictWith(offered.orElseThrow());
-            if (conflict.isPresent()) {
-                throw refusal(
-                        title + " " + conflict.get() + ". " + history.get().remedy());
+    /** A token that leaves the installed file ends in the whole cluster, so the new file must ask for that. */
+    private static void requireCurrentTokens(Path installed, ServerConfig draft, String title) throws IOException {
+        AccessTokens.Content present = AccessTokens.in(installed).content();
+        AccessTokens.Content offered = AccessTokens.in(
+                        draft.get(ConfigKeys.ACCESS_TOKENS).orElseThrow())
+                .content();
+        String remedy = ". Run 'holdfast init' in the newest copy of its folder, and use the new file. If that is this"
+                + " file, first add a line to access-tokens in that folder: ";
+        for (String hash : present.withdrawn()) {
+            if (!offered.withdrawn().contains(hash)) {
+                throw refusal(title + " is outdated: it does not know that an access token was withdrawn" + remedy
+                        + "'withdrawn " + hash + "'");
             }
         }
-        return history;
+        for (String hash : present.hashes()) {
+            if (!offered.hashes().contains(hash) && !offered.withdrawn().contains(hash)) {
+                throw refusal(title + " is outdated: it lacks an access token of " + installed + remedy + "'sha256 "
+                        + hash + "' keeps the token, and 'withdrawn " + hash + "' ends it for good");
+            }
+        }
     }
 
     /** {@return where a file of the draft will be installed; empty if the host's file does not contain it} */
@@ -299,43 +292,20 @@ final class HostSetup {
         }
     }
 
-    /** {@return why this setup is not evidently the first one of a new cluster; empty if it is, or the user says so} */
-    private Optional<String> doubtAboutNewCluster(ServerConfig config, Optional<ServerConfig> before)
-            throws IOException {
-        String text = Files.readString(config.file());
-        if (isNewCluster) {
-            return Optional.empty();
-        }
-        if (!ConfigurationText.hasFirstHosts(text, config.members())) {
-            return Optional.of("the hosts have changed since the first 'holdfast init'");
-        }
-        if (config.hasOnlyLoopbackAddresses()) {
-            return Optional.empty();
-        }
-        if (before.isPresent()) {
-            return Optional.of("it has been set up before");
-        }
-        return ConfigurationText.isMadeWithin(text, FIRST_SETUP_TIME)
-                ? Optional.empty()
-                : Optional.of("its file is not from a first 'holdfast init' of the last " + FIRST_SETUP_TIME.toHours()
-                        + " hours");
-    }
-
-    /** Refuses a host that could get its data neither from another one, nor from a new cluster. */
-    private void requireNoSecondCluster(
-            ServerConfig draft, Optional<ServerConfig> before, String title, boolean isOnlyInstalling)
+    /**
+     * Refuses a host that could get its data neither from another one, nor from a new cluster. A new machine cannot
+     * know whether the cluster of its file has served, so only the operator can say that it has not.
+     */
+    private void requireNoSecondCluster(ServerConfig draft, String title, boolean isOnlyInstalling)
             throws IOException, InterruptedException, StartException {
-        Optional<String> doubt = doubtAboutNewCluster(draft, before);
         ServerConfig real = withRealData(draft);
-        if (doubt.isEmpty()
-                || DataFolder.hasCluster(real)
-                || (NewClusterMark.isIn(real.data())
-                        && ConfigurationText.hasFirstHosts(Files.readString(draft.file()), draft.members()))
-                || new RunningMembers(draft).anyServes()) {
+        boolean mayBegin = (draft.hasOnlyLoopbackAddresses() || NewClusterMark.isIn(real.data()))
+                && ConfigurationText.hasFirstHosts(Files.readString(draft.file()), draft.members());
+        if (isNewCluster || mayBegin || DataFolder.hasCluster(real) || new RunningMembers(draft).anyServes()) {
             return;
         }
-        String problem = "this host has no data in " + real.data() + ", no host in " + title + " serves, and "
-                + doubt.get() + ". A new cluster could be a second, empty cluster";
+        String problem = "this host has no data in " + real.data() + ", and no host in " + title
+                + " serves. A new cluster could be a second, empty cluster";
         if (!isOnlyInstalling) {
             throw refusal(problem + ". If a disk has the data, mount it. If the listed hosts have it, start them first."
                     + " If removed hosts have it, see 'Replace a host' in docs/operators/addresses.md. Before a"

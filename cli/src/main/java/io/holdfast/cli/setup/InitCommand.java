@@ -82,11 +82,17 @@ public final class InitCommand implements Callable<ExitCode> {
     @Option(names = "--renew", description = "Make the hosts' certificates valid for a year from now.")
     private boolean isRenewing;
 
+    @Option(
+            names = "--harden",
+            description =
+                    "For a cluster of 0.7.0 or one installed by hand: withdraw all tokens in access-tokens, make a new one that hosts get only as a hash, and add an audit log. Asks the nodes whether they are upgraded.")
+    private boolean isHardening;
+
     @Mixin
     private OutputOptions output = new OutputOptions();
 
     @Override
-    public ExitCode call() {
+    public ExitCode call() throws InterruptedException {
         List<String> doors = Stream.of(hasRedis ? "redis" : "", hasEtcd ? "etcd" : "", hasZooKeeper ? "zookeeper" : "")
                 .filter(it -> !it.isEmpty())
                 .toList();
@@ -96,7 +102,8 @@ public final class InitCommand implements Callable<ExitCode> {
                 isDistant,
                 Optional.ofNullable(clientPort),
                 Optional.ofNullable(data));
-        OperatorFolder.Result result = new OperatorFolder(folder).update(hosts, options, added, removed, isRenewing);
+        OperatorFolder.Result result =
+                new OperatorFolder(folder).update(hosts, options, added, removed, isRenewing, isHardening);
         return output.print(json(result), text(result));
     }
 
@@ -128,10 +135,11 @@ public final class InitCommand implements Callable<ExitCode> {
             result.removedIds().forEach(id -> lines.add("  " + program + " cluster remove " + id));
         }
         lines.add("\nInstall the program on each host, and give the host its file. It is as secret as this folder:");
+        String setup = "sudo holdfast setup" + (result.isNewCluster() ? " --new-cluster" : "");
         result.hosts()
-                .forEach(it -> lines.add("  ssh " + it.name() + " sudo holdfast setup - < "
+                .forEach(it -> lines.add("  ssh " + it.name() + " " + setup + " - < "
                         + ShellWords.quoted(it.file().toString())));
-        lines.add("Or copy the file to its host, and run 'sudo holdfast setup FILE' there.");
+        lines.add("Or copy the file to its host, and run '" + setup + " FILE' there.");
         if (hosts.isEmpty()) {
             lines.add("\nThen check the cluster:\n  " + load + "\n  " + program + " doctor");
         } else {

@@ -8,6 +8,8 @@ import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.cli.output.Printer;
 import io.holdfast.cli.process.SecretFiles;
 import io.holdfast.cli.process.TemporaryFolder;
+import io.holdfast.client.ClusterStatus;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.protocol.PemCertificates;
 import io.holdfast.server.config.ConfigException;
 import io.holdfast.server.config.ConfigFile;
@@ -20,7 +22,6 @@ import io.holdfast.statemachine.disk.Folders;
 import io.holdfast.statemachine.ratis.identity.FormerMembers;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,10 +31,12 @@ import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
@@ -57,7 +60,7 @@ final class OperatorFolder {
     record Host(String id, String name, Path file) {}
 
     /** What the folder contains after an update, and which members it has lost. */
-    record Result(String cluster, List<Host> hosts, Path variables, List<String> removedIds) {}
+    record Result(String cluster, List<Host> hosts, Path variables, List<String> removedIds, boolean isNewCluster) {}
 
     OperatorFolder(Path folder) {
         this.folder = folder;
@@ -67,11 +70,18 @@ final class OperatorFolder {
 
     /** Makes or changes the configurations, and completes the folder. Bad input changes nothing. */
     Result update(
-            List<String> hosts, ClusterOptions options, List<String> added, List<String> removed, boolean isRenewing) {
+            List<String> hosts,
+            ClusterOptions options,
+            List<String> added,
+            List<String> removed,
+            boolean isRenewing,
+            boolean isHardening)
+            throws InterruptedException {
         List<String> named = HostNames.parse("hosts", hosts);
         try {
             List<ServerConfig> present = configurations("");
-            if (present.isEmpty() && (named.isEmpty() || isRenewing || !added.isEmpty() || !removed.isEmpty())) {
+            if (present.isEmpty()
+                    && (named.isEmpty() || isRenewing || isHardening || !added.isEmpty() || !removed.isEmpty())) {
                 throw CommandFailure.usage(
                         "hosts",
                         folder.toAbsolutePath()
@@ -87,22 +97,31 @@ final class OperatorFolder {
                 requireSameCluster(present.getFirst(), named, options);
                 gone = removedConfigurations(present, HostNames.parse("remove", removed));
                 texts = ofChangedCluster(present, HostNames.parse("add", added), gone);
-                if (isTokenExposed(present)) { // such a folder is from a time when init made no audit log
+                if (isHardening) {
                     texts.replaceAll((name, text) -> ConfigurationText.withAuditLog(text));
                 }
             }
             List<ServerConfig> wanted = checked(texts);
             requireAuthority(wanted, isRenewing);
-            if (!gone.isEmpty() && isTokenExposed(present)) {
+            boolean isExposed = !present.isEmpty() && hasTokens(present.getFirst()) && tokens.canBeExposed();
+            if (isExposed && !gone.isEmpty()) {
                 throw CommandFailure.usage(
                         "remove",
-                        "nothing was changed, because a removed host would keep your access token. First run 'holdfast"
-                                + " init' without options, and 'holdfast setup' on the hosts that stay. Then repeat this");
+                        "nothing was changed, because the removed host can have a token of access-tokens, and would keep"
+                                + " all permissions. First run 'holdfast init --harden', and 'holdfast setup' on the"
+                                + " hosts that stay. Then repeat this command without --harden");
+            }
+            if (isExposed && isHardening) {
+                requireUpgradedMembers(present.getFirst());
+                tokens.replaceAll();
             }
             retireKeys(configurations(REMOVED), present); // before one of these hosts is added again
             write(texts, gone);
             retireKeys(gone, wanted);
-            return complete(isRenewing, gone.stream().map(ServerConfig::node).toList());
+            return complete(
+                    present.isEmpty(),
+                    isRenewing,
+                    gone.stream().map(ServerConfig::node).toList());
         } catch (CharacterCodingException e) {
             throw CommandFailure.usage(
                     "config", "a file n*.yaml or access-tokens is not UTF-8; save it with that encoding");
@@ -354,7 +373,7 @@ final class OperatorFolder {
         }
     }
 
-    private Result complete(boolean isRenewing, List<String> removedIds) throws IOException {
+    private Result complete(boolean isNewCluster, boolean isRenewing, List<String> removedIds) throws IOException {
         List<ServerConfig> configs = configurations("");
         Map<String, List<String>> missing = new LinkedHashMap<>();
         for (ServerConfig it : configs) {
@@ -375,41 +394,47 @@ final class OperatorFolder {
         }
         ServerConfig first = configs.getFirst();
         Map<String, byte[]> made = new TreeMap<>();
-        if (HostFile.namedBy(first).contains(ConfigurationText.TOKENS)) {
+        if (hasTokens(first)) {
             tokens.update(
-                    configs.stream().noneMatch(it -> Files.exists(hostFileOf(it))),
-                    isTokenExposed(configs),
+                    isNewCluster,
+                    configs.stream().anyMatch(it -> Files.exists(hostFileOf(it))),
                     configs.stream().anyMatch(it -> it.get(ConfigKeys.TLS_RAFT) != RaftEncryption.REQUIRED));
             Map<String, String> keys = new TreeMap<>();
             for (ServerConfig it : configs) {
                 keys.put(it.node(), keyOf(it));
             }
-            made.put(ConfigurationText.TOKENS, tokens.forHosts(keys));
+            made.put(ConfigurationText.TOKENS, tokens.packForHosts(keys));
         }
         List<Host> hosts = new ArrayList<>();
         for (ServerConfig it : configs) {
             hosts.add(new Host(it.node(), it.self().client().host(), pack(it, made)));
         }
-        return new Result(first.cluster(), hosts, writeVariables(configs), removedIds);
+        return new Result(first.cluster(), hosts, writeVariables(configs), removedIds, isNewCluster);
     }
 
     private Path hostFileOf(ServerConfig config) {
         return folder.resolve(certificateOf(config) + HostFile.ENDING);
     }
 
-    /** {@return whether the hosts can have the token of the operator} */
-    private boolean isTokenExposed(List<ServerConfig> configs) throws IOException {
-        List<HostFile> files = new ArrayList<>();
-        for (ServerConfig it : configs) {
-            if (Files.exists(hostFileOf(it))) {
-                try (InputStream in = Files.newInputStream(hostFileOf(it))) {
-                    files.add(HostFile.read(in, hostFileOf(it).toString()));
-                } catch (CommandFailure e) {
-                    Printer.note("replacing the damaged file " + hostFileOf(it));
-                }
-            }
+    private static boolean hasTokens(ServerConfig config) {
+        return HostFile.namedBy(config).contains(ConfigurationText.TOKENS);
+    }
+
+    /** During an upgrade, no host could install the hardened files, nor any later change of the configuration. */
+    private void requireUpgradedMembers(ServerConfig config) throws IOException, InterruptedException {
+        Map<String, Object> values = new HashMap<>(config.values());
+        for (var key : List.of(ConfigKeys.TLS_CA, ConfigKeys.TLS_CERTIFICATE, ConfigKeys.TLS_KEY)) {
+            values.put(key.name(), config.get(key).map(it -> Files.exists(it) ? it : tls.resolve(it.getFileName())));
         }
-        return tokens.isExposedBy(files);
+        Optional<ClusterStatus.Node> old = new RunningMembers(
+                        new ServerConfig(config.file(), config.members(), config.doors(), values, config.warnings()))
+                .below(FeatureLevel.ACCESS_REPORTS);
+        if (old.isPresent()) {
+            throw CommandFailure.usage(
+                    "harden",
+                    "nothing was changed, because --harden needs feature level " + FeatureLevel.ACCESS_REPORTS
+                            + " on all nodes, and " + old.get().id() + " has a lower one. First finish the upgrade");
+        }
     }
 
     /** A host that returns under its name gets a new key, so that its old disk stays useless. */

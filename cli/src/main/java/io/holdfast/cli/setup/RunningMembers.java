@@ -74,7 +74,7 @@ final class RunningMembers {
 
     /** {@return a running member below a feature level; empty if none says so} */
     Optional<ClusterStatus.Node> below(int featureLevel) throws IOException, InterruptedException {
-        if (!anyListens()) {
+        if (config.members().stream().noneMatch(RunningMembers::listens)) {
             return Optional.empty();
         }
         try (HoldfastClient client = client()) {

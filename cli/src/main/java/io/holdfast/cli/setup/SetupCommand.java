@@ -29,7 +29,7 @@ import picocli.CommandLine.Parameters;
             "With -o json: node, cluster, state, message.",
             "",
             "Examples:",
-            "  sudo holdfast setup lock-1.holdfast",
+            "  sudo holdfast setup --new-cluster lock-1.holdfast",
             "  ssh lock-1 sudo holdfast setup - < lock-1.holdfast"
         })
 public final class SetupCommand implements Callable<ExitCode> {
@@ -41,8 +41,7 @@ public final class SetupCommand implements Callable<ExitCode> {
 
     @Option(
             names = "--new-cluster",
-            description =
-                    "The cluster has never served. Not needed for the first setup of its first hosts within 24 hours of 'init'.")
+            description = "Begin a new, empty cluster. Only for the first setup of a cluster that has never served.")
     private boolean isNewCluster;
 
     @Option(names = "--behind-nat", description = "Accept that no interface of this machine has the host's address.")

@@ -53,23 +53,40 @@ class ReleasedFolderIT {
     void a_host_is_removed_only_with_a_token_that_it_has_never_had() throws Exception {
         List<String> exposed = FolderTokens.tokensIn(folder.resolve("host-1/access-tokens"));
         String[] remove = {"init", "--dir", path("operator"), "--remove", "n3"};
-        assertThat(CommandLineRun.of(remove).err()).contains("would keep your access token");
+        for (int host = 1; host <= 3; host++) {
+            Files.delete(folder.resolve("operator/127.254.0." + host + ".holdfast"));
+        }
+        assertThat(CommandLineRun.of(remove).err()).contains("holdfast init --harden");
 
-        succeeds("init", "--dir", path("operator"));
-        setup(1);
-        assertThat(FolderTokens.tokensIn(folder.resolve("host-1/access-tokens")))
-                .isEmpty();
-        assertThat(folder.resolve("host-1/node.yaml")).content().contains("audit.log");
-        String known = Files.readString(folder.resolve("host-1/access-tokens"));
+        succeeds("init", "--dir", path("operator"), "--harden");
+        String token = Files.readString(folder.resolve("operator/ops-token")).strip();
+        succeeds("init", "--dir", path("operator"), "--harden");
         succeeds(remove);
         setup(1);
 
-        assertThat(known)
-                .contains(AccessTokens.hash(
-                        Files.readString(folder.resolve("operator/ops-token")).strip()));
-        assertThat(folder.resolve("host-1/access-tokens"))
-                .content()
-                .doesNotContain(exposed.stream().map(AccessTokens::hash).toList());
+        AccessTokens.Content installed =
+                AccessTokens.in(folder.resolve("host-1/access-tokens")).content();
+        assertThat(installed.tokens()).isEmpty();
+        assertThat(installed.hashes()).containsExactly(AccessTokens.hash(token));
+        assertThat(installed.withdrawn())
+                .hasSameElementsAs(exposed.stream().map(AccessTokens::hash).toList());
+        assertThat(folder.resolve("operator/ops-token.before")).hasContent(exposed.getLast());
+        assertThat(folder.resolve("host-1/node.yaml")).content().contains("audit.log");
+    }
+
+    @Test
+    void without_the_step_that_hardens_it_the_folder_makes_files_that_the_release_accepts() throws Exception {
+        String tokens = Files.readString(folder.resolve("host-1/access-tokens"));
+        String configuration = Files.readString(folder.resolve("host-1/node.yaml"));
+        String own = Files.readString(folder.resolve("operator/ops-token"));
+
+        succeeds("init", "--dir", path("operator"));
+        succeeds("init", "--dir", path("operator"));
+        setup(1);
+
+        assertThat(folder.resolve("host-1/access-tokens")).hasContent(tokens);
+        assertThat(folder.resolve("host-1/node.yaml")).hasContent(configuration);
+        assertThat(folder.resolve("operator/ops-token")).hasContent(own);
     }
 
     @Test

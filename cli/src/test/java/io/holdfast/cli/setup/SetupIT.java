@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.holdfast.cli.CommandLineRun;
+import io.holdfast.server.access.AccessTokens;
 import io.holdfast.statemachine.disk.Folders;
 import io.holdfast.statemachine.port.Ports;
 import java.io.ByteArrayInputStream;
@@ -17,7 +18,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HexFormat;
@@ -242,26 +242,26 @@ class SetupIT {
     }
 
     /** {@return the file of a single node that is not only on loopback} It still listens only there. */
-    private Path fileOfSingleNode(String madeAt) throws IOException {
+    private Path fileOfSingleNode() throws IOException {
         return changed(
                 1,
                 "node.yaml",
                 configuration(1)
                         .replaceAll("(?m)^(  - \\{ id: n[23],|#.* first hosts).*\n", "")
-                        .replaceFirst("raft: '[^']*' }", "raft: '192.0.2.1:7411' }")
-                        .replaceFirst("ran at .*", "ran at " + madeAt));
+                        .replaceFirst("raft: '[^']*' }", "raft: '192.0.2.1:7411' }"));
     }
 
     @Test
-    void only_the_first_setup_of_a_host_lets_it_begin_a_cluster() throws Exception {
-        Path file = fileOfSingleNode(Instant.now().toString());
+    void a_host_begins_a_cluster_only_on_request_also_with_a_fresh_file() throws Exception {
+        Path file = fileOfSingleNode();
         Path mark = host(1).resolve("data/new-cluster");
-        succeeds(setup(file, 1));
+        assertRefused(() -> setup(file, 1), "add --new-cluster");
+        succeeds(setup(file, 1, "--new-cluster"));
         succeeds(setup(file, 1));
         assertThat(mark).exists();
 
         Folders.delete(host(1).resolve("data"));
-        assertRefused(() -> setup(file, 1), "it has been set up before");
+        assertRefused(() -> setup(file, 1), "a second, empty cluster");
         succeeds(setup(file, 1, "--no-start"));
         assertThat(mark).doesNotExist();
 
@@ -271,14 +271,46 @@ class SetupIT {
     }
 
     @Test
-    void an_old_file_or_an_installation_for_a_restore_begins_no_cluster() throws Exception {
-        succeeds(setup(fileOfSingleNode(Instant.now().toString()), 2, "--no-start"));
-        assertThat(host(2).resolve("data/new-cluster")).doesNotExist();
+    void only_the_first_init_prints_the_option_that_begins_a_cluster() {
+        Path other = folder.resolve("other");
 
-        Path old = fileOfSingleNode(Instant.now().minus(Duration.ofHours(25)).toString());
-        assertRefused(() -> setup(old, 1), "of the last 24 hours");
-        succeeds(setup(old, 1, "--new-cluster"));
-        assertThat(host(1).resolve("data/new-cluster")).exists();
+        assertThat(succeeds(init(other, NET + 1)).out()).contains("holdfast setup --new-cluster - <");
+        assertThat(succeeds(init(other, NET + 1)).out()).doesNotContain("--new-cluster");
+    }
+
+    @Test
+    void the_script_for_an_installation_by_hand_and_a_later_init_give_hosts_only_hashes() throws Exception {
+        Path bin = Files.createDirectory(folder.resolve("bin"));
+        Map<String, String> fakes = Map.of(
+                "ssh", "shift; sh -c \"$*\"",
+                "scp", "shift; for it; do shift; set -- \"$@\" \"${it#*:}\"; done; cp \"$@\"",
+                "sudo", "for it; do [ ! -f \"$it\" ] || cp \"$it\" \"$HOST_FOLDER\"; done");
+        for (Map.Entry<String, String> fake : fakes.entrySet()) {
+            Files.setPosixFilePermissions(
+                    Files.writeString(bin.resolve(fake.getKey()), "#!/bin/sh\n" + fake.getValue() + "\n"),
+                    PosixFilePermissions.fromString("rwx------"));
+        }
+        Files.delete(operator().resolve("access-tokens.hosts"));
+        Files.writeString(operator().resolve("access-tokens"), "# ours\r\n" + NEW_TOKEN.strip() + " # of ops");
+        ProcessBuilder script = new ProcessBuilder(
+                        "sh",
+                        Path.of("../config/three-hosts/configure.sh")
+                                .toRealPath()
+                                .toString(),
+                        "n1.yaml")
+                .directory(operator().toFile())
+                .redirectErrorStream(true);
+        script.environment().put("PATH", bin + ":" + System.getenv("PATH"));
+        script.environment().put("HOST_FOLDER", Files.createDirectory(host(1)).toString());
+
+        Process run = script.start();
+
+        String output = new String(run.getInputStream().readAllBytes(), UTF_8);
+        assertThat(run.waitFor()).as(output).isZero();
+        assertThat(host(1).resolve("access-tokens")).hasContent("sha256 " + AccessTokens.hash(NEW_TOKEN.strip()));
+        succeeds(init(operator()));
+        succeeds(setup(fileOf(1), 1));
+        assertThat(host(1).resolve("access-tokens")).content().doesNotContain(NEW_TOKEN.strip());
     }
 
     @Test
@@ -310,13 +342,8 @@ class SetupIT {
         Path restored = Files.writeString(Files.createDirectory(host(5)).resolve("node.yaml"), configuration(3));
         assertThat(setup(outdated, 5).err()).contains("does not accept access token 2");
 
-        Path history = Files.writeString(host(5).resolve("access-tokens.history"), "0123\n");
-        assertThat(setup(outdated, 5).err()).contains("does not accept access token 2");
+        // A host whose node has no tokens can introduce the first ones of its cluster.
         Files.writeString(restored, configuration(3).replace("access:\n  tokens: access-tokens\n", ""));
-        assertThat(setup(outdated, 5).err()).contains("does not accept access token 2");
-
-        // A host whose node has never had tokens can introduce the first ones of its cluster.
-        Files.delete(history);
         succeeds(setup(outdated, 5));
     }
 
@@ -362,29 +389,41 @@ class SetupIT {
     }
 
     @Test
-    void setup_does_not_undo_a_change_of_the_tokens_on_the_host() throws Exception {
-        Path onHost = host(1).resolve("access-tokens");
-        succeeds(setup(fileOf(1), 1));
-
-        Files.writeString(onHost, Files.readString(onHost) + NEW_TOKEN);
-        assertRefused(() -> setup(fileOf(1), 1), "lacks an access token that was added to");
-        Files.writeString(onHost, NEW_TOKEN);
-        assertRefused(() -> setup(fileOf(1), 1), "has an access token that was removed from");
-
-        Files.writeString(operator().resolve("access-tokens"), NEW_TOKEN);
+    void setup_ends_a_token_only_if_the_file_withdraws_it() throws Exception {
+        Path old = Files.copy(fileOf(1), folder.resolve("old.holdfast"));
+        Path tokens = operator().resolve("access-tokens");
+        String first = Files.readString(tokens);
+        Files.writeString(tokens, first + NEW_TOKEN);
         succeeds(init(operator()));
         succeeds(setup(fileOf(1), 1));
+        assertRefused(() -> setup(old, 1), "it lacks an access token");
+
+        Path middle = Files.copy(fileOf(1), folder.resolve("middle.holdfast"));
+        Files.writeString(tokens, first);
+        succeeds(init(operator()));
+        succeeds(init(operator()));
+        succeeds(setup(fileOf(1), 1));
+
+        assertThat(host(1).resolve("access-tokens"))
+                .content()
+                .contains("withdrawn " + AccessTokens.hash(NEW_TOKEN.strip()));
+        assertRefused(() -> setup(middle, 1), "does not know that an access token was withdrawn");
+        Files.writeString(tokens, first + NEW_TOKEN);
+        assertRefused(() -> init(operator()), "withdrawn for good");
     }
 
     @Test
-    void setup_replaces_tokens_but_an_old_file_does_not_bring_them_back() throws Exception {
-        Path old = Files.copy(fileOf(1), folder.resolve("old.holdfast"));
-        succeeds(setup(old, 1));
+    void the_line_that_setup_names_withdraws_a_token_that_was_added_on_the_host() throws Exception {
+        Path onHost = host(1).resolve("access-tokens");
+        Path tokens = operator().resolve("access-tokens");
+        String line = "withdrawn " + AccessTokens.hash(NEW_TOKEN.strip());
+        succeeds(setup(fileOf(1), 1));
+        Files.writeString(onHost, Files.readString(onHost) + NEW_TOKEN);
+        assertRefused(() -> setup(fileOf(1), 1), line);
 
-        succeeds(setup(changed(1, "access-tokens", NEW_TOKEN), 1));
-
-        assertThat(host(1).resolve("access-tokens")).hasContent(NEW_TOKEN);
-        assertRefused(() -> setup(old, 1), "has an access token that was removed from");
+        Files.writeString(tokens, Files.readString(tokens) + line);
+        succeeds(init(operator()));
+        succeeds(setup(fileOf(1), 1));
     }
 
     @Test

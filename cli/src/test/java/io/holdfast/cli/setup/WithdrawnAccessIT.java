@@ -124,6 +124,45 @@ class WithdrawnAccessIT {
     }
 
     @Test
+    void a_restored_cluster_waits_for_each_host_and_keeps_what_a_skipped_one_knows() throws Exception {
+        Path team = token("team", "auth", "create", "team", "--allow", "admin");
+        String backup = folder.resolve("locks.zip").toString();
+        succeeds(at(1, ops, "backup", backup));
+        succeeds(at(1, ops, "auth", "allow", "team", "--allow", "acquire=jobs/"));
+        Path newer = token("newer", "auth", "token", "team");
+        eventually(() -> succeeds(at(3, newer, "auth", "whoami")));
+        stopNodes();
+        // Only the file of the first host knows that this token has ended.
+        Path oldOps = Files.move(ops, folder.resolve("old-ops"));
+        Files.writeString(folder.resolve("operator/access-tokens"), "a-new-token-of-the-operator\n");
+        init();
+        setup(1, "--no-start");
+        Folders.delete(host(1).resolve("data"));
+        Folders.delete(host(2).resolve("data"));
+        String epoch = Long.toString(Instant.now().getEpochSecond() + 1);
+        List<String> restore =
+                List.of("restore", backup, "--replace", "--force-new-epoch", "--trust-backup-access", "--epoch", epoch);
+        for (int host = 1; host <= 3; host++) {
+            succeeds(run(restore, "--config", config(host)));
+        }
+
+        start(1);
+        start(2);
+
+        eventually(
+                () -> assertThat(within("4s", 1, team, "auth", "whoami").err()).contains("waits for n3,"));
+        Files.createFile(host(2).resolve("data/skip-missing-hosts"));
+        assertThat(at(2, oldOps, "auth", "whoami").code()).isEqualTo(DENIED);
+        Path other = token("other", "auth", "create", "other", "--allow", "read");
+
+        start(3);
+
+        assertThat(at(3, team, "acquire", "orders/1").code()).isEqualTo(DENIED);
+        succeeds(at(3, newer, "acquire", "jobs/1"));
+        succeeds(at(3, other, "auth", "whoami"));
+    }
+
+    @Test
     void a_removed_host_has_no_access_also_after_its_name_has_returned() throws Exception {
         assertThat(permissionsOfHost(host(3))).isEqualTo("ADMIN");
         Objects.requireNonNull(nodes.remove(3)).close();
@@ -221,12 +260,16 @@ class WithdrawnAccessIT {
     }
 
     private CommandLineRun at(int number, Path token, String... words) {
+        return within("1m", number, token, words);
+    }
+
+    private CommandLineRun within(String timeout, int number, Path token, String... words) {
         return run(
                 List.of(words),
                 "--endpoints",
                 NET + number + ":" + port,
                 "--timeout",
-                "1m",
+                timeout,
                 "--tls-ca",
                 folder.resolve("operator/tls/ca.pem").toString(),
                 "--access-token-file",

@@ -183,7 +183,7 @@ class HostsIT {
         host.run("sudo sh -e <<'END'\n" + unpack + "END");
 
         String output =
-                host.run("holdfast init lock-1; sudo holdfast setup lock-1.holdfast; . ./ops.env; holdfast acquire a");
+                host.run("holdfast init lock-1; sudo holdfast setup --new-cluster lock-1.holdfast; . ./ops.env; holdfast acquire a");
 
         assertThat(output).contains("n1 serves. Cluster prod is complete.", "a\n  token");
         assertThat(
@@ -232,7 +232,7 @@ class HostsIT {
     @Test
     void lost_folder() throws IOException {
         bootCluster();
-        bed.type("rm -r tls n?.yaml *.holdfast access-tokens ops-token ops.env");
+        bed.type("rm -r tls n?.yaml *.holdfast access-tokens* ops-token ops.env");
 
         follow(bed, Procedure.LOST_FOLDER);
         follow(bed, Procedure.CHANGE_AUTHORITY);

@@ -31,6 +31,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.naming.InvalidNameException;
 import javax.naming.ldap.LdapName;
@@ -78,7 +79,7 @@ public final class AccessControl {
 
     private volatile LongSupplier wallClock = System::currentTimeMillis;
     private volatile BooleanSupplier isKnown = () -> true;
-    private volatile BooleanSupplier isSettled = () -> true;
+    private volatile Supplier<Optional<String>> restoreWait = Optional::empty;
     private volatile Duration maxWait = Duration.ZERO;
 
     // Only for the thread that calls recheckStreams.
@@ -132,14 +133,23 @@ public final class AccessControl {
         maxWait = wait;
     }
 
-    /** Refuses clients, but not members, while the state can have access that only a restore has brought back. */
-    public void closeToClientsUntil(BooleanSupplier condition) {
-        isSettled = condition;
+    /**
+     * Refuses clients, but not members, while the state can have access that only a restore has brought back.
+     *
+     * @param reason tells quickly what the node waits for; empty if it does not wait
+     */
+    public void closeToClientsWhile(Supplier<Optional<String>> reason) {
+        restoreWait = reason;
+    }
+
+    /** {@return what this node waits for after a restore; empty if it does not wait, or has not caught up} */
+    public Optional<String> restoreWait() {
+        return restoreWait.get().filter(_ -> hasCurrentState());
     }
 
     /** {@return whether this node can decide who may do what} */
     public boolean knowsPermissions() {
-        return hasCurrentState() && isSettled.getAsBoolean();
+        return hasCurrentState() && restoreWait.get().isEmpty();
     }
 
     /** {@return whether the state of this node has the permissions of its cluster} */
@@ -262,11 +272,12 @@ public final class AccessControl {
         return headers.containsKey(AUTHORIZATION);
     }
 
-    private static ApiException notKnown() {
+    private ApiException notKnown() {
         return ApiException.because(
                 ErrorReason.NO_LEADER,
-                "this node has not caught up with a leader, so it does not know the permissions;"
-                        + " try again, or ask another node");
+                restoreWait()
+                        .orElse("this node has not caught up with a leader, so it does not know the permissions;"
+                                + " try again, or ask another node"));
     }
 
     /** {@return the record of refusals and administration} */

@@ -240,7 +240,7 @@ public final class AccessKeyspace implements HostedKeyspace {
                 var unused = bindIds(true);
             }
             if (restore.getIndex() != 0) {
-                restore = restore.toBuilder().setIsClosed(true).build();
+                restore = restore.toBuilder().setIsChanged(true).build();
                 dirty.add(RESTORE);
             }
             changed(parts[1]);
@@ -334,20 +334,20 @@ public final class AccessKeyspace implements HostedKeyspace {
 
     /** The newest state of a host replaces that of the backup. What any host knows as removed stays removed. */
     private void takeRestore(RestoreReport report, long now) {
-        if (restore.getIndex() != report.getIndex()) {
+        if (restore.getIndex() < report.getIndex()) {
             restore = RestoreProgress.newBuilder().setIndex(report.getIndex()).build();
         }
         AccessState newer = report.getNewer();
         newer.getWithdrawnList().forEach(it -> raiseTime(WITHDRAWN + it, now));
         newer.getRemovedHostsList().forEach(it -> raiseTime(REMOVED_HOST + it.getName(), now));
-        if (!restore.getIsClosed() && newer.getRevision() > restore.getKnownRevision()) {
+        if (newer.getRevision() > restore.getKnownRevision()) {
             report.getDeletedPrincipalsList().forEach(name -> store(name, null));
             for (ByteString encoded : newer.getPrincipalsList()) {
                 Principal principal = parse(Principal.parser(), text(encoded));
                 store(principal.getName(), principal);
             }
-            isRequired = newer.getIsRequired();
-            areIdsBound = newer.getAreIdsBound();
+            isRequired = newer.getIsRequired() || (restore.getIsChanged() && isRequired);
+            areIdsBound = newer.getAreIdsBound() || (restore.getIsChanged() && areIdsBound);
             // A further restore of the same backup must take this state for the newer one.
             revision = Math.max(revision, newer.getRevision());
             restore = restore.toBuilder().setKnownRevision(newer.getRevision()).build();
@@ -363,8 +363,14 @@ public final class AccessKeyspace implements HostedKeyspace {
                         principal.toBuilder().clearTokens().addAllTokens(kept).build());
             }
         }
-        if (!restore.getReportedNodesList().contains(report.getNodeId())) {
-            restore = restore.toBuilder().addReportedNodes(report.getNodeId()).build();
+        // A node that has rejoined can have seen the progress of an earlier restore, which the backup contains.
+        if (restore.getIndex() == report.getIndex()) {
+            RestoreProgress.Builder progress =
+                    restore.toBuilder().setIsComplete(restore.getIsComplete() || report.getEndsWait());
+            if (!restore.getReportedNodesList().contains(report.getNodeId())) {
+                progress.addReportedNodes(report.getNodeId());
+            }
+            restore = progress.build();
         }
         dirty.add(RESTORE);
     }

@@ -29,12 +29,13 @@ import org.slf4j.LoggerFactory;
  * The file {@code access.tokens}. Reads it again when it has changed. Thread safe.
  *
  * <p>A line has a token, or {@code sha256 HASH} for a token that the host cannot use itself. {@code holdfast init} adds
- * {@code host ID KEY} for each member, and {@code removed ID KEY} for each former one. See {@link FormerMembers#keyOf}.
+ * {@code withdrawn HASH} for each former token, {@code host ID KEY} for each member, and {@code removed ID KEY} for
+ * each former one. See {@link FormerMembers#keyOf}.
  */
 public final class AccessTokens {
     private static final Logger LOG = LoggerFactory.getLogger(AccessTokens.class);
     private static final Pattern FORM = Pattern.compile("[!-~]{16,256}");
-    private static final Pattern HASH = Pattern.compile("sha256 +([0-9a-f]{64})");
+    private static final Pattern HASH = Pattern.compile("(sha256|withdrawn) +([0-9a-f]{64})");
     private static final Pattern HOST = Pattern.compile("(host|removed) +([!-~]{1,64}) +([0-9a-f]{64})");
     private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -48,7 +49,8 @@ public final class AccessTokens {
      * The content of the file.
      *
      * @param tokens the tokens that are written out
-     * @param hashes the hashes of all tokens
+     * @param hashes the hashes of all valid tokens
+     * @param withdrawn the hashes of tokens that must never work again
      * @param hosts the ids of members by their keys
      * @param removedHosts the same for former members
      */
@@ -56,6 +58,7 @@ public final class AccessTokens {
             FileTime changed,
             List<String> tokens,
             Set<String> hashes,
+            Set<String> withdrawn,
             Map<String, String> hosts,
             Map<String, String> removedHosts) {}
 
@@ -108,6 +111,7 @@ public final class AccessTokens {
         FileTime changed = Files.getLastModifiedTime(file);
         List<String> tokens = new ArrayList<>();
         Set<String> hashes = new TreeSet<>();
+        Set<String> withdrawn = new TreeSet<>();
         Map<String, String> hosts = new TreeMap<>();
         Map<String, String> removedHosts = new TreeMap<>();
         List<String> lines = AccessTokenLines.read(file);
@@ -118,7 +122,7 @@ public final class AccessTokens {
             }
             Matcher hash = HASH.matcher(line);
             if (hash.matches()) {
-                hashes.add(hash.group(1));
+                (hash.group(1).equals("sha256") ? hashes : withdrawn).add(hash.group(2));
                 continue;
             }
             Matcher host = HOST.matcher(line);
@@ -136,10 +140,12 @@ public final class AccessTokens {
             tokens.add(line);
             hashes.add(hash(line));
         }
+        hashes.removeAll(withdrawn);
+        tokens.removeIf(it -> withdrawn.contains(hash(it)));
         if (hashes.isEmpty()) {
             throw new IOException(file + " contains no access token; write one on each line");
         }
-        return new Content(changed, List.copyOf(tokens), hashes, hosts, removedHosts);
+        return new Content(changed, List.copyOf(tokens), hashes, withdrawn, hosts, removedHosts);
     }
 
     /** {@return the SHA-256 hash of a token, in hexadecimal digits} */

@@ -6,6 +6,7 @@ import io.holdfast.server.backup.BackupReader;
 import io.holdfast.server.backup.RestoreEpoch;
 import io.holdfast.server.backup.RestoreEpoch.BadEpochException;
 import io.holdfast.server.backup.UnusableBackupException;
+import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.MemberConfig;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.doors.NodeKeyspaces;
@@ -201,7 +202,11 @@ public final class BackupRestorer {
             RestoreEpoch epoch = epoch(manifest);
             ClusterId id = plant(manifest, unpacked, epoch.indexesAhead(), access);
             Folders.delete(unpacked);
-            access.save(config.data(), id.index(), config.members().size() > 1);
+            access.save(
+                    config.data(),
+                    id.index(),
+                    config.members().size() > 1,
+                    config.get(ConfigKeys.ACCESS_TOKENS).isPresent());
             // Last, because a node can start from the folder after this.
             DataFolder.claim(config);
             isDone = true;

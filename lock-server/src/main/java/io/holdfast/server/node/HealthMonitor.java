@@ -94,7 +94,7 @@ final class HealthMonitor {
 
         stalledPorts.poll();
         probe.poll(
-                cluster.view().leader().isPresent() && levels.isServed() && !isStopping.getAsBoolean(), isUpToDate());
+                cluster.view().leader().isPresent() && isOpenToClients() && !isStopping.getAsBoolean(), isUpToDate());
         memberPorts.poll(answeringFollowers());
         security.access().audit().poll();
         ProcessOutput.installed().ifPresent(ProcessOutput::poll);
@@ -120,7 +120,7 @@ final class HealthMonitor {
                         raft.catchUp().failure(),
                         security.certificates()
                                 .flatMap(it -> it.notValidYet(now))
-                                .or(levels::trouble)
+                                .or(this::waiting)
                                 .or(probe::trouble),
                         config.data().toString(),
                         raft.disk(),
@@ -145,6 +145,17 @@ final class HealthMonitor {
                         now));
     }
 
+    private Optional<Trouble> waiting() {
+        return security.access()
+                .restoreWait()
+                .map(it -> new Trouble(Trouble.Kind.WAITING, it))
+                .or(levels::trouble);
+    }
+
+    private boolean isOpenToClients() {
+        return levels.isServed() && security.access().restoreWait().isEmpty();
+    }
+
     /** {@return whether this node has lately caught up with the cluster} */
     boolean isUpToDate() {
         OptionalLong age = raft.catchUp().ageMillis();
@@ -161,7 +172,7 @@ final class HealthMonitor {
      * an answer, so it turns false only if their commands really fail.
      */
     boolean canServeDoors() {
-        return !isStopping.getAsBoolean() && isUpToDate() && levels.isServed() && !probe.isFailing();
+        return !isStopping.getAsBoolean() && isUpToDate() && isOpenToClients() && !probe.isFailing();
     }
 
     List<Trouble> encryptionProblems() {
@@ -192,7 +203,7 @@ final class HealthMonitor {
     private boolean breaksPath(Trouble trouble, Health health) {
         return switch (trouble.kind()) {
             case REQUESTS_FAIL, PORT_STALLED -> true;
-            case WAITING -> levels.trouble().equals(Optional.of(trouble));
+            case WAITING -> waiting().equals(Optional.of(trouble));
             case CERTIFICATE_EXPIRES ->
                 health.certificateExpires().filter(Instant.now()::isAfter).isPresent();
             case CERTIFICATE_INVALID ->

@@ -254,7 +254,7 @@ public final class Node implements AutoCloseable {
         PermissionKnowledge permissions =
                 new PermissionKnowledge(started, cluster, security.access(), levels::isServed);
         security.access().closeUntil(permissions, config.get(ConfigKeys.LEADER_WAIT));
-        security.access().closeToClientsUntil(accessReporter::isSettled);
+        security.access().closeToClientsWhile(accessReporter::restoreWait);
         NodeRequests requests = new NodeRequests(
                 path.router(), cluster, () -> operations.commits().count());
         HealthMonitor health =

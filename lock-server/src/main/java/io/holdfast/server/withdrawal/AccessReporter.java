@@ -11,11 +11,12 @@ import io.holdfast.server.routing.Cluster;
 import io.holdfast.server.tls.KnownHosts;
 import io.holdfast.statemachine.ratis.identity.FormerMembers;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CountDownLatch;
@@ -40,8 +41,8 @@ public final class AccessReporter implements AutoCloseable {
     /** A file that is being written can lack tokens. The node reads it again within a second. */
     private static final long STABLE_FILE_NANOS = Duration.ofMillis(1_500).toNanos();
 
-    /** The hosts of a majority can have lost their data, so the others get some time after a restore. */
-    private static final long LATE_HOSTS_NANOS = Duration.ofSeconds(5).toNanos();
+    /** With this file in the data folder, the operator ends the wait for members that cannot report after a restore. */
+    private static final String SKIP_FILE = "skip-missing-hosts";
 
     /** If a host is a member this long after the record of its removal, the removal has failed or was undone. */
     private static final long RETURN_MILLIS = Duration.ofMinutes(1).toMillis();
@@ -61,7 +62,6 @@ public final class AccessReporter implements AutoCloseable {
     // Only for the thread.
     private Set<String> fileTokens = Set.of();
     private long fileTokensSinceNanos = System.nanoTime();
-    private OptionalLong majoritySinceNanos = OptionalLong.empty();
     private long warnedOfWithdrawn;
 
     /** Prepares the thread. */
@@ -80,9 +80,42 @@ public final class AccessReporter implements AutoCloseable {
         thread.start();
     }
 
-    /** {@return whether the cluster has learned what its hosts knew before a restore} Thread safe. */
-    public boolean isSettled() {
-        return !memory.hasRestore();
+    /** {@return what the cluster has yet to learn about the access before a restore; empty if nothing} Thread safe. */
+    public Optional<String> restoreWait() {
+        if (!isRestoring()) {
+            return Optional.empty();
+        }
+        RestoreProgress progress = progress(access.stored());
+        List<String> missing = missingOthers(progress);
+        return Optional.of(
+                progress.getIsComplete() || missing.isEmpty()
+                        ? "this node was restored, and is reporting which access was removed after the backup; try again"
+                        : "the restored cluster waits for " + String.join(", ", missing)
+                                + ", which can know of access that was removed after the backup. Restore and start each"
+                                + " member. To serve without that knowledge, create the file " + SKIP_FILE
+                                + " in the data folder of a running node");
+    }
+
+    /** A node that has rejoined has no restore of its own, but waits like the others. */
+    private boolean isRestoring() {
+        RestoreProgress progress = access.stored().restore();
+        return memory.hasRestore() || (progress.getIndex() != 0 && !progress.getIsComplete());
+    }
+
+    /** Until the first report, the state has the progress of the backup, which can be from an earlier restore. */
+    private RestoreProgress progress(AccessPolicy policy) {
+        long own = memory.getRestore().getIndex();
+        return policy.restore().getIndex() >= own
+                ? policy.restore()
+                : RestoreProgress.newBuilder().setIndex(own).build();
+    }
+
+    private List<String> missingOthers(RestoreProgress progress) {
+        return idsOf(cluster.view()).stream()
+                .filter(it ->
+                        !it.equals(nodeId) && !progress.getReportedNodesList().contains(it))
+                .sorted()
+                .toList();
     }
 
     /** {@return the present and the former members} Thread safe. */
@@ -111,7 +144,7 @@ public final class AccessReporter implements AutoCloseable {
             do {
                 try {
                     rememberFile();
-                    if (access.hasCurrentState() && memory.hasRestore()) {
+                    if (access.hasCurrentState() && isRestoring()) {
                         reportRestore();
                     } else if (access.hasCurrentState()) {
                         rememberState();
@@ -148,6 +181,7 @@ public final class AccessReporter implements AutoCloseable {
             known.clear();
         }
         known.addAll(present);
+        access.tokenFile().ifPresent(it -> removed.addAll(it.withdrawn()));
         Set<String> withdrawn = access.stored().withdrawn();
         removed.removeAll(withdrawn);
         remember(memory.toBuilder()
@@ -173,25 +207,38 @@ public final class AccessReporter implements AutoCloseable {
     }
 
     private void reportRestore() throws IOException, InterruptedException, ExecutionException, TimeoutException {
+        if (!fileTokens.containsAll(memory.getFileTokensList())) {
+            return; // a token has just left the file, and belongs into the report
+        }
         AccessPolicy policy = access.stored();
-        RestoreProgress progress = policy.restore();
-        if (progress.getIndex() != memory.getRestore().getIndex()
-                || !progress.getReportedNodesList().contains(nodeId)) {
-            send(AccessReport.newBuilder()
-                    .addAllWithdrawn(memory.getRemovedFileTokensList())
-                    .setRestore(RestoredAccess.report(memory, nodeId, policy.state()))
-                    .build());
+        RestoreProgress progress = progress(policy);
+        boolean hasReported = progress.getReportedNodesList().contains(nodeId);
+        if (hasReported && progress.getIsComplete()) {
+            remember(memory.toBuilder().clearRestore().setState(policy.state()).build());
+            Files.deleteIfExists(dataFolder.resolve(SKIP_FILE));
             return;
         }
-        int members = cluster.view().members().size();
-        if (2 * progress.getReportedNodesCount() > members && majoritySinceNanos.isEmpty()) {
-            majoritySinceNanos = OptionalLong.of(System.nanoTime());
+        List<String> missing = missingOthers(progress);
+        boolean isSkipping = !missing.isEmpty() && Files.exists(dataFolder.resolve(SKIP_FILE));
+        boolean endsWait = missing.isEmpty()
+                || isSkipping
+                || (memory.hasRestore() && !memory.getRestore().getAwaitsOthers());
+        if (hasReported && !endsWait) {
+            return;
         }
-        if (!memory.getRestore().getAwaitsOthers()
-                || progress.getIsClosed()
-                || progress.getReportedNodesCount() >= members
-                || majoritySinceNanos.stream().anyMatch(it -> System.nanoTime() - it > LATE_HOSTS_NANOS)) {
-            remember(memory.toBuilder().clearRestore().setState(policy.state()).build());
+        RestoredAccess.Differences differences = RestoredAccess.compare(memory, policy.state(), progress);
+        send(AccessReport.newBuilder()
+                .addAllWithdrawn(memory.getRemovedFileTokensList())
+                .setRestore(differences.report().toBuilder().setNodeId(nodeId).setEndsWait(endsWait))
+                .build());
+        if (isSkipping) {
+            LOG.warn("The restored cluster serves without {}, because of the file {}", missing, SKIP_FILE);
+        }
+        if (!differences.conflicts().isEmpty()) {
+            LOG.warn(
+                    "This node knows changes of the principals {} after the backup, but the restored cluster has"
+                            + " changed them too. Only the removal of tokens was applied; check 'holdfast auth list'",
+                    differences.conflicts());
         }
     }
 

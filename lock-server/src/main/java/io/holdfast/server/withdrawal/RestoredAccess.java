@@ -5,6 +5,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.holdfast.core.LockTable;
 import io.holdfast.internal.v1.AccessState;
 import io.holdfast.internal.v1.RememberedAccess;
+import io.holdfast.internal.v1.RestoreProgress;
 import io.holdfast.internal.v1.RestoreReport;
 import io.holdfast.server.access.AccessKeyspace;
 import io.holdfast.v1.Principal;
@@ -12,15 +13,18 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
  * Carries what a host knows about access from its old data into a restored cluster.
  *
  * <p>All members must restore the same state, but each can know something else. So each keeps its knowledge beside the
- * state, and reports it after the start. Nodes serve when a majority has reported, because a majority had stored each
- * change.
+ * state, and reports it after the start. Nodes serve when all members have reported, because any of them can be the
+ * only one that still knows a change.
  */
 public final class RestoredAccess {
     private final boolean isBackupTrusted;
@@ -55,9 +59,8 @@ public final class RestoredAccess {
     /** Takes the state at the end of the old log, after {@link #readMemory}. It can be a moment newer. */
     public void readLog(LockTable table) {
         AccessState logged = AccessKeyspace.of(table).policy().state();
-        // A restored node that has not reported yet has an earlier backup in its log.
-        if (logged.getRevision() > old.getState().getRevision()
-                && !old.getRestore().getIsNewer()) {
+        // A restored node that has not served yet has an earlier backup in its log.
+        if (logged.getRevision() > old.getState().getRevision() && !old.hasRestore()) {
             old = old.toBuilder().setState(logged).build();
         }
     }
@@ -80,19 +83,21 @@ public final class RestoredAccess {
      *
      * @param index the log index after which the restored cluster begins
      * @param hasOthers whether that cluster has more members
+     * @param hasTokenFile whether its nodes have the key {@code access.tokens}
      */
-    public void save(Path dataFolder, long index, boolean hasOthers) throws IOException, UndecidedException {
+    public void save(Path dataFolder, long index, boolean hasOthers, boolean hasTokenFile)
+            throws IOException, UndecidedException {
         if (!isKnown() && backup.getPrincipalsCount() > 0 && !isBackupTrusted) {
             throw new UndecidedException(
                     principalsOf(backup).stream().map(Principal::getName).toList());
         }
         boolean isNewer = isKnown() && !old.getState().equals(backup);
-        // All members decide this alike, so each one that waits gets its reports.
-        boolean awaitsOthers = hasOthers && backup.getRevision() > 0;
+        boolean awaitsOthers = hasOthers && (backup.getRevision() > 0 || hasTokenFile);
         RememberedAccess.Builder memory = old.toBuilder().clearRestore();
         if (isNewer) {
             Set<String> valid = tokensOf(old.getState());
             memory.getRestoreBuilder()
+                    .setBackup(backup)
                     .addAllRemovedTokens(tokensOf(backup).stream()
                             .filter(it -> !valid.contains(it))
                             .sorted()
@@ -112,29 +117,48 @@ public final class RestoredAccess {
         }
     }
 
-    /** {@return the report of a restored node to a cluster with the given state} */
-    static RestoreReport report(RememberedAccess memory, String nodeId, AccessState present) throws IOException {
+    /**
+     * What a restored node knows, and its cluster does not.
+     *
+     * @param conflicts the principals that the report leaves out, because the cluster has changed them too
+     */
+    record Differences(RestoreReport report, List<String> conflicts) {}
+
+    /** Compares the memory of a node with the present state of its restored cluster. */
+    static Differences compare(RememberedAccess memory, AccessState state, RestoreProgress progress)
+            throws IOException {
         RestoreReport.Builder report = RestoreReport.newBuilder()
-                .setIndex(memory.getRestore().getIndex())
-                .setNodeId(nodeId)
+                .setIndex(progress.getIndex())
                 .addAllRemovedTokens(memory.getRestore().getRemovedTokensList())
-                .setBaseRevision(present.getRevision());
+                .setBaseRevision(state.getRevision());
+        List<String> conflicts = new ArrayList<>();
         if (memory.getRestore().getIsNewer()) {
-            AccessState known = memory.getState();
-            Set<ByteString> unchanged = Set.copyOf(present.getPrincipalsList());
-            Set<String> names =
-                    principalsOf(known).stream().map(Principal::getName).collect(Collectors.toSet());
-            report.setNewer(known.toBuilder()
-                            .clearPrincipals()
-                            .addAllPrincipals(known.getPrincipalsList().stream()
-                                    .filter(it -> !unchanged.contains(it))
-                                    .toList()))
-                    .addAllDeletedPrincipals(principalsOf(present).stream()
-                            .map(Principal::getName)
-                            .filter(it -> !names.contains(it))
-                            .toList());
+            Map<String, Principal> known = byName(memory.getState());
+            Map<String, Principal> present = byName(state);
+            Map<String, Principal> inBackup = byName(memory.getRestore().getBackup());
+            AccessState.Builder newer = memory.getState().toBuilder().clearPrincipals();
+            Set<String> names = new TreeSet<>(known.keySet());
+            names.addAll(present.keySet());
+            names.removeIf(it -> Objects.equals(known.get(it), present.get(it)));
+            for (String name : names) {
+                Principal own = known.get(name);
+                if (progress.getIsChanged() && !Objects.equals(present.get(name), inBackup.get(name))) {
+                    if (!Objects.equals(own, inBackup.get(name)) && newer.getRevision() > progress.getKnownRevision()) {
+                        conflicts.add(name);
+                    }
+                } else if (own == null) {
+                    report.addDeletedPrincipals(name);
+                } else {
+                    newer.addPrincipals(own.toByteString());
+                }
+            }
+            report.setNewer(newer);
         }
-        return report.build();
+        return new Differences(report.build(), conflicts);
+    }
+
+    private static Map<String, Principal> byName(AccessState state) throws InvalidProtocolBufferException {
+        return principalsOf(state).stream().collect(Collectors.toMap(Principal::getName, it -> it));
     }
 
     private static Set<String> tokensOf(AccessState state) throws InvalidProtocolBufferException {
