@@ -17,7 +17,7 @@ import traceback
 import types
 from concurrent.futures import ThreadPoolExecutor
 
-from libraries import LIBRARIES
+from libraries import LIBRARIES, Psycopg2
 
 import holdfast
 import holdfast.aio
@@ -114,7 +114,8 @@ class Program:
         return inside(self.library.transaction(), lambda database: self.run(body, database=database))
 
     def fenced(self, resource, body):
-        return self.fenced_commit(resource, None, body)
+        is_in_doubt = isinstance(self.library, Psycopg2) and self.database is not None
+        return self.fenced_commit(resource, False if is_in_doubt else None, body)
 
     def fenced_commit(self, resource, commit, body):
         def work(database):
@@ -181,7 +182,7 @@ def run_without_loop(coroutine):
 
 class Warnings(logging.Handler):
     def emit(self, record):
-        say(warning=record.getMessage(), isError=record.levelno >= logging.ERROR)
+        say(warning=record.getMessage())
 
 
 async def main():

@@ -26,8 +26,8 @@ from libraries import place
 
 from holdfast import InvalidArgument, LockLost, RowMissing, StaleToken, UsageError
 from holdfast.guard import aio, fenced_transaction, fenced_update, present
-from holdfast.guard._handles import Handle, handle_of
-from holdfast.guard._rules import Dialect, Query
+from holdfast.guard._handles import Handle
+from holdfast.guard._rules import Dialect
 from holdfast.testing import InMemoryCluster
 
 URL, MYSQL_URL = os.environ["DATABASE_URL"], os.environ["MYSQL_URL"]
@@ -122,27 +122,13 @@ class Transactions(Updates):
 class ImplicitTransactions(Transactions):
     """For libraries that begin a transaction at the first statement."""
 
-    warns_after_a_write = True
     after_a_joined_commit = "has committed or rolled back|commit.. forbidden"  # psycopg 3 prevents it
 
-    def test_a_transaction_commits_after_a_read_with_a_warning(self):
+    def test_after_a_read_the_program_must_say_who_commits(self):
         self.assertRaises(RowMissing, self.update, TOKEN, where={"id": 3})
-        with self.assertWarnsRegex(RuntimeWarning, "has only read") as caught:
-            self.transaction(TOKEN, "stored")
-        self.assertEqual((self.row()[0], caught.filename), ("stored", __file__))
-
-    def test_a_transaction_commits_after_a_read_that_locks_its_row(self):
-        handle_of(self.database).execute(Query("SELECT 1 FROM holdfast.fencing, txid_current() FOR UPDATE OF fencing"))
-        with self.assertWarnsRegex(RuntimeWarning, "has only read"):
-            self.transaction(TOKEN, "stored")
-        self.assertEqual(self.row()[0], "stored")
-
-    def test_a_transaction_does_not_commit_an_earlier_write(self):
-        self.update(TOKEN, add={"stock": 1})
-        with self.assertWarnsRegex(RuntimeWarning, "does not commit") if self.warns_after_a_write else no_warning():
-            self.transaction(TOKEN, "undone")
-        self.database.rollback()
-        self.assertEqual(self.row(), (None, 5, None))
+        self.assertRaisesRegex(UsageError, "who commits", self.transaction, TOKEN, "refused")
+        self.commit()
+        self.assertIsNone(self.row()[0])
 
     def test_a_block_can_decline_with_a_rollback(self):
         with fenced_transaction(self.database, TOKEN, self.id()):
@@ -160,9 +146,8 @@ class ImplicitTransactions(Transactions):
 
     def test_the_error_says_that_a_joined_block_has_committed(self):
         self.update(TOKEN, add={"stock": 1})
-        with warnings.catch_warnings(), self.assertRaisesRegex(Exception, self.after_a_joined_commit) as caught:
-            warnings.simplefilter("ignore")
-            with fenced_transaction(self.database, TOKEN, self.id()):
+        with self.assertRaisesRegex(Exception, self.after_a_joined_commit) as caught:  # noqa: SIM117 (it is clearer)
+            with fenced_transaction(self.database, TOKEN, self.id(), commit=False):
                 self.commit()
                 self.update(TOKEN, add={"stock": 10})
         self.assertEqual(self.row()[1], 6 if isinstance(caught.exception, UsageError) else 5)
@@ -173,13 +158,6 @@ class ImplicitTransactions(Transactions):
             self.admin(f"SELECT holdfast.require('{self.id()}', {TOKEN + 1})")
             self.update(TOKEN, {COLUMN: "late"})
         self.assertIsNone(self.row()[0])
-
-
-@contextlib.contextmanager
-def no_warning():
-    with warnings.catch_warnings():
-        warnings.simplefilter("error", RuntimeWarning)
-        yield
 
 
 class Sqlite(Updates, unittest.TestCase):
@@ -233,8 +211,6 @@ class MariaDb(Updates, unittest.TestCase):
 
 
 class Psycopg2(ImplicitTransactions, unittest.TestCase):
-    warns_after_a_write = False
-
     def connect(self):
         return psycopg2.connect(URL)
 
@@ -297,13 +273,6 @@ class SqlAlchemyConnection(ImplicitTransactions, KeepsLock, unittest.TestCase):
     def await_free(self, locks):
         until(lambda: locks.get("a") is None)
 
-    def test_a_transaction_that_was_begun_without_a_block_is_joined(self):
-        outer = self.database.begin()
-        with no_warning():
-            self.transaction(TOKEN, "undone")
-        outer.rollback()
-        self.assertIsNone(self.row()[0])
-
     def test_in_autocommit_mode_a_release_waits_for_nothing(self):
         self.database = self.database.execution_options(isolation_level="AUTOCOMMIT")
         locks = InMemoryCluster().connect()
@@ -332,57 +301,41 @@ class SqlAlchemySession(ImplicitTransactions, KeepsLock, unittest.TestCase):
         del session
         until(lambda: gc.collect() >= 0 and locks.get("a") is None)
 
-    def test_a_transaction_does_not_commit_an_earlier_truncation(self):
-        self.database.execute(sqlalchemy.text("TRUNCATE " + QUOTED.replace(":", r"\:")))
-        with self.assertWarnsRegex(RuntimeWarning, "does not commit"), fenced_transaction(self.database, 1, self.id()):
-            pass
-        self.database.rollback()
-        self.assertEqual(self.row()[1], 5)
-
-    def test_a_write_to_a_second_database_is_not_committed(self):
-        second = self.database.connection(bind_arguments={"bind": sqlalchemy.create_engine(ENGINE_URL)})
-        second.exec_driver_sql(f"UPDATE {QUOTED} SET stock = 9".replace("%", "%%"))
-        with self.assertWarnsRegex(RuntimeWarning, "does not commit"), fenced_transaction(self.database, 1, self.id()):
-            pass
-        self.database.rollback()
-        self.assertEqual(self.row()[1], 5)
-
     def test_a_session_on_a_connection_stores_its_write_and_keeps_the_lock_for_the_outer_commit(self):
         locks, engine = InMemoryCluster().connect(), sqlalchemy.create_engine(ENGINE_URL, future=True)
         for stock, reads_first in ((6, False), (7, True)):
-            with engine.begin() as outer, warnings.catch_warnings():
-                warnings.simplefilter("ignore", RuntimeWarning)
+            with engine.begin() as outer:  # noqa: SIM117 (it is clearer)
                 with outer.begin_nested(), sqlalchemy.orm.Session(outer, future=True) as session:
                     with locks.lock(self.id(), ttl=600) as held:
                         if reads_first:
                             session.execute(sqlalchemy.text("SELECT 1"))
-                        with fenced_transaction(session, held):
+                        with fenced_transaction(session, held, commit=False if reads_first else None):
                             fenced_update(session, TOKEN, TABLE, add={"stock": 1}, where={"id": 1})
+                        if reads_first:
+                            session.commit()
                     self.assertTrue(locks.check(self.id(), held.token))
             self.assertEqual(self.row()[1], stock)
 
     def test_an_error_in_a_session_on_a_connection_keeps_the_outer_transaction(self):
-        with sqlalchemy.create_engine(ENGINE_URL, future=True).begin() as outer, warnings.catch_warnings():
-            warnings.simplefilter("ignore", RuntimeWarning)
+        with sqlalchemy.create_engine(ENGINE_URL, future=True).begin() as outer:
             session = sqlalchemy.orm.Session(outer, future=True)
             session.execute(sqlalchemy.text("SELECT 1"))
-            with self.assertRaises(KeyError), fenced_transaction(session, TOKEN, self.id()):
+            with self.assertRaises(KeyError), fenced_transaction(session, TOKEN, self.id(), commit=False):
                 raise KeyError
             fenced_update(outer, TOKEN, TABLE, add={"stock": 1}, where={"id": 1})
         self.assertEqual(self.row()[1], 6)
 
     def test_an_error_ends_the_transaction_that_a_session_has_begun_on_its_connection(self):
-        with sqlalchemy.create_engine(ENGINE_URL, future=True).connect() as connection, warnings.catch_warnings():
-            warnings.simplefilter("ignore", RuntimeWarning)
+        with sqlalchemy.create_engine(ENGINE_URL, future=True).connect() as connection:
             session = sqlalchemy.orm.Session(connection, future=True)
             session.execute(sqlalchemy.text("SELECT 1"))
-            with self.assertRaises(KeyError), fenced_transaction(session, TOKEN, self.id()):
+            with self.assertRaises(KeyError), fenced_transaction(session, TOKEN, self.id(), commit=True):
                 raise KeyError
             self.assertFalse(connection.in_transaction())
 
-    def test_a_transaction_after_a_first_savepoint_warns(self):
+    def test_a_transaction_after_a_first_savepoint_is_refused(self):
         self.database.begin_nested().rollback()
-        with self.assertWarnsRegex(RuntimeWarning, "no block has begun"):
+        with self.assertRaisesRegex(UsageError, "who commits"):
             self.transaction(TOKEN, "a")
 
     def test_an_engine_is_refused(self):
@@ -494,9 +447,10 @@ if HAS_NEW_DRIVERS:
                 self.assertRaisesRegex(InvalidArgument, "synchronous", aio.fenced_transaction, self.database, 1, "a")
                 async with await psycopg.AsyncConnection.connect(URL) as database:
                     await database.execute("SELECT 1")
-                    with self.assertWarnsRegex(RuntimeWarning, "does not commit"):
-                        async with aio.fenced_transaction(database, TOKEN, self.id()):
-                            await aio.fenced_update(database, TOKEN, TABLE, add={"stock": 1}, where={"id": 1})
+                    with self.assertRaisesRegex(UsageError, "who commits"):
+                        await aio.fenced_transaction(database, TOKEN, self.id()).__aenter__()
+                    async with aio.fenced_transaction(database, TOKEN, self.id(), commit=False):
+                        await aio.fenced_update(database, TOKEN, TABLE, add={"stock": 1}, where={"id": 1})
                     self.assertEqual(self.row()[1], 5)
                     await database.commit()
                     self.assertEqual(self.row(), ("10", 6, TOKEN))
@@ -510,7 +464,7 @@ class Stubs(unittest.TestCase):
     def test_a_stub_without_rows_for_unknown_queries_is_committed(self):
         database = mock.Mock(spec=["cursor", "commit", "rollback"])
         database.cursor().fetchall.return_value = []
-        with Handle(database, Dialect("format", "stub")).transaction():
+        with Handle(database, Dialect("format", "stub")).transaction(True):
             pass
         database.commit.assert_called_once()
 

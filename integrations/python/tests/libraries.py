@@ -33,7 +33,10 @@ class DbApi:
             yield database
             database.commit()
         except BaseException:
-            database.rollback()
+            try:
+                database.rollback()
+            except Exception:  # noqa: BLE001 (a pool drops a broken connection)
+                database = None
             raise
         finally:
             self.free.put(database)

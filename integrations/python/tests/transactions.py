@@ -24,8 +24,7 @@ from forms import until
 from libraries import place
 
 from holdfast import InvalidArgument, LockLost, NotAcquired, RowMissing, StaleToken, UsageError
-from holdfast.guard import aio, fenced_transaction, fenced_update
-from holdfast.guard._commits import _log_once
+from holdfast.guard import aio, fenced_transaction, fenced_update, present
 from holdfast.guard._handles import handle_of
 from holdfast.guard._rules import Query
 from holdfast.testing import InMemoryCluster
@@ -39,6 +38,11 @@ ADD = "UPDATE counters SET n = n + 1 WHERE id = 1"
 DJANGO = {key.upper().replace("DATABASE", "NAME"): value for key, value in place(URL).items()}
 django.conf.settings.configure(DATABASES={"default": {"ENGINE": "django.db.backends.postgresql", **DJANGO}})
 django.setup()
+
+
+class Counter(sqlalchemy.orm.declarative_base()):
+    __tablename__ = "counters"
+    id, n = sqlalchemy.Column(sqlalchemy.Integer, primary_key=True), sqlalchemy.Column(sqlalchemy.Integer)
 
 
 def admin(sql):
@@ -65,7 +69,7 @@ def no_warning():
 
 @contextlib.contextmanager
 def short_waits():
-    with mock.patch("holdfast._kept.LONG_WAIT", 0.5), mock.patch("holdfast._long_waits.LONG_WAIT", 0.5):
+    with mock.patch("holdfast._kept.MAX_WAIT_BESIDE_KEPT", 0.5):
         yield
 
 
@@ -149,16 +153,14 @@ class Commits(WithDatabase):
             self.add()
         self.assertEqual(stored(), 0)
 
-    def test_without_the_argument_a_commit_that_is_left_to_the_program_is_reported(self):
+    def test_without_the_argument_an_open_transaction_is_refused_and_can_continue(self):
         self.begins_by_itself()
         self.add()
-        with warnings.catch_warnings(record=True) as caught, mock.patch("holdfast._workers.log.warning") as logged:
-            warnings.simplefilter("always")
-            _log_once.cache_clear()
-            with self.fenced(None):
-                self.add()
-        self.assertIn("commit=True", str([it.message for it in caught] + logged.call_args_list))
+        with self.assertRaisesRegex(UsageError, "commit=True.*commit=False"), self.fenced(None):
+            self.add()
         self.assertEqual(stored(), 0)
+        self.database.commit()
+        self.assertEqual(stored(), 1)
 
     def test_the_argument_is_a_boolean(self):
         self.assertRaises(InvalidArgument, self.fenced, "no")
@@ -250,10 +252,15 @@ class Until(WithDatabase):
             self.write(held, once=True)
         return held
 
+    def again(self, **options):
+        """A thread of Django has one transaction, so its calls need not name it."""
+        named = {"until": self.database} if isinstance(self, SqlAlchemy) else {}
+        return self.locks.lock("a", **{"wait": 0, **named, **options})
+
     def test_a_kept_lock_comes_back_with_a_new_handle_and_new_limits(self):
         with no_warning(), self.begin():
             first = self.block(max_hold=100)
-            with self.locks.lock("a", wait=0) as second:
+            with self.again() as second:
                 self.assertEqual((first.is_held, second.token), (False, first.token))
                 self.assertGreater(second.remaining, 100)
                 self.write(second, once=True)
@@ -264,8 +271,8 @@ class Until(WithDatabase):
 
     def test_each_block_can_present_its_token_once(self):
         with self.begin():
-            for _ in range(2):
-                with self.locks.lock("a", ttl=TTL, wait=0) as held:
+            for block in (lambda: self.locks.lock("a", ttl=TTL), self.again):
+                with block() as held:
                     with fenced_transaction(self.database, held, once=True):
                         self.add()
                     with self.assertRaises(StaleToken), fenced_transaction(self.database, held, once=True):
@@ -273,11 +280,11 @@ class Until(WithDatabase):
         self.assertEqual(stored(), 2)
 
     def test_a_kept_lock_that_came_back_lasts_until_the_end_of_its_block(self):
-        with self.begin():
-            self.block()
-            held = self.locks.lock("a")
-        self.assertTrue(held.is_held and self.is_locked())
-        held.release()
+        with contextlib.ExitStack() as block:
+            with self.begin():
+                self.block()
+                held = block.enter_context(self.again())
+            self.assertTrue(held.is_held and self.is_locked())
         self.assertFalse(self.is_locked())
 
     def test_a_kept_lock_is_renewed_while_it_comes_back_again_and_again(self):
@@ -285,28 +292,21 @@ class Until(WithDatabase):
             first = self.block(ttl=3)
             granted_at = first._lease.renewed_at
             while first._lease.renewed_at == granted_at:
-                with self.locks.lock("a", wait=0) as held:
+                with self.again() as held:
                     self.assertEqual(held.token, first.token)
 
-    def test_a_kept_lock_is_replaced_if_it_is_being_revoked_or_has_another_mode(self):
-        with self.begin(), self.assertLogs("holdfast") as logged:
-            first = self.block()
-            self.cluster.revoke("a", grace=100)
-            second = self.block()
-            self.assertLess(first.token, second.token)
-            self.assertLess(second.token, self.block(shared=True).token)
-        self.assertEqual(["ends before its commit" in it for it in logged.output], [True, True])
-
-    def test_only_the_lock_for_a_missing_row_has_a_limit(self):
+    def test_a_kept_lock_stays_if_its_transaction_asks_for_more(self):
         with self.begin():
+            first = self.block(shared=True)
+            self.assertRaisesRegex(UsageError, "wait for its own", self.again)
+            self.assertTrue(self.other.check("a", first.token))
+
+    def test_a_call_that_only_tries_fails_if_the_kept_lock_stays(self):
+        with self.begin(), short_waits():
             first = self.block()
-            self.assertEqual(self.lock().token, first.token)
-            with mock.patch("holdfast._kept.LONG_WAIT", 0), self.assertLogs("holdfast") as logged:
-                with self.assertRaises(RowMissing), self.locks.lock("b", ttl=TTL) as held:
-                    self.write(held, row=3)
-                until(lambda: not self.is_locked("b"))
-            self.assertRegex("".join(logged.output), "^[^,]*b ends before its commit.*until=")
-            self.assertTrue(self.is_locked())
+            self.assertRegex(str(in_thread(self.block).exception(30)), "^a was not granted.*keeps a ")
+            self.assertTrue(self.other.check("a", first.token))
+        self.assertEqual(stored(), 1)
 
 
 class SqlAlchemy(Until, Commits):
@@ -362,24 +362,15 @@ class SqlAlchemy(Until, Commits):
         self.assertEqual(calls[0].result(30).token, calls[1].result(30).token)
         self.assertEqual(self.other.get("a").waiters, 0)
 
-    def test_a_thread_that_serves_a_second_transaction_can_write_there_only_after_a_claim(self):
-        self.block()
-        with contextlib.closing(self.connect()) as second, self.locks.lock("a", wait=0) as held:
-            self.database.commit()
-            with self.assertRaisesRegex(LockLost, "kept for another transaction"):
-                fenced_update(second, held, "counters", {"n": 1}, where={"id": 1})
-            fenced_update(second, held, "counters", where={"id": 1})
-            fenced_update(second, held, "counters", add={"n": 1}, where={"id": 1})
-            second.commit()
-        self.assertEqual(stored(), 2)
-
-    def test_a_call_that_names_a_second_transaction_does_not_get_the_kept_lock(self):
+    def test_only_a_call_that_names_the_transaction_gets_a_kept_lock_back(self):
         first = self.block()
         with contextlib.closing(self.connect()) as second, short_waits():
-            self.assertGreater(self.locks.lock("a", until=second).token, first.token)
+            self.assertRaises(NotAcquired, self.lock_for, second)
+            self.assertRaises(NotAcquired, self.block)
+        self.assertEqual(in_thread(self.lock).result(20).token, first.token)
 
-    def test_another_thread_with_the_same_handle_gets_a_kept_lock_back(self):
-        self.assertEqual(self.block().token, in_thread(self.block).result(20).token)
+    def lock_for(self, database):
+        return self.locks.lock("a", until=database, wait=0)
 
 
 class SqlAlchemyConnection(SqlAlchemy, unittest.TestCase):
@@ -433,6 +424,34 @@ class SqlAlchemySession(SqlAlchemy, unittest.TestCase):
             with self.assertRaises(UsageError), fenced_transaction(session, held, commit=True):
                 pass
         self.await_free()
+
+    def test_a_guard_refreshes_loaded_objects_and_refuses_what_was_computed_from_an_old_one(self):
+        guards = (
+            lambda held: fenced_update(self.database, held, "counters", where={"id": 1}),
+            lambda held: present(self.database, held),
+            self.write,
+        )
+        for guard in guards:
+            counter = self.database.get(Counter, 1)
+            admin(ADD)
+            with self.lock() as held:
+                guard(held)
+                seen = counter.n
+            self.database.commit()
+            self.assertEqual(seen, stored())
+        counter = self.database.get(Counter, 1)
+        admin(ADD)
+        with self.lock() as held, self.assertRaisesRegex(StaleToken, "old value of n"):
+            fenced_update(self.database, held, "counters", {"n": counter.n + 1}, where={"id": 1})
+        counter.n += 1
+        with self.lock() as held, self.assertRaisesRegex(StaleToken, "old value of n"):
+            guards[0](held)
+
+    def test_an_update_that_has_begun_the_transaction_and_has_found_no_row_keeps_no_lock(self):
+        for is_kept in (False, True):
+            with self.assertRaises(RowMissing), self.locks.lock("a", ttl=TTL) as held:
+                self.write(held, row=3)
+            self.assertEqual(self.is_locked(), is_kept)
 
     def test_the_next_request_of_a_thread_waits_for_the_commit_although_it_only_tries(self):
         def request(session):
@@ -559,7 +578,7 @@ if HAS_NEW_DRIVERS:
             self.assertFalse(self.is_locked())
             self.assertRaisesRegex(InvalidArgument, "holdfast.aio", self.other.lock, "a", until=sessions)
 
-        async def test_only_one_call_of_the_task_gets_a_kept_lock_back(self):
+        async def test_the_transaction_gets_a_kept_lock_back_while_another_task_waits(self):
             session = AsyncSession(self.engine)
             self.addAsyncCleanup(session.close)
             async with self.locks.lock("a", ttl=TTL) as first:
@@ -572,9 +591,7 @@ if HAS_NEW_DRIVERS:
             other_task = asyncio.create_task(child(self.locks))
             while not self.other.get("a").waiters:
                 await asyncio.sleep(0.01)
-            results = await self.locks.try_lock("a"), await self.locks.try_lock("a")
-            self.assertEqual([it and it.token for it in results], [first.token, None])
-            await results[0].release()
+            self.assertEqual((await self.locks.try_lock("a", until=session)).token, first.token)
             await session.commit()
             self.assertGreater(await other_task, first.token)
 

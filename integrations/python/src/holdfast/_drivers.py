@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import weakref
-from collections.abc import Callable
 from typing import Any
 
 _PG_IN_TRANSACTION = 2
@@ -36,19 +34,10 @@ def has_transaction(connection: Any) -> bool | None:
             return bool(connection.is_in_transaction())
         if "pymysql" in packages or "aiomysql" in packages:
             return bool(connection.server_status & _MYSQL_IN_TRANSACTION)
-        if "MySQLdb" in packages:  # it has no status, but the count of rows is 0 just after a COMMIT or ROLLBACK
-            return bool(connection.open and not connection.get_autocommit() and connection.affected_rows() != 0)
+        if "MySQLdb" in packages:  # it has no status
+            return bool(connection.open and not connection.get_autocommit())
         if "sqlite3" in packages or "mysql.connector" in packages:
             return bool(connection.in_transaction)
     except Exception:  # noqa: BLE001 (each driver has its own error for a closed or returned connection)
         return False
     return False if getattr(connection, "autocommit", False) is True else None
-
-
-def transaction_test(connection: Any) -> Callable[[], bool]:
-    """Returns a function that asks `has_transaction` later, and does not keep the connection from being closed."""
-    try:
-        reference: Callable[[], Any] = weakref.ref(connection)
-    except TypeError:
-        return lambda: bool(has_transaction(connection))
-    return lambda: bool(has_transaction(reference()))

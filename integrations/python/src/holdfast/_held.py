@@ -132,7 +132,7 @@ class Held(HeldState):
         try:
             self.release()
         except LockLost:
-            if kind is None:
+            if self._hold.reports_loss_after(kind):
                 raise
 
     if not TYPE_CHECKING:

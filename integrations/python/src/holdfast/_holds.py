@@ -5,10 +5,9 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable, Hashable, Iterator
 from contextlib import contextmanager
-from typing import NamedTuple
 
 from ._errors import LockLost, UsageError
-from ._leases import Lease, Limits, Use
+from ._leases import RELEASED, Lease, Limits, Use
 from ._threads import Signal
 from ._timing import now
 from ._transactions import Transaction
@@ -17,35 +16,40 @@ from ._workers import Worker, log
 CLOSED = "the client was closed"
 
 
-class FencedWrite(NamedTuple):
-    """A write in a transaction that the application ends."""
+class Writer(Use):
+    """A use under which guards have written."""
 
-    resource: str
-    is_open: Callable[[], bool]
-    """Any thread can call it."""
-    transaction: Transaction | None
-    """It is None for a driver that only says whether there is any."""
-    is_callers: Callable[[], bool] = lambda: False
-    """Whether the calling code works in this transaction, although it is another thread or task."""
-    connection: int | None = None
-    """Identifies the connection of the transaction."""
-    can_change_worker: bool = False
-    """Whether the program can continue the transaction elsewhere, while the worker that wrote serves another one."""
-    is_accepted: bool = True
-    """Is false if the guard has found no row."""
+    def __init__(self, lease: Lease, limits: Limits) -> None:
+        super().__init__(lease, limits)
+        self.writes: list[Transaction] = []
+        self.has_prevented_commit = False
+
+    def add_write(self, transaction: Transaction) -> None:
+        with self.lease.lock:
+            if transaction not in self.writes:
+                self.writes = [*(it for it in self.writes if it.is_open()), transaction]
+                transaction.require(self)
+        if self.loss():
+            self._prevent_commits()
+
+    def end(self, cause: str) -> None:
+        if not self.cause and cause != RELEASED:
+            self._prevent_commits()
+        super().end(cause)
+
+    def _prevent_commits(self) -> None:
+        for it in [] if self.lease.leases.route.is_inherited else self.writes:
+            self.has_prevented_commit |= it.prevent_commit()
 
 
-class Hold(Use):
+class Hold(Writer):
     """What stands behind one `Held`. `keep` gives its lease a further use if a fenced write is not committed."""
 
     def __init__(self, lease: Lease, limits: Limits, names: list[str], keep: Callable[[Hold], None]) -> None:
         super().__init__(lease, limits)
         self.names, self._keep = names, keep
-        self.writes: list[FencedWrite] = []
         self.written: set[Hashable] | None = None
         """The rows and resources that this hold has written, if an earlier hold has had the same token."""
-        self.kept_for: list[FencedWrite] = []
-        """The writes that were not committed when this hold took their lock back."""
         self.is_acquired = False
         """Whether it comes from `acquire` of a mutex."""
         self.worker: Worker | None = None
@@ -117,6 +121,10 @@ class Hold(Use):
 
         return finish
 
+    def reports_loss_after(self, error: type[BaseException] | None) -> bool:
+        """An error of the block has priority, unless the loss has caused it by ending the connection."""
+        return error is None or (self.has_prevented_commit and issubclass(error, Exception))
+
     def _on_release(self) -> None:
         self._pass_on()
         self.leave()
@@ -130,5 +138,6 @@ class Hold(Use):
             self.lease.lose(CLOSED)
         elif self.is_live():
             self._pass_on()
+            self.writes = []
             self.end(CLOSED)
             self.leave()

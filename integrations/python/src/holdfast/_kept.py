@@ -3,27 +3,26 @@
 from __future__ import annotations
 
 import functools
+import weakref
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from itertools import islice
 from typing import NamedTuple
 
 from ._blocks import Block
-from ._errors import UsageError
-from ._holds import CLOSED, FencedWrite, Hold
-from ._leases import Lease, Leases, Limits, Request, Use
+from ._errors import NotAcquired, UsageError
+from ._holds import CLOSED, Hold, Writer
+from ._leases import Lease, Leases, Limits, Request
 from ._long_waits import LONG_WAIT, waits
 from ._threads import Poller, Signal
 from ._timing import now
-from ._transactions import Transaction, release_after_end, report_loss
-from ._workers import Caller, current_caller, log
+from ._transactions import Transaction, release_after_end
+from ._workers import Caller
 
 _MAX_SHOWN_NAMES = 5
 _TIME_FOR_BLOCK = 1  # in seconds, from the grant to the `with` statement
 _FIRST_POLL, _MAX_POLL = 0.002, 0.05
-_EXPLICIT_FORM = "write `locks.lock(name, until=session)`, or commit inside the block of the lock"
-
-_warned: set[str] = set()
+MAX_WAIT_BESIDE_KEPT = 20  # seconds; the other clients have the same limit
 
 
 class Ask(NamedTuple):
@@ -79,10 +78,7 @@ class _TransactionHold(Hold):
         return finish
 
     def settle(self) -> None:
-        is_open = self.transaction.is_open()
-        if not self.transaction.checks_commit and (is_open or not self.is_in_block) and self.loss():
-            report_loss(self.lease, self.cause)
-        if not self.is_in_block and not is_open:
+        if not self.is_in_block and not self.transaction.is_open():
             self._pass_on()
             self.leave()
 
@@ -92,67 +88,21 @@ class _TransactionHold(Hold):
             self.lease.lose(CLOSED)
 
 
-class _Kept(Use):
+class _Kept(Writer):
     """Continues a hold that the program has released, until the transactions of its fenced writes have ended."""
 
-    def __init__(self, hold: Hold, writes: list[FencedWrite]) -> None:
+    def __init__(self, hold: Hold) -> None:
         super().__init__(hold.lease, hold.limits)
-        self.writes, self._caller, self._since = writes, current_caller(), now()
-
-    def is_needed(self) -> bool:
-        return any(it.is_open() for it in self.writes)
+        self.since = now()
 
     def belongs_to(self, ask: Ask) -> bool:
-        """Tells whether a call would wait for itself."""
-        if ask.transaction:
-            return any(it.is_open() and _is_same(it.transaction, ask.transaction) for it in self.writes)
-        is_keeper = self._caller is ask.caller
-        return any(it.is_open() and ((is_keeper and not it.can_change_worker) or it.is_callers()) for it in self.writes)
+        """Tells whether a call is certainly a part of the transactions. Must run in the calling thread or task."""
+        writes = [it for it in self.writes if it.is_open()]
+        return all(it.is_same(ask.transaction) if ask.transaction else it.is_callers() for it in writes)
 
     def settle(self) -> None:
-        if self.loss():
-            report_loss(self.lease, self.cause)
-        if not self.is_needed() or not self.is_live():
+        if not self.is_live() or not any(it.is_open() for it in self.writes):
             self.leave()
-        elif now() - self._since >= LONG_WAIT:
-            self._give_up_if_in_the_way()
-
-    def _give_up_if_in_the_way(self) -> None:
-        """The client cannot tell whether the transaction waits for a call. If it does, only this lets both continue."""
-        if not any(it.is_accepted and it.is_open() for it in self.writes):
-            self.give_up(f"the guard has found no row, and the block ended {LONG_WAIT} s ago")
-        elif wanted := waits.long_wait(self.lease.request.names, self._since):
-            self.give_up(f"a call of this process has waited for {wanted} for {LONG_WAIT} s")
-        elif wanted := waits.earlier_long_wait():
-            waits.warn_each_minute(
-                f"kept {self.lease.request.title}",
-                "%s has been kept for an open transaction for 10 s, while a call waits for %s. If that transaction"
-                " waits for the call, both can wait for ever. Pass `until` to all calls of a transaction",
-                *(self.lease.request.title, wanted),
-            )
-
-    def give_up(self, cause: str) -> None:
-        with self.lease.lock:
-            if list(self.lease.uses) == [self] and self.is_needed():
-                log.warning("%s ends before its commit (%s); %s", self.lease.request.title, cause, _EXPLICIT_FORM)
-            self.leave()
-
-
-class Obstacle(NamedTuple):
-    """A lease with a name that a call wants."""
-
-    lease: Lease
-    own: list[_Kept]
-    """The uses that the caller has kept, but cannot take back."""
-
-    def remains(self) -> bool:
-        """Releases the lease if nothing needs it. Returns true if it only waits for the commit of a fenced write."""
-        for kept in self.own:
-            kept.give_up("its transaction asks for it again, and cannot get the same grant")
-        if self.lease.settle():
-            self.lease.release()
-            return False
-        return all(isinstance(it, _Kept) for it in list(self.lease.uses))
 
 
 class KeptLocks:
@@ -161,6 +111,7 @@ class KeptLocks:
     def __init__(self, leases: Leases) -> None:
         self._leases = leases
         self._by_name: dict[str, set[Lease]] = {}
+        self._kept: weakref.WeakSet[_Kept] = weakref.WeakSet()
         # A library can end a transaction without an event, as Django does at a rollback, so this thread looks.
         self._poller = Poller("holdfast-commit", _FIRST_POLL, _MAX_POLL)
 
@@ -175,19 +126,15 @@ class KeptLocks:
 
     def keep(self, hold: Hold) -> None:
         """Continues a hold that is about to end, if one of its fenced writes is not committed."""
-        lease, writes = hold.lease, [it for it in hold.writes if it.is_open()]
-        for it in writes:
-            if not it.transaction and it.resource not in _warned:
-                _warned.add(it.resource)
-                log.warning(
-                    "%s is released while the connection that wrote to %s is in a transaction. If that write is not"
-                    " committed yet, the next holder reads old data; put the whole transaction inside the block of the"
-                    " lock",
-                    *(lease.request.title, it.resource),
-                )
-        writes = [it for it in writes if it.transaction and not _hold_for(lease, it.transaction)]
+        lease = hold.lease
+        writes = [it for it in hold.writes if it.is_open() and not _hold_for(lease, it)]
         if writes:
-            lease.add(_Kept(hold, writes))
+            kept = _Kept(hold)
+            lease.add(kept)
+            with self._leases.lock:
+                self._kept.add(kept)
+            for it in writes:
+                kept.add_write(it)
             self.watch(lease)
 
     def watch(self, lease: Lease) -> None:
@@ -258,11 +205,10 @@ class KeptLocks:
                     f"{lease.request.title} was not taken, because this thread or task holds it until the end of a"
                     " transaction; give this call its transaction too, with `until`"
                 )
-            if not named and (lease.notice or not lease.request.equals(ask.request)):
-                return None
             hold = self._add_hold(lease, ask, limits)
-            hold.writes, hold.written = [write for it in kept for write in it.writes], set()
-            hold.kept_for = [it for it in hold.writes if it.is_open()]
+            hold.written = set()
+            for write in (write for it in kept for write in it.writes):
+                hold.add_write(write)
             for it in kept:
                 it.leave()
             return hold
@@ -307,12 +253,31 @@ class KeptLocks:
             )
         return True
 
-    def obstacles(self, ask: Ask) -> list[Obstacle]:
-        """Must run in the calling thread or task."""
-        return [
-            Obstacle(lease, [it for it in list(lease.uses) if isinstance(it, _Kept) and it.belongs_to(ask)])
-            for lease in self._overlapping(ask)
-        ]
+    def is_kept(self, ask: Ask) -> bool:
+        """Tells whether a wanted lock only waits for the commit of a fenced write. Releases those that are due."""
+        found = False
+        for lease in self._overlapping(ask):
+            if lease.settle():
+                lease.release()
+            else:
+                found |= all(isinstance(it, _Kept) for it in list(lease.uses))
+        return found
+
+    def check_wait(self, request: Request, started: float) -> None:
+        """Fails a long wait for which the transaction of a kept lock can be waiting, which no client can see."""
+        long_ago = now() - MAX_WAIT_BESIDE_KEPT
+        if started > long_ago:
+            return
+        with self._leases.lock:
+            old = [it for it in self._kept if it.since <= long_ago and not it.cause]
+        for it in old:
+            if it.since <= started or not set(it.lease.request.names).isdisjoint(request.names):
+                raise NotAcquired(
+                    f"{request.title} was not granted: the call has waited for {MAX_WAIT_BESIDE_KEPT} s while this client"
+                    f" keeps {it.lease.request.title} for the open transaction of a guarded write, which may wait for"
+                    " the call. Commit inside the lock, or pass `until` to each call of that transaction",
+                    "DEADLOCK",
+                )
 
 
 def warn_unless_released(hold: Hold) -> None:
@@ -335,11 +300,7 @@ def warn_unless_released(hold: Hold) -> None:
 
 def _hold_for(lease: Lease, transaction: Transaction | None) -> _TransactionHold | None:
     named = (it for it in list(lease.uses) if isinstance(it, _TransactionHold))
-    return next((it for it in named if _is_same(it.transaction, transaction)), None)
-
-
-def _is_same(first: Transaction | None, second: Transaction | None) -> bool:
-    return first is not None and second is not None and first.is_same(second)
+    return next((it for it in named if transaction and it.transaction.is_same(transaction)), None)
 
 
 def _describe(request: Request) -> str:

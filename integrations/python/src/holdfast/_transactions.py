@@ -1,4 +1,4 @@
-"""The transactions of Django and SQLAlchemy, which are the libraries that show when a transaction ends."""
+"""The transactions of Django and SQLAlchemy, which are the libraries that `until` accepts."""
 
 from __future__ import annotations
 
@@ -12,14 +12,12 @@ from functools import partial
 from typing import Any
 
 from ._drivers import describe, is_async, packages_of
-from ._errors import InvalidArgument, UsageError
+from ._errors import InvalidArgument, LockLost, UsageError
 from ._leases import RELEASED, Lease, Use
 from ._timing import now
 from ._workers import as_task, current_worker, log
 
 _COMMIT_INSIDE = "take the lock first, and commit inside its block"
-
-_reported: weakref.WeakSet[Lease] = weakref.WeakSet()
 
 
 class Transaction:
@@ -27,12 +25,12 @@ class Transaction:
 
     belongs_to_thread = False
     """Whether each statement of its thread is part of it."""
-    checks_commit = False
-    """Whether the library lets the commit fail after the loss of a lock."""
 
-    def __init__(self, is_open: Callable[[], bool]) -> None:
+    def __init__(self, is_open: Callable[[], bool], is_callers: Callable[[], bool] = lambda: False) -> None:
         self.is_open = is_open
         """Any thread can call it."""
+        self.is_callers = is_callers
+        """Tells whether the calling code certainly works in it."""
         self.leases: set[Lease] = set()
         self._required: list[Use] = []
         self._id = 0
@@ -53,13 +51,25 @@ class Transaction:
         return self is other or not set(self.parts()).isdisjoint(other.parts())
 
     def require(self, use: Use) -> None:
-        """Lets the commit fail if the lock is lost, where the library allows that."""
+        """Lets the commit fail if the lock is lost."""
         self.leases.add(use.lease)
         self._required.append(use)
 
+    def prevent_commit(self) -> bool:
+        """Is called at a loss, for a library that lets no check run. Returns true if it has ended the connection."""
+        return False
+
+    def check_before(self, commit: Callable[[], object], rollback: Callable[[], object]) -> object:
+        try:
+            self.check_locks()
+        except LockLost:
+            rollback()
+            raise
+        return commit()
+
     def check_locks(self) -> None:
         for use in list(self._required):
-            loss = None if use.lease.leases.route.is_inherited else use.loss()
+            loss = None if use.lease.leases.route.is_inherited or use.lease.is_live() else use.loss()
             if loss:
                 loss.args = (f"the transaction was rolled back, because {loss}",)
                 raise loss
@@ -84,20 +94,20 @@ def release_after_end(lease: Lease) -> bool:
     """Releases a lock for which no block waits, so only the log can report that the cluster had ended it."""
     was_known = lease.release()
     if not was_known and lease.cause == RELEASED and now() < lease.ends_at():
-        report_loss(lease, "the cluster has ended it")
+        log.error("%s was lost before its transaction ended: the cluster has ended it", lease.request.title)
     return was_known
 
 
-def report_loss(lease: Lease, cause: str) -> None:
-    with lease.lock:
-        if lease in _reported:
-            return
-        _reported.add(lease)
-    log.error(
-        "%s was lost before its transaction ended: %s. If that transaction commits, another holder can have read old"
-        " values",
-        *(lease.request.title, cause),
-    )
+def intercept(target: Any, method: str, around: Callable[[Any, Callable[[], object], tuple[Any, ...]], object]) -> None:
+    """Passes the calls of a method of one object through a function. It does not keep the object alive."""
+    reference = weakref.ref(target)
+
+    def call(*arguments: Any, **keywords: Any) -> object:
+        it = reference()
+        return around(it, partial(getattr(type(it), method), it, *arguments, **keywords), arguments)
+
+    if hasattr(type(target), method) and method not in vars(target):
+        setattr(target, method, call)
 
 
 def transaction_of(until: Any) -> Transaction | None:
@@ -153,18 +163,31 @@ class _DjangoHook(Transaction):
     belongs_to_thread = True
 
     def __init__(self, database: Any) -> None:
-        super().__init__(lambda: any(it[1] is self for it in list(database.run_on_commit)))
+        super().__init__(
+            lambda: any(it[1] is self for it in list(database.run_on_commit)),
+            lambda: sys.modules["django.db"].connections[database.alias] is database,
+        )
 
     def __call__(self) -> None:
         self.release_locks()
+
+
+def _hook_of(database: Any) -> _DjangoHook | None:
+    return next((it[1] for it in database.run_on_commit if isinstance(it[1], _DjangoHook)), None)
+
+
+def _commit_in_django(database: Any, commit: Callable[[], object], _: object) -> object:
+    hook = _hook_of(database)
+    return hook.check_before(commit, database.rollback) if hook else commit()
 
 
 def django_transaction(database: Any) -> Transaction | None:
     """Returns None outside of `atomic`, and if the program commits by hand."""
     if not (database.in_atomic_block and database.commit_on_exit):
         return None
-    hook = next((it[1] for it in database.run_on_commit if isinstance(it[1], _DjangoHook)), None)
+    hook = _hook_of(database)
     if not hook:
+        intercept(database, "commit", _commit_in_django)
         hook = _DjangoHook(database)
         database.on_commit(hook)
         database.run_on_commit[-1][0].clear()  # the program can continue after the rollback of a savepoint
@@ -222,8 +245,6 @@ def _is_active(transaction: Any) -> bool:
 class _ConnectionTransaction(Transaction):
     """The events of a `Connection` come before the commit, so only polling notices the end."""
 
-    checks_commit = True
-
     def __init__(self, root: Any) -> None:
         reference = weakref.ref(root)
         super().__init__(lambda: _is_active(reference()))
@@ -231,21 +252,18 @@ class _ConnectionTransaction(Transaction):
         """The transactions whose locks the commit needs."""
 
 
-def connection_transaction(connection: Any) -> _ConnectionTransaction:
-    """The connection must be in a transaction."""
-    return _of_root(connection.get_transaction())
-
-
 def _of_root(root: Any) -> _ConnectionTransaction:
     found: _ConnectionTransaction = _known.get(root) or _known.setdefault(root, _ConnectionTransaction(root))
     return found
 
 
-def _check_at_commit(connection: Any, transaction: Transaction) -> None:
-    own = connection_transaction(connection)
-    if transaction not in own.checked:
-        own.checked.append(transaction)
+def check_at_commit(connection: Any, transaction: Transaction | None = None) -> Transaction:
+    """Lets the commit of a connection check the locks of a transaction, by default of its own, which it returns."""
+    own = _of_root(connection.get_transaction())
+    if (transaction or own) not in own.checked:
+        own.checked.append(transaction or own)
     _listen_once(connection.get_transaction().connection, commit=_before_commit, prepare_twophase=_check_locks)
+    return own
 
 
 def _check_locks(connection: Any, *_: object) -> None:
@@ -281,14 +299,10 @@ def _required_in_connection(connection: Any) -> Transaction:
     if not begin_in_connection(connection):
         problem = "the connection is closed, has failed, or commits each statement"
         raise _no_transaction(problem, "take the lock inside `engine.begin()`")
-    transaction = connection_transaction(connection)
-    _check_at_commit(connection, transaction)
-    return transaction
+    return check_at_commit(connection)
 
 
 class _SessionTransaction(Transaction):
-    checks_commit = True
-
     def __init__(self, root: Any) -> None:
         super().__init__(self._is_open)
         self._root = weakref.ref(root)
@@ -315,7 +329,7 @@ class _SessionTransaction(Transaction):
         self.is_checked = True
         for it in self._entries():
             if _is_active(it[1]):
-                _check_at_commit(it[0], self)
+                check_at_commit(it[0], self)
 
     def _await_in_task(self, release: futures.Future[bool]) -> None:
         """An `AsyncSession` runs its events in a greenlet, which can wait without blocking the loop."""
@@ -335,7 +349,7 @@ def session_transaction(session: Any) -> _SessionTransaction:
 
 def _after_begin(session: Any, transaction: Any, connection: Any) -> None:
     if transaction in _known and _known[transaction].is_checked:
-        _check_at_commit(connection, _known[transaction])
+        check_at_commit(connection, _known[transaction])
 
 
 def _after_end(session: Any, transaction: Any) -> None:

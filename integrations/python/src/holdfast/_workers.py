@@ -44,7 +44,7 @@ _caller: ContextVar[Caller] = ContextVar("holdfast_caller")
 
 
 def known_caller() -> Caller | None:
-    """Returns None if the present caller has never kept a lock for a transaction."""
+    """Returns None if the present caller has never taken a lock for a transaction."""
     caller = _caller.get(None)
     return caller if caller and caller.worker() is current_worker() else None  # a new task inherits the context
 

@@ -230,7 +230,7 @@ class Held(HeldState):
         return self
 
     async def __aexit__(self, kind: type[BaseException] | None, *_: object) -> None:
-        with suppress(*([LockLost] if kind else [])):
+        with suppress(*([] if self._hold.reports_loss_after(kind) else [LockLost])):
             await self.release()
 
 

@@ -14,7 +14,7 @@ from .._errors import RowMissing, StaleToken
 from .._held import HeldState
 from ._commits import check_argument
 from ._handles import Database, Handle, handle_of, keeping_lock
-from ._rules import Block, Fence, Steps, Update
+from ._rules import Block, Fence, Update
 
 __all__ = ["Database", "RowMissing", "StaleToken", "fenced_transaction", "fenced_update", "present"]
 
@@ -39,9 +39,7 @@ def fenced_update(
     """
     fence, handle = Fence(held), handle_of(database)
     update = Update(handle.dialect, fence, table, values or {}, where, add or {}, once, column)
-    if update.needs_keeper():
-        update.require_keeper(handle.connection_id())
-    _write(handle, fence, table, update.steps())
+    handle.update(update)
 
 
 def present(database: Database, held: HeldState | int, resource: str | None = None, *, once: bool = False) -> None:
@@ -51,19 +49,7 @@ def present(database: Database, held: HeldState | int, resource: str | None = No
     """
     fence, handle = Fence(held), handle_of(database)
     resources = fence.resources(handle.dialect, resource)
-    _write(handle, fence, resources[0], fence.present(handle.dialect, resources, once))
-
-
-def _write(handle: Handle, fence: Fence, resource: str, steps: Steps) -> None:
-    """Keeps the lock for a missing row too, because the program can insert it under the lock."""
-    try:
-        handle.run(steps)
-    except RowMissing:
-        fence.has_found_row = False
-        if fence.is_held():
-            handle.keep_lock(fence, resource)
-        raise
-    handle.keep_lock(fence, resource)
+    handle.present(fence, resources, once)
 
 
 def fenced_transaction(
@@ -79,7 +65,8 @@ def fenced_transaction(
     commit: with True, the end of the block commits, also earlier statements of a transaction that the library has begun
         by itself, and an error rolls all of them back. Inside a transaction block of the program, it is a `UsageError`.
         With False, the block is a savepoint, and the program commits. In autocommit mode, that is a `UsageError`.
-        Without the argument, the block is a savepoint if it finds a transaction of the program, and otherwise commits.
+        Without the argument, the block commits if no transaction is open, and is a savepoint inside a transaction block
+        that the library shows. Any other open transaction is a `UsageError`.
     """
     check_argument(commit)
     fence = Fence(held)
@@ -91,10 +78,8 @@ def fenced_transaction(
 @contextmanager
 def _transaction(handle: Handle, fence: Fence, resources: list[str], once: bool, commit: bool | None) -> Iterator[None]:
     fence.check()
-    with keeping_lock(fence, resources[0]), handle.transaction(commit) as is_own:
-        handle.run(fence.present(handle.dialect, resources, once))
-        if not is_own:
-            handle.keep_lock(fence, resources[0])
+    with keeping_lock(fence), handle.transaction(commit):
+        handle.present(fence, resources, once)
         yield
         if handle.can_commit():
             handle.run(fence.confirm(handle.dialect, resources))

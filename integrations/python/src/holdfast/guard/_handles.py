@@ -3,29 +3,28 @@
 from __future__ import annotations
 
 import sys
-import weakref
 from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, closing, contextmanager, nullcontext, suppress
-from functools import partial
 from typing import Any, Protocol, Union
 
-from .._drivers import PG_IN_FAILED_TRANSACTION, describe, has_transaction, is_async, packages_of, transaction_test
+from .._drivers import PG_IN_FAILED_TRANSACTION, describe, has_transaction, is_async, packages_of
 from .._errors import InvalidArgument, UsageError
-from .._holds import FencedWrite
+from .._holds import Hold
 from .._transactions import (
     Transaction,
     begin_in_connection,
     begin_in_session,
-    connection_transaction,
+    check_at_commit,
     django_transaction,
     is_in_django_test,
     own_connection,
     session_transaction,
 )
 from .._workers import Worker, current_worker
-from ._commits import leaves_commit, refuse_commit, refuse_savepoint, takes_implicit
-from ._frames import is_used_by_caller, is_variable
-from ._rules import Dialect, Fence, Query, Result, Steps
+from ._commits import refuse_commit, refuse_guess, refuse_savepoint
+from ._driver_transactions import note_write
+from ._objects import refresh
+from ._rules import Dialect, Fence, Query, Result, Steps, Update
 
 
 class _WithCursor(Protocol):
@@ -42,13 +41,6 @@ class _DjangoProxy(Protocol):
 
 Database = Union[_WithCursor, _WithSavepoints, _DjangoProxy]
 
-# `SELECT … FOR UPDATE` and `nextval` also assign a transaction id, but take no such lock on a table.
-HAS_WRITTEN = Query(
-    "SELECT txid_current_if_assigned() IS NOT NULL AND EXISTS (SELECT 1 FROM pg_locks JOIN pg_class ON oid = relation"
-    " WHERE pid = pg_backend_pid() AND mode NOT IN ('AccessShareLock', 'RowShareLock')"
-    " AND relkind IN ('r', 'p', 'f'))"
-)
-
 BEGINS_TRANSACTION = Query("SELECT 1")  # otherwise a block of psycopg would begin one, and commit it
 
 _NO_SUCH_SAVEPOINT = "3B001"
@@ -61,17 +53,24 @@ class Handle:
 
     def __init__(self, database: Any, dialect: Dialect) -> None:
         self.database, self.dialect = database, dialect
-        self.given = database
-        """The object that the program has passed, which can be a proxy."""
-        self.commits_reads = True
+
+    def update(self, update: Update) -> None:
+        self.run(update.steps(self._note_write(update.fence.hold), self._is_in_transaction()))
+
+    def present(self, fence: Fence, resources: list[str], once: bool) -> None:
+        self.run(fence.present(self.dialect, resources, once, self._note_write(fence.hold)))
+
+    def _is_in_transaction(self) -> bool:
+        return has_transaction(self.database) is not False
+
+    def _note_write(self, hold: Hold | None) -> Steps:
+        return note_write(hold, self.database)
 
     def run(self, steps: Steps) -> None:
-        try:
+        with suppress(StopIteration):
             query = next(steps)
             while True:
                 query = steps.send(self.execute(query))
-        except StopIteration:
-            pass
 
     def execute(self, query: Query) -> Result:
         with closing(self.database.cursor()) as cursor:
@@ -80,12 +79,12 @@ class Handle:
             return Result(cursor.rowcount, [list(it.values() if isinstance(it, Mapping) else it) for it in rows])
 
     @contextmanager
-    def transaction(self, commit: bool | None = None) -> Iterator[bool]:
-        """Runs a block in a transaction or a savepoint, and yields whether the end of the block commits."""
+    def transaction(self, commit: bool | None = None) -> Iterator[None]:
+        """Runs a block in a transaction or a savepoint."""
         with one_worker(self.database) as is_nested, ExitStack() as stack:
             is_own = self._commits(commit, is_nested, stack)
             stack.enter_context(self._committing() if is_own else self._savepoint())
-            yield is_own
+            yield
 
     def _commits(self, commit: bool | None, is_nested: bool, stack: ExitStack) -> bool:
         """Decides whether the guard ends the transaction."""
@@ -107,13 +106,11 @@ class Handle:
 
     def _takes_transaction(self, stack: ExitStack) -> bool:
         """Decides for a call without the argument `commit`."""
-        if has_transaction(self.database) is False or not self._has_written():
+        if not self._is_in_transaction():
             return True
-        leaves_commit()
-        return False
-
-    def _has_written(self) -> bool:
-        return any(row[0] for row in self.execute(HAS_WRITTEN).rows)
+        if self._is_in_block(stack):
+            return False
+        raise refuse_guess()
 
     @contextmanager
     def _committing(self) -> Iterator[None]:
@@ -146,13 +143,6 @@ class Handle:
     def can_commit(self) -> bool:
         return True
 
-    def keep_lock(self, fence: Fence, resource: str) -> None:
-        """Tells the hold of a write that is not committed yet."""
-        note_write(fence, resource, self.database)
-
-    def connection_id(self) -> int:
-        return id(self.database)
-
 
 def _ended_by_block() -> UsageError:
     return UsageError(
@@ -184,13 +174,9 @@ class _Psycopg2(Handle):
         return has_one
 
     def _takes_transaction(self, stack: ExitStack) -> bool:
-        is_open = has_transaction(self.database)
-        if is_open and not self.database.autocommit and self._has_written():
-            leaves_commit()  # also inside `with connection:`, because the test for that would end the transaction
-            return False
-        if self._is_in_block(stack):
-            return False
-        return takes_implicit(True) if is_open else True
+        if has_transaction(self.database) and not self.database.autocommit:
+            raise refuse_guess()  # also inside `with connection:`, because the test for that would end the transaction
+        return not self._is_in_block(stack)
 
 
 class _Psycopg(Handle):
@@ -203,7 +189,7 @@ class _Psycopg(Handle):
             return Result(cursor.rowcount, [list(it) for it in cursor.fetchall()] if query.has_rows else [])
 
     @contextmanager
-    def transaction(self, commit: bool | None = None) -> Iterator[bool]:
+    def transaction(self, commit: bool | None = None) -> Iterator[None]:
         database = self.database
         if database.pgconn.pipeline_status:
             with database.pipeline():
@@ -212,7 +198,7 @@ class _Psycopg(Handle):
             is_own = self._commits(commit, is_nested, ExitStack())
             # A block of psycopg forbids `rollback()`, so it is only used where it is needed.
             with self._committing() if is_own and not database.autocommit else database.transaction():
-                yield is_own
+                yield
 
     def _is_in_block(self, stack: ExitStack) -> bool:
         return bool(has_transaction(self.database)) and not is_implicit_in_psycopg(self.database)
@@ -222,11 +208,6 @@ class _Psycopg(Handle):
             self.execute(BEGINS_TRANSACTION)
         return bool(has_transaction(self.database))
 
-    def _takes_transaction(self, stack: ExitStack) -> bool:
-        if is_implicit_in_psycopg(self.database):
-            return takes_implicit(not self._has_written())
-        return not has_transaction(self.database)
-
 
 def is_implicit_in_psycopg(connection: Any) -> bool:
     in_block = getattr(connection, "_num_transactions", 1)
@@ -235,14 +216,13 @@ def is_implicit_in_psycopg(connection: Any) -> bool:
 
 class _Django(Handle):
     @contextmanager
-    def transaction(self, commit: bool | None = None) -> Iterator[bool]:
+    def transaction(self, commit: bool | None = None) -> Iterator[None]:
         database, atomic = self.database, sys.modules["django.db.transaction"].atomic
-        is_own = database.get_autocommit()
-        is_manual = not is_own and not database.in_atomic_block
-        if commit is False and is_own:
+        is_manual = not database.get_autocommit() and not database.in_atomic_block
+        if commit is False and database.get_autocommit():
             raise refuse_savepoint()
         if commit is None and is_manual:
-            leaves_commit()
+            raise refuse_guess()
         with ExitStack() as stack:
             if commit and is_manual:
                 stack.enter_context(self._committing())
@@ -253,27 +233,24 @@ class _Django(Handle):
                 if not commit or not database.in_atomic_block:
                     raise
                 raise refuse_commit() from error
-            yield is_own or bool(commit)
+            yield
 
     def can_commit(self) -> bool:
         """After an error that the block has caught, the last statement of the guard reports the rollback."""
         status = self.database.connection.info.transaction_status
         return not self.database.needs_rollback or status == PG_IN_FAILED_TRANSACTION
 
-    def keep_lock(self, fence: Fence, resource: str) -> None:
-        database = self.database
-        if not fence.hold or is_in_django_test(database):
+    def _is_in_transaction(self) -> bool:
+        return bool(self.database.in_atomic_block)
+
+    def _note_write(self, hold: Hold | None) -> Steps:
+        if not hold or is_in_django_test(self.database):
             return  # a `TestCase` never commits
-        transaction = django_transaction(database)
+        transaction = django_transaction(self.database)
         if transaction:
-            is_callers = partial(_is_current_in_django, database)
-            add_write(fence, FencedWrite(resource, transaction.is_open, transaction, is_callers, self.connection_id()))
+            hold.add_write(transaction)
         else:
-            note_write(fence, resource, database.connection)
-
-
-def _is_current_in_django(database: Any) -> bool:
-    return sys.modules["django.db"].connections[database.alias] is database
+            yield from note_write(hold, self.database.connection)
 
 
 class _SqlAlchemyConnection(Handle):
@@ -293,12 +270,8 @@ class _SqlAlchemyConnection(Handle):
     def _begin(self) -> bool:
         return begin_in_connection(self._connection())
 
-    def _takes_transaction(self, stack: ExitStack) -> bool:
-        if not self.database.in_transaction():
-            return True
-        if self._is_in_block(stack) or is_variable(self.database.get_transaction()):
-            return False
-        return takes_implicit(self.commits_reads and not self._has_written())
+    def _is_in_transaction(self) -> bool:
+        return bool(self.database.in_transaction())
 
     def _committing(self) -> Any:
         return super()._committing() if hasattr(self.database, "commit") else self.database.begin()
@@ -313,46 +286,49 @@ class _SqlAlchemyConnection(Handle):
                     raise
                 raise _ended_by_block() from error
 
-    def keep_lock(self, fence: Fence, resource: str) -> None:
-        if not fence.hold:
-            return
+    def _note_write(self, hold: Hold | None) -> Steps:
         connection = self._connection()
         # With the isolation level AUTOCOMMIT, SQLAlchemy has a transaction that the database knows nothing of.
-        if connection.get_transaction() is None or has_transaction(connection.connection.driver_connection) is False:
-            return
-        transaction = connection_transaction(connection)
-        is_callers = partial(is_used_by_caller, weakref.ref(self.given), weakref.ref(self.database))
-        write = FencedWrite(resource, transaction.is_open, transaction, is_callers, self.connection_id())
-        # A session that has joined the transaction of a connection, as in a test, ends before that transaction.
-        has_joined = getattr(self.database, "bind", None) is connection
-        add_write(fence, write._replace(can_change_worker=not has_joined))
-
-    def connection_id(self) -> int:
-        return id(self._connection().connection.driver_connection)
+        is_open = has_transaction(connection.connection.driver_connection) is not False
+        if hold and is_open and connection.get_transaction() is not None:
+            hold.add_write(check_at_commit(connection))
+        yield from ()
 
 
 class _SqlAlchemySession(_SqlAlchemyConnection):
     def _connection(self) -> Any:
         return self.database.connection()
 
+    def update(self, update: Update) -> None:
+        if update.values or self.database.dirty:  # a statement can flush the changes first
+            refresh(self.database, str(update.table), update.where, update.values)
+        super().update(update)
+        refresh(self.database, update.table, update.where)
+
+    def present(self, fence: Fence, resources: list[str], once: bool) -> None:
+        if self.database.dirty:
+            refresh(self.database)
+        super().present(fence, resources, once)
+        refresh(self.database)
+
     @contextmanager
-    def transaction(self, commit: bool | None = None) -> Iterator[bool]:
+    def transaction(self, commit: bool | None = None) -> Iterator[None]:
         """A session can be bound to a connection that has a transaction. Its commit then leaves that one open."""
         session, bind = self.database, self.database.get_bind()
         if not (hasattr(bind, "in_transaction") and bind.in_transaction()):
-            with super().transaction(commit) as is_own:
-                yield is_own
+            with super().transaction(commit):
+                yield
             return
         # A rollback of the session can end that transaction too, so the block always gets a savepoint.
         with one_worker(session) as is_nested:
             ends_session = self._commits(commit, is_nested, ExitStack())
             if commit and not (self._begin() and self._owns_its_transactions()):
                 raise refuse_commit()
+            if commit is None and ends_session and self._leaves_commit_to(bind):
+                raise refuse_guess()
             try:
                 with session.begin_nested():
-                    if commit is None and ends_session and self._leaves_commit_to(bind):
-                        leaves_commit()
-                    yield False
+                    yield
             except BaseException:
                 if ends_session and self._owns_its_transactions():
                     with suppress(Exception):
@@ -373,42 +349,22 @@ class _SqlAlchemySession(_SqlAlchemyConnection):
 
     def _is_in_block(self, stack: ExitStack) -> bool:
         session = self.database
-        is_explicit = session._trans_context_manager or session.in_nested_transaction() or self._was_begun()
-        return bool(session.in_transaction() and is_explicit)
+        return bool(session.in_transaction() and (session._trans_context_manager or session.in_nested_transaction()))
 
-    def _was_begun(self) -> bool:
-        """Since version 2.0, a session shows a bare `begin()`, or a `begin_nested()` that came first."""
+    def _commits(self, commit: bool | None, is_nested: bool, stack: ExitStack) -> bool:
+        # Since version 2.0, a session shows a bare `begin()`, or a `begin_nested()` that came first.
         origin = getattr(self.database.get_transaction(), "origin", None)
-        return origin is not None and origin.name == "BEGIN"
+        if commit and origin is not None and origin.name == "BEGIN":
+            raise refuse_commit()
+        return super()._commits(commit, is_nested, stack)
 
     def _begin(self) -> bool:
         return begin_in_session(self.database) and super()._begin()
 
-    def _takes_transaction(self, stack: ExitStack) -> bool:
-        session = self.database
-        if not session.in_transaction():
-            return True
-        if session._trans_context_manager or session.in_nested_transaction() or is_variable(session.get_transaction()):
-            return False
-        if self._was_begun():
-            return takes_implicit(False)
-        has_changes = session.new or session.deleted or any(map(session.is_modified, session.dirty))
-        return takes_implicit(self.commits_reads and not has_changes and not self._has_written())
-
-    def _has_written(self) -> bool:
-        """A session can have a connection for each of several databases."""
-        for connection in {it[0] for it in self.database.get_transaction()._connections.values()}:
-            if (
-                connection.dialect.name != "postgresql"
-                or _SqlAlchemyConnection(connection, self.dialect)._has_written()
-            ):
-                return True
-        return False
-
-    def keep_lock(self, fence: Fence, resource: str) -> None:
-        super().keep_lock(fence, resource)
-        if fence.hold and self.database.in_transaction():
-            session_transaction(self.database).leases.add(fence.hold.lease)
+    def _note_write(self, hold: Hold | None) -> Steps:
+        yield from super()._note_write(hold)
+        if hold and self.database.in_transaction():
+            session_transaction(self.database).leases.add(hold.lease)
 
 
 @contextmanager
@@ -426,35 +382,17 @@ def one_worker(connection: object) -> Iterator[bool]:
 
 
 @contextmanager
-def keeping_lock(fence: Fence, resource: str) -> Iterator[None]:
+def keeping_lock(fence: Fence) -> Iterator[None]:
     """Lets a release inside the block of a fenced transaction wait for the end of that block."""
-    is_running = True
-    block = Transaction(lambda: is_running)
-    add_write(fence, FencedWrite(resource, block.is_open, block))
+    is_running, worker = True, current_worker()
+    block = Transaction(lambda: is_running, lambda: current_worker() is worker)
+    if fence.hold:
+        fence.hold.add_write(block)
     try:
         yield
     finally:
         is_running = False
         block.release_locks()
-
-
-def note_write(fence: Fence, resource: str, connection: Any) -> None:
-    """Lets the release warn if the driver is in a transaction then."""
-    if fence.hold and has_transaction(connection):
-        add_write(fence, FencedWrite(resource, transaction_test(connection), None))
-
-
-def add_write(fence: Fence, write: FencedWrite) -> None:
-    hold = fence.hold
-    if hold:
-        with hold.lease.lock:
-            # One write is enough for a warning, so the new write replaces the earlier ones of its transaction. It also
-            # replaces those without a transaction, whose driver does not say which transaction is open.
-            others = [it for it in hold.writes if it.transaction not in (None, write.transaction) and it.is_open()]
-            earlier = [it.is_accepted for it in hold.writes if it.transaction is write.transaction]
-            hold.writes = [*others, write._replace(is_accepted=fence.has_found_row or any(earlier))]
-        if write.transaction:
-            write.transaction.leases.add(hold.lease)
 
 
 def handle_of(database: Any) -> Handle:
@@ -465,9 +403,7 @@ def handle_of(database: Any) -> Handle:
         return _Django(own_connection(database), Dialect("format", database.vendor))
     if "sqlalchemy" in packages:
         if hasattr(database, "session_factory"):  # threads share a `scoped_session`, but not its session
-            handle = handle_of(database())
-            handle.given = database
-            return handle
+            return handle_of(database())
         if hasattr(database, "get_bind"):
             return _SqlAlchemySession(database, Dialect("named", database.get_bind().dialect.name, True))
         if hasattr(database, "in_transaction"):

@@ -81,6 +81,11 @@ class _Statement:
         return Query(sql, {f"p{i}": it for i, it in enumerate(self._values, 1)} if is_named else self._values)
 
 
+def old_read(resource: str, cause: str) -> StaleToken:
+    remedy = "Roll back and try again, and claim the row before you read it"
+    return StaleToken(f"the write to {resource} was refused, because {cause}. {remedy}", "STALE")
+
+
 class Fence:
     """The token of a write, with its hold if the program has given one."""
 
@@ -90,7 +95,6 @@ class Fence:
         if type(token) is not int or token < 1:
             raise InvalidArgument(f"held is {held!r}; it must be a held lock or its token")
         self.token = token
-        self.has_found_row = True
         # The child of a fork can work for its parent, and does not know whether that still holds the lock.
         self.hold = held._hold if isinstance(held, HeldState) and not held._lease.leases.route.is_inherited else None
 
@@ -128,11 +132,12 @@ class Fence:
             raise InvalidArgument('a token needs a resource, as in fenced_transaction(database, token, "orders/42")')
         return [resource] if resource else self._names
 
-    def present(self, dialect: Dialect, resources: list[str], once: bool) -> Steps:
+    def present(self, dialect: Dialect, resources: list[str], once: bool, note_write: Steps) -> Steps:
         self.check()
         yield from self._present(dialect, resources, not once)
         if not (yield Query("SELECT current_setting('holdfast.presented', true)")).rows[0][0]:
             raise UsageError("the connection is in autocommit mode, so the token would protect nothing; switch it off")
+        yield from note_write
 
     def confirm(self, dialect: Dialect, resources: list[str]) -> Steps:
         """Runs at the end of a block, which can have committed by itself."""
@@ -178,24 +183,17 @@ class Update:
     def _row(self) -> Hashable:
         return self.table, self.column, frozenset((name, str(it)) for name, it in self.where.items())
 
-    def needs_keeper(self) -> bool:
-        """Tells whether this sets values without a claim, under a lock that was kept for an uncommitted write."""
-        hold = self.fence.hold
-        return bool(hold and hold.kept_for and self.values) and self.fence.is_first_write(self._row())
+    def steps(self, note_write: Steps, was_in_transaction: bool) -> Steps:
+        try:
+            yield from self._steps()
+        except RowMissing:
+            # The program can insert the row under the lock. A transaction that only this update has begun may never end.
+            if self.fence.is_held() and (was_in_transaction or not (self.values or self.add)):
+                yield from note_write
+            raise
+        yield from note_write
 
-    def require_keeper(self, connection: int) -> None:
-        """One thread or task can serve several transactions, and may have read the row before the other one's commit."""
-        writes = self.fence.hold.kept_for if self.fence.hold else []
-        if all(it.connection not in (None, connection) for it in writes):
-            error = HoldEnded(
-                f"the write to {self.table} was refused: its lock was kept for another transaction, so this one may"
-                " have read old values. Take the lock with `until`, or claim the row before you read it",
-                "LOST",
-            )
-            error.token = self.fence.token
-            raise error
-
-    def steps(self) -> Steps:
+    def _steps(self) -> Steps:
         if not isinstance(self.table, str):
             raise InvalidArgument(f"table is {self.table!r}; it must be the name of a table")
         if not self.where or self.column.lower() in map(str.lower, [*self.values, *self.add]):
@@ -222,13 +220,13 @@ class Update:
     def _try_in_mysql(self) -> Generator[Query, Result, bool]:
         """Locks the row first. A subquery would take a shared lock, and two writers would deadlock."""
         try:
-            self._judge((yield self._read()))
+            newest = self._judge((yield self._read()))
         except RowMissing:
             if self.fence.hold:
-                # PyMySQL notices the transaction only after a statement without rows, and mysqlclient after a row.
-                yield Query("DO 0")
-                yield Query("SELECT 1")
+                yield Query("DO 0")  # PyMySQL notices the transaction only after a statement without rows
             raise
+        if self.values and not any(int(it[0] or 0) >= newest for it in (yield self._read(True)).rows):
+            raise old_read(self.table, "the row has changed since the snapshot of this transaction")
         self.fence.check()
         if (yield from self._write()):
             return True
@@ -254,10 +252,10 @@ class Update:
             raise UsageError(f"{changed} rows of {self.table} were written, but `where` must select one", "", True)
         return changed == 1
 
-    def _read(self) -> Query:
-        sql, not_from_snapshot = _Statement(self.dialect), " FOR UPDATE" if self.dialect.is_mysql else ""
+    def _read(self, from_snapshot: bool = False) -> Query:
+        sql, locking = _Statement(self.dialect), " FOR UPDATE" if self.dialect.is_mysql and not from_snapshot else ""
         rows = f"{self._target()} WHERE {sql.condition(self.where)}"
-        return sql.query(f"SELECT {self.dialect.quote(self.column)} FROM {rows}{not_from_snapshot}")
+        return sql.query(f"SELECT {self.dialect.quote(self.column)} FROM {rows}{locking}")
 
     def _judge(self, read: Result) -> int:
         """Returns the newest token of the row, if that permits the write."""

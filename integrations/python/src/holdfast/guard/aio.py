@@ -14,8 +14,9 @@ from typing import Any, Protocol, Union
 from .._drivers import describe, has_transaction, is_async, packages_of
 from .._errors import InvalidArgument, RowMissing, StaleToken
 from .._held import HeldState
-from ._commits import check_argument, refuse_commit, refuse_savepoint, takes_implicit
-from ._handles import BEGINS_TRANSACTION, handle_of, is_implicit_in_psycopg, keeping_lock, note_write, one_worker
+from ._commits import check_argument, refuse_commit, refuse_guess, refuse_savepoint
+from ._driver_transactions import note_write
+from ._handles import BEGINS_TRANSACTION, handle_of, is_implicit_in_psycopg, keeping_lock, one_worker
 from ._rules import Block, Dialect, Fence, Query, Result, Steps, Update
 
 __all__ = ["Database", "RowMissing", "StaleToken", "fenced_transaction", "fenced_update", "present"]
@@ -43,9 +44,7 @@ async def fenced_update(
     """Like `holdfast.guard.fenced_update`."""
     fence, handle = Fence(held), _handle_of(database, accepts_pool=True)
     update = Update(handle.dialect, fence, table, values or {}, where, add or {}, once, column)
-    if update.needs_keeper():
-        update.require_keeper(await handle.connection_id())
-    await _write(handle, fence, table, update.steps())
+    await handle.update(update)
 
 
 async def present(
@@ -54,19 +53,7 @@ async def present(
     """Like `holdfast.guard.present`."""
     fence, handle = Fence(held), _handle_of(database)
     resources = fence.resources(handle.dialect, resource)
-    await _write(handle, fence, resources[0], fence.present(handle.dialect, resources, once))
-
-
-async def _write(handle: _Handle, fence: Fence, resource: str, steps: Steps) -> None:
-    """Like `holdfast.guard._write`."""
-    try:
-        await handle.run(steps)
-    except RowMissing:
-        fence.has_found_row = False
-        if fence.is_held():
-            await handle.keep_lock(fence, resource)
-        raise
-    await handle.keep_lock(fence, resource)
+    await handle.present(fence, resources, once)
 
 
 def fenced_transaction(
@@ -89,11 +76,9 @@ async def _transaction(
     handle: _Handle, fence: Fence, resources: list[str], once: bool, commit: bool | None
 ) -> AsyncIterator[None]:
     fence.check()
-    with keeping_lock(fence, resources[0]):
-        async with handle.transaction(commit) as is_own:
-            await handle.run(fence.present(handle.dialect, resources, once))
-            if not is_own:
-                await handle.keep_lock(fence, resources[0])
+    with keeping_lock(fence):
+        async with handle.transaction(commit):
+            await handle.present(fence, resources, once)
             yield
             await handle.run(fence.confirm(handle.dialect, resources))
 
@@ -124,19 +109,19 @@ class _Asyncpg:
         return Result(int((await self.database.execute(query.sql, *query.parameters)).split()[-1]), [])
 
     @asynccontextmanager
-    async def transaction(self, commit: bool | None) -> AsyncIterator[bool]:
+    async def transaction(self, commit: bool | None) -> AsyncIterator[None]:
         is_own = not has_transaction(self.database)
         with one_worker(self.database):
             if commit not in (None, is_own):
                 raise refuse_commit() if commit else refuse_savepoint()
             async with self.database.transaction():
-                yield is_own
+                yield
 
-    async def keep_lock(self, fence: Fence, resource: str) -> None:
-        note_write(fence, resource, self.database)
+    async def update(self, update: Update) -> None:
+        await self.run(update.steps(note_write(update.fence.hold, self.database), bool(has_transaction(self.database))))
 
-    async def connection_id(self) -> int:
-        return id(self.database)
+    async def present(self, fence: Fence, resources: list[str], once: bool) -> None:
+        await self.run(fence.present(self.dialect, resources, once, note_write(fence.hold, self.database)))
 
 
 class _Psycopg(_Asyncpg):
@@ -151,7 +136,7 @@ class _Psycopg(_Asyncpg):
             return Result(cursor.rowcount, [list(it) for it in await cursor.fetchall()] if query.has_rows else [])
 
     @asynccontextmanager
-    async def transaction(self, commit: bool | None) -> AsyncIterator[bool]:
+    async def transaction(self, commit: bool | None) -> AsyncIterator[None]:
         if self.database.pgconn.pipeline_status:
             async with self.database.pipeline():
                 pass  # the status is known only after the results of all queued statements
@@ -159,18 +144,18 @@ class _Psycopg(_Asyncpg):
         if commit is False and not has_transaction(database) and not database.autocommit:
             await self.execute(BEGINS_TRANSACTION)
         if commit is None and is_implicit_in_psycopg(database):
-            takes_implicit(False)
+            raise refuse_guess()
         takes_open = commit and is_implicit_in_psycopg(database)
-        async with self._committing() if takes_open else super().transaction(commit) as is_own:
-            yield is_own
+        async with self._committing() if takes_open else super().transaction(commit):
+            yield
 
     @asynccontextmanager
-    async def _committing(self) -> AsyncIterator[bool]:
+    async def _committing(self) -> AsyncIterator[None]:
         with one_worker(self.database) as is_nested:
             if is_nested:
                 raise refuse_commit()
             try:
-                yield True
+                yield
             except BaseException:
                 with suppress(Exception):  # the first error explains a broken connection
                     await self.database.rollback()
@@ -184,30 +169,29 @@ class _SqlAlchemy:
     def __init__(self, given: Any) -> None:
         self._database = database = given() if hasattr(given, "session_factory") else given
         self._handle = handle_of(getattr(database, "sync_session", None) or database.sync_connection)
-        self._handle.given, self._handle.commits_reads, self.dialect = given, False, self._handle.dialect
+        self.dialect = self._handle.dialect
 
     async def run(self, steps: Steps) -> None:
         await self._database.run_sync(lambda _: self._handle.run(steps))
 
     @asynccontextmanager
-    async def transaction(self, commit: bool | None) -> AsyncIterator[bool]:
+    async def transaction(self, commit: bool | None) -> AsyncIterator[None]:
         block = self._handle.transaction(commit)
-        is_own = await self._database.run_sync(lambda _: block.__enter__())
+        await self._database.run_sync(lambda _: block.__enter__())
         error: tuple[Any, Any, Any] = None, None, None
         try:
-            yield is_own
+            yield
         except BaseException:
             error = sys.exc_info()
             raise
         finally:
             await self._database.run_sync(lambda _: block.__exit__(*error))
 
-    async def keep_lock(self, fence: Fence, resource: str) -> None:
-        await self._database.run_sync(lambda _: self._handle.keep_lock(fence, resource))
+    async def update(self, update: Update) -> None:
+        await self._database.run_sync(lambda _: self._handle.update(update))
 
-    async def connection_id(self) -> int:
-        found: int = await self._database.run_sync(lambda _: self._handle.connection_id())
-        return found
+    async def present(self, fence: Fence, resources: list[str], once: bool) -> None:
+        await self._database.run_sync(lambda _: self._handle.present(fence, resources, once))
 
 
 _Handle = Union[_Asyncpg, _SqlAlchemy]
