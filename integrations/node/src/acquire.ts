@@ -5,7 +5,7 @@ import { CallLimit } from "./call-limit.js";
 import { HoldfastError, InvalidArgument, NotAcquired, Unavailable, checkKeys, millis } from "./errors.js";
 import { abandonAtExit, forget } from "./exit.js";
 import type { Handle } from "./guard/types.js";
-import { pendingReleases } from "./kept.js";
+import { checkWait, pendingReleases } from "./kept.js";
 import type { HoldLimits } from "./lease.js";
 import type { Answer, Body, Transport } from "./nodes.js";
 import { MAX_POLLS, OpenWaits } from "./open-waits.js";
@@ -44,6 +44,7 @@ export interface LockOptions {
 /** @internal More than a timer can wait, so no timer may get a time that grows with the TTL. */
 export const MAX_TTL_MS = 400 * 86_400_000;
 const OPTIONS = "ttlMs waitMs signal shared capacity permits value label progressWithinMs maxHoldMs until".split(" ");
+const KEPT_CHECK_MS = 1000;
 const MAX_WAITS_PER_LOCK = 16; // in the queue of the cluster; further ones queue in this process
 const MAX_OVERTAKING_PER_LOCK = 100;
 
@@ -175,7 +176,10 @@ export class Acquire {
     const start = performance.now();
     let isDone = false;
     void Promise.all(releases).then(() => ((isDone = true), inTurn(() => this.#wake?.())));
-    while (!isDone) await this.#rest(Infinity);
+    while (!isDone) {
+      checkWait(this.request, this.calledAt);
+      await this.#rest(KEPT_CHECK_MS);
+    }
     this.#end += performance.now() - start;
   }
 
@@ -224,6 +228,7 @@ export class Acquire {
       this.checkCancelled();
       while (this.#leftMs && !place.takeTurn()) await this.#rest(this.#leftMs);
       for (;;) {
+        checkWait(this.request, this.calledAt);
         const grant = await this.#step();
         this.checkCancelled();
         if (grant) return keep(grant);

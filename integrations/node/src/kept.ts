@@ -1,20 +1,9 @@
 // The leases of this process that no block uses, and that last until a transaction ends.
-import timers from "node:timers";
-import { LONG_WAIT_MS, warnEachMinute } from "./long-waits.js";
+import { NotAcquired } from "./errors.js";
+import type { Lease } from "./lease.js";
 import type { Request } from "./request.js";
 
-const CHECK_EVERY_MS = 250;
-const { setInterval, clearInterval } = timers; // the real ones, also if a test mocks the timers later
-
-/** @internal */
-export interface KeptLease {
-  readonly request: Request;
-  /** Whether the program has asked for it until the end of the transaction. Otherwise a guard keeps it. */
-  readonly isUntil: boolean;
-  /** Whether the guards for which it is kept have found no row. */
-  readonly hasOnlyMissingRows: boolean;
-  releaseEarly(cause: string): void;
-}
+const MAX_WAIT_BESIDE_KEPT_MS = 20_000; // the other clients have the same limit
 
 interface Kept {
   readonly since: number;
@@ -22,24 +11,20 @@ interface Kept {
   end(): void;
 }
 
-const kept = new Map<KeptLease, Kept>();
-const byName = new Map<string, Set<KeptLease>>();
-/** The start of each call of this process that waits for a lock. */
-const waits = new Map<Request, number>();
-let checks: NodeJS.Timeout | undefined;
+const kept = new Map<Lease, Kept>();
+const byName = new Map<string, Set<Lease>>();
 
 /** @internal */
-export function keep(lease: KeptLease): void {
+export function keep(lease: Lease): void {
   if (kept.has(lease)) return;
   let end = () => {};
   const ended = new Promise<void>((resolve) => (end = resolve));
   kept.set(lease, { since: performance.now(), ended, end });
-  for (const name of lease.request.names) byName.set(name, (byName.get(name) ?? new Set<KeptLease>()).add(lease));
-  checks ??= setInterval(releaseAfterLongWaits, CHECK_EVERY_MS).unref();
+  for (const name of lease.request.names) byName.set(name, (byName.get(name) ?? new Set<Lease>()).add(lease));
 }
 
 /** @internal Is called when a block uses the lease again, or when its release has been answered. */
-export function stopKeeping(lease: KeptLease): void {
+export function stopKeeping(lease: Lease): void {
   const entry = kept.get(lease);
   if (!entry) return;
   kept.delete(lease);
@@ -51,12 +36,12 @@ export function stopKeeping(lease: KeptLease): void {
 }
 
 /** @internal */
-export function isKept(lease: KeptLease): boolean {
+export function isKept(lease: Lease): boolean {
   return kept.has(lease);
 }
 
 /** @internal Returns the kept leases that have one of the names. */
-export function keptLeases(names: readonly string[]): KeptLease[] {
+export function keptLeases(names: readonly string[]): Lease[] {
   return kept.size === 0 ? [] : [...new Set(names.flatMap((name) => [...(byName.get(name) ?? [])]))];
 }
 
@@ -65,36 +50,16 @@ export function pendingReleases(names: readonly string[]): Promise<void>[] {
   return keptLeases(names).flatMap((lease) => (lease.isUntil ? [] : kept.get(lease)!.ended));
 }
 
-/** @internal Notes that a call waits for a lock, until the returned function is called. */
-export function beginWait(request: Request): () => void {
-  waits.set(request, performance.now());
-  return () => void waits.delete(request);
-}
-
-/** The client cannot tell whether a transaction waits for a call. If it does, only this release lets both continue. */
-function releaseAfterLongWaits(): void {
-  const longAgo = performance.now() - LONG_WAIT_MS;
-  const long = [...waits].filter(([, start]) => start <= longAgo);
-  const wanted = new Set(long.flatMap(([request]) => request.names));
-  const [latest, latestStart = -Infinity] = long.at(-1) ?? [];
-  for (const [lease, { since }] of kept) {
-    if (lease.isUntil || since > longAgo) continue;
-    if (lease.hasOnlyMissingRows) {
-      lease.releaseEarly("the guard has found no row, and the block ended 10 s ago");
-    } else if (lease.request.names.some((it) => wanted.has(it))) {
-      lease.releaseEarly("a call of this process has waited for it for 10 s");
-    } else if (latestStart > since) {
-      // A call for another lock that was waiting before, such as that of a standby, is no part of the transaction.
-      lease.releaseEarly(`a call of this process has waited for ${latest!.title} for 10 s`);
-    } else if (latest) {
-      warnEachMinute(
-        `kept ${lease.request.title}`,
-        `${lease.request.title} has been kept for an open transaction for 10 s, while a call waits for ${latest.title}.` +
-          " If that transaction waits for the call, both can wait for ever. Pass `until` to all calls of a transaction",
-      );
-    }
+/** @internal Fails a long wait for which the transaction of a kept lock can be waiting, which no client can see. */
+export function checkWait({ names, title }: Request, calledAt: number): void {
+  const longAgo = performance.now() - MAX_WAIT_BESIDE_KEPT_MS;
+  for (const [{ isUntil, request }, { since }] of calledAt <= longAgo ? kept : []) {
+    if (isUntil || since > longAgo || (since > calledAt && !request.names.some((it) => names.includes(it)))) continue;
+    throw new NotAcquired(
+      `${title} was not granted: the call has waited for ${MAX_WAIT_BESIDE_KEPT_MS / 1000} s while this client keeps` +
+        ` ${request.title} for the open transaction of a guarded write, which may wait for the call. Commit inside the` +
+        " lock, or pass `until` to each call of that transaction",
+      "DEADLOCK",
+    );
   }
-  if (kept.size > 0) return;
-  clearInterval(checks);
-  checks = undefined;
 }

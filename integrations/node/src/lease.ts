@@ -1,14 +1,13 @@
 // One grant of the cluster: its deadline, the calls that use it, and its release.
 import { uptime } from "node:os";
+import { LockLost } from "./errors.js";
 import { forgetGrant, releaseAtExit } from "./exit.js";
-import { isKept, keep, stopKeeping, type KeptLease } from "./kept.js";
+import { isKept, keep, stopKeeping } from "./kept.js";
 import type { Answer, Transport, WireNotice } from "./nodes.js";
 import { release, warn, type Request } from "./request.js";
 import * as timing from "./timing.js";
 
 const CLOCK_SLACK_MS = 1000; // some systems count their uptime in seconds
-const EXPLICIT_CALL =
-  "To hold a lock until a transaction ends, write `locks.withLock(name, { until: transaction }, work)`";
 
 /** @internal */
 export interface HoldLimits {
@@ -59,22 +58,8 @@ export function endUses(uses: readonly Use[], cause: string, isLoss: boolean): v
   uses.forEach((it) => it.reportEnd());
 }
 
-/** @internal A fenced write that is not committed. */
-export interface OpenWrite {
-  /** Is called if the guard has accepted the write. */
-  accept(): void;
-  /** Is called at the end of the transaction, or if the write does not need the lock. */
-  end(): void;
-}
-
-/** The fenced writes of one connection that are not committed. */
-interface Writer {
-  open: number;
-  hasAccepted: boolean;
-}
-
 /** @internal A granted request. It is released when its uses and the transactions of its fenced writes have ended. */
-export class Lease implements KeptLease {
+export class Lease {
   readonly token: string;
   notice?: Notice;
   /** Why the lock was lost. A release is not a loss. */
@@ -85,7 +70,8 @@ export class Lease implements KeptLease {
   readonly #uses = new Set<Use>();
   /** The uses that the program has to end. The others end with their transaction. */
   readonly #running = new Set<Use>();
-  #writes?: Map<object, Writer>;
+  /** The number of fenced writes that are not committed, by connection. */
+  #writes?: Map<object, number>;
   #limits = NO_LIMITS;
   /** The limits of the calls with `until`, which apply beyond their blocks. */
   #lastingLimits = NO_LIMITS;
@@ -175,19 +161,23 @@ export class Lease implements KeptLease {
     if (this.#isStopped) return;
     this.causeOfLoss = cause;
     const wasKept = isKept(this);
-    if (wasKept || [...this.#uses].some((it) => it.isUntil)) this.#reportLoss(cause);
+    if (wasKept || [...this.#uses].some((it) => it.isUntil)) this.#warnOfLoss(cause);
     if (!wasKept) forgetGrant(this.request);
     this.#stop();
     endUses([...this.#uses], cause, true);
     if (wasKept) void this.#free();
   }
 
-  /** No library lets the client prevent the commit. */
-  #reportLoss(cause: string): void {
-    const transaction = this.#lastingLimits === NO_LIMITS ? "the transaction of its fenced write" : "its transaction";
-    const effect = "If that transaction commits, another holder can have read old values";
-    warn(`${this.request.title} was lost before ${transaction} ended: ${cause}. ${effect}`, "HOLDFAST_LOCK_LOST");
+  #warnOfLoss(cause: string): void {
+    warn(`${this.request.title} was lost before its transaction ended: ${cause}`, "HOLDFAST_LOCK_LOST");
   }
+
+  /** Throws after a loss. */
+  readonly checkBeforeCommit = (): void => {
+    if (this.isLive() || !this.causeOfLoss) return;
+    const loss = `${this.request.title} is no longer held: ${this.causeOfLoss}`;
+    throw new LockLost(`the transaction was rolled back, because ${loss}`, "LOST");
+  };
 
   #stop(): void {
     clearTimeout(this.#timer);
@@ -198,10 +188,6 @@ export class Lease implements KeptLease {
   /** Whether the program holds the lock until the end of a transaction that is still open. */
   get isUntil(): boolean {
     return !this.#freed && this.#uses.size > this.#running.size;
-  }
-
-  get hasOnlyMissingRows(): boolean {
-    return [...(this.#writes?.values() ?? [])].every((it) => !it.hasAccepted);
   }
 
   /** Adds the use of a call. Its limits replace those of earlier calls, unless these had `until`. */
@@ -239,22 +225,14 @@ export class Lease implements KeptLease {
     return this.#writes?.has(connection) ?? false;
   }
 
-  /** Delays the release until the write has ended. */
-  beginWrite(connection: object): OpenWrite {
-    const writes = (this.#writes ??= new Map<object, Writer>());
-    const writer = writes.get(connection) ?? { open: 0, hasAccepted: false };
-    writes.set(connection, writer);
-    writer.open++;
-    let isOpen = true;
-    return {
-      accept: () => void (writer.hasAccepted = true),
-      end: () => {
-        if (!isOpen) return;
-        isOpen = false;
-        if (--writer.open > 0) return;
-        writes.delete(connection);
-        void this.#releaseOrKeep();
-      },
+  /** Delays the release until the returned function is called, once. */
+  beginWrite(connection: object): () => void {
+    const writes = (this.#writes ??= new Map<object, number>());
+    writes.set(connection, (writes.get(connection) ?? 0) + 1);
+    return () => {
+      if (writes.set(connection, writes.get(connection)! - 1).get(connection)) return;
+      writes.delete(connection);
+      void this.#releaseOrKeep();
     };
   }
 
@@ -264,14 +242,6 @@ export class Lease implements KeptLease {
     keep(this);
     if (this.isUntil) this.#limits = this.#lastingLimits;
     return true;
-  }
-
-  /** Releases a lock that the program has released, and that is kept for the transaction of a fenced write. */
-  releaseEarly(cause: string): void {
-    if (this.#freed) return;
-    const problem = `${this.request.title} is released although the transaction of its fenced write is still open`;
-    warn(`${problem}, because ${cause}. ${EXPLICIT_CALL}`);
-    void this.#free();
   }
 
   /** A running block can still rely on the lock, so only its end releases it. */
@@ -304,7 +274,7 @@ export class Lease implements KeptLease {
     this.leases.releases.delete(answer);
     forgetGrant(this.request);
     stopKeeping(this);
-    if (!wasKnown && isUnawaited) this.#reportLoss("the cluster has ended it");
+    if (!wasKnown && isUnawaited) this.#warnOfLoss("the cluster has ended it");
     return wasKnown;
   }
 }

@@ -1,7 +1,7 @@
 // Gives each call its lock: one that its transaction has already, or a new one from the cluster.
 import { Acquire, Waits, copyOptions, type LockOptions } from "./acquire.js";
 import { enclosingBlocks, type Block } from "./blocks.js";
-import { beginWait, keptLeases } from "./kept.js";
+import { keptLeases } from "./kept.js";
 import { LeaseUse } from "./lease-use.js";
 import { Lease } from "./lease.js";
 import type { Leases } from "./leases.js";
@@ -60,7 +60,6 @@ export class LockCalls {
     reuse?: () => Promise<LeaseUse | undefined>,
   ): Promise<LeaseUse> {
     const { request } = acquire;
-    const endWait = beginWait(request);
     const stopWatching = onLongWait(() => {
       transaction?.warnOfWait(request);
       warnIfHeldForTransaction(request);
@@ -68,7 +67,6 @@ export class LockCalls {
     try {
       return await acquire.run((grant) => use(new Lease(this.leases, request, grant)), reuse);
     } finally {
-      endWait();
       stopWatching();
     }
   }
@@ -115,13 +113,9 @@ export class LockCalls {
   #takeBack(acquire: Acquire, connection: object, use: (lease: Lease) => LeaseUse): LeaseUse | undefined {
     const { request } = acquire;
     for (const lease of keptLeases(request.names)) {
-      if (!(lease instanceof Lease) || lease.leases !== this.leases) continue;
-      if (!lease.hasWriteOn(connection) || !lease.isLive()) continue;
-      if (lease.isUntil) throw waitsForItself(acquire, lease);
-      if (lease.request.equals(request) && !lease.notice) {
-        return Object.assign(use(lease), { written: new Set<string>() });
-      }
-      lease.releaseEarly(lease.notice ? "it is being revoked" : `the program asks for ${request.title} in another way`);
+      if (lease.leases !== this.leases || !lease.hasWriteOn(connection) || !lease.isLive()) continue;
+      if (!lease.request.covers(request)) throw waitsForItself(acquire, lease);
+      return Object.assign(use(lease), { written: new Set<string>() });
     }
     return undefined;
   }

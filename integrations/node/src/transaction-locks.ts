@@ -4,6 +4,7 @@ import type { Acquire } from "./acquire.js";
 import { Block, type RunningBlocks } from "./blocks.js";
 import { LockLost, UsageError } from "./errors.js";
 import { RECIPE, adapt } from "./guard/handles.js";
+import type { Link } from "./guard/types.js";
 import type { LeaseUse } from "./lease-use.js";
 import type { Lease } from "./lease.js";
 import { warnEachMinute } from "./long-waits.js";
@@ -28,7 +29,11 @@ export class TransactionLocks {
   readonly #blocks: RunningBlocks = new Map();
   readonly #ended = new AbortController();
 
-  private constructor(readonly connection: object) {}
+  private constructor(private readonly link: Link) {}
+
+  get connection(): object {
+    return this.link.connection;
+  }
 
   /** Finds the open transaction of a handle, or refuses the handle. `known` has the open ones by their connection. */
   static async of(handle: unknown, known: WeakMap<object, TransactionLocks>): Promise<TransactionLocks> {
@@ -43,7 +48,7 @@ export class TransactionLocks {
       if (!(await probe)) throw notOpen("a connection without an open transaction");
       const existing = known.get(connection);
       if (existing) return existing;
-      const locks = new TransactionLocks(connection);
+      const locks = new TransactionLocks(link);
       known.set(connection, locks);
       link.onEnd(() => {
         known.delete(connection);
@@ -82,6 +87,7 @@ export class TransactionLocks {
 
   add(use: LeaseUse): void {
     this.#uses.push(use);
+    this.link.beforeCommit?.(use.lease.checkBeforeCommit);
     const wasFirst = !this.hasLocks;
     for (const name of use.lease.request.names) {
       if (!this.#leases.has(name)) holders.set(name, (holders.get(name) ?? 0) + 1);

@@ -129,8 +129,8 @@ async function run({ id, library: name, url, steps }: { id: number; library: str
   print(result);
 }
 
-process.on("warning", ({ name, message, code }: NodeJS.ErrnoException) => {
-  if (name === "HoldfastWarning") print({ warning: message, isError: code === "HOLDFAST_LOCK_LOST" });
+process.on("warning", ({ name, message }) => {
+  if (name === "HoldfastWarning") print({ warning: message });
 });
 for await (const line of createInterface({ input: process.stdin })) {
   const command = JSON.parse(line);

@@ -136,16 +136,13 @@ test("an update uses the query of an object that only looks like a pool", async 
   assert.equal(await count(id), 1);
 });
 
-test("a wrapper in an open transaction causes one warning", async () => {
+test("a wrapper in an open transaction is refused before the write", async () => {
   const id = await newCounter();
-  const warnings = await warningsOf(() =>
-    inTransaction(async (client) => {
-      const wrapper: Database = { query: (text, values) => client.query(text, values) };
-      for (let i = 0; i < 2; i++) await locks.withLock(id, (held) => add(wrapper, held, id));
-    }),
-  );
-  assert.match(String(warnings), /still open/);
-  assert.deepEqual([warnings.length, await count(id)], [1, 2]);
+  await inTransaction(async (client) => {
+    const wrapper: Database = { query: (text, values) => client.query(text, values) };
+    await assert.rejects(locks.withLock(id, (held) => add(wrapper, held, id)), /^UsageError.*cannot see the end/);
+  });
+  assert.equal(await count(id), 0);
 });
 
 test("the error for a hold that has ended is a StaleToken and a LockLost", async () => {
@@ -236,17 +233,19 @@ test("present needs an open transaction, and keeps the lock until its end", asyn
 });
 
 test("another library takes part through the interface Transaction", async () => {
-  const [id, ends] = [await newCounter(), [] as (() => void)[]];
+  const [id, ends, checks] = [await newCounter(), [] as (() => void)[], [] as (() => void)[]];
   await inTransaction(async (client) => {
     const own: Transaction = {
       dialect: "postgresql",
       execute: (sql, values) =>
         client.query(sql, values).then(({ rows, rowCount }) => ({ rows, rowCount: rowCount ?? 0 })),
       onEnd: (callback) => ends.push(callback),
+      beforeCommit: (check) => checks.push(check),
     };
     await locks.withLock(id, (held) => fencedTransaction(own, held, (sql) => add(sql, held, id)));
   });
   assert.ok(await other.get(id));
+  checks[0]!();
   ends.forEach((it) => it());
   assert.deepEqual([await other.get(id), await count(id)], [null, 1]);
 });
@@ -314,22 +313,17 @@ test("a transaction with options inside a fenced one is refused before it can co
   assert.equal(await count(resource), 0);
 });
 
-test("an update goes through the changed query of a pool, and warns of the transaction behind it", async () => {
+test("an update goes through the changed query of a pool, and finds the transaction behind it", async () => {
   const [pool, changed] = [new pg.Pool({ connectionString: url }), new pg.Pool({ connectionString: url })];
   const client = await pool.connect();
   const query = client.query.bind(client);
   const proxy = new Proxy(pool, { get: (it, name) => (name === "query" ? query : Reflect.get(it, name)) });
   const id = await newCounter();
   await client.query("BEGIN");
-  const warnings = await warningsOf(async () => {
-    for (const it of [proxy, Object.assign(changed, { query })]) {
-      // The client warns once for each name of a table.
-      const update = { add: { n: 1 }, where: { id } };
-      await locks.withLock(id, { ttlMs }, (held) => fencedUpdate(it, held, "public.counters", update));
-    }
-  });
+  for (const it of [proxy, Object.assign(changed, { query })]) {
+    await assert.rejects(locks.withLock(id, { ttlMs }, (held) => add(it, held, id)), /cannot see the end/);
+  }
   await client.query("ROLLBACK").finally(() => client.release());
   await Promise.all([pool.end(), changed.end()]);
-  assert.match(String(warnings), /whose end the guard cannot see/);
   assert.equal(await count(id), 0);
 });

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fencedUpdate, present, type Held } from "holdfast";
 import type { Client } from "pg";
-import { add, cluster, count, inTransaction, locks, newCounter, other } from "./postgres.js";
+import { add, count, inTransaction, locks, newCounter, other } from "./postgres.js";
 import { ttlMs, until, warningsOf } from "./support.js";
 
 test("a transaction gets its kept lock back with a new handle", async () => {
@@ -39,6 +39,7 @@ test("the limits of a call that takes a lock back replace the earlier ones", asy
     await locks.withLock(id, { until: client }, (held) => assert.ok(held.remainingMs > 60_000));
     const late = locks.withLock(id, { until: client, maxHoldMs: 20 }, (held) => until(() => !held.isHeld));
     assert.match(String(await late.catch(String)), /^LockLost.*maxHoldMs \(20\)/);
+    await assert.rejects(client.query("COMMIT"), { name: "LockLost" });
   });
 });
 
@@ -58,19 +59,13 @@ test("each block can write a row or a resource once", async () => {
   assert.equal(await count(id), 2);
 });
 
-test("a transaction that cannot use its kept lock releases it at once, with a warning", async () => {
-  for (const form of ["names", "mode", "revoked"]) {
-    const id = await newCounter();
-    const warnings = await warningsOf(() =>
-      inTransaction(async (client) => {
-        const token = await locks.withLock(id, { ttlMs }, (held) => add(client, held, id).then(() => held.token));
-        if (form === "revoked") cluster.revoke(id, ttlMs);
-        const [names, shared] = [form === "names" ? [id, `${id}/b`] : id, form === "mode"];
-        await locks.withLock(names, { until: client, shared, waitMs: 0 }, (held) => assert.ok(held.token > token));
-      }),
-    );
-    assert.match(String(warnings), /is released although .* because (the program|it is being).*until: transaction/);
-  }
+test("a kept lock stays if its transaction asks for more", async () => {
+  const id = await newCounter();
+  await inTransaction(async (client) => {
+    const token = await locks.withLock(id, { ttlMs }, (held) => add(client, held, id).then(() => held.token));
+    await assert.rejects(locks.lockAll([id, `${id}/b`], { until: client }), /^UsageError.*would wait for itself/);
+    assert.ok(await other.check(id, token));
+  });
 });
 
 test("a call without until waits for the commit, also in the function that has kept the lock", async () => {

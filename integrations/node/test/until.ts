@@ -238,6 +238,7 @@ test("maxHoldMs and an expiry end the lock after its block, and the transaction 
         await eventually(async () => losses === 1 && (await other.get(name)) === null);
         await assert.rejects(locks.lock(name, { until }), { name: "LockLost" });
         await assert.rejects(held.release(), { name: "LockLost" });
+        await assert.rejects(until.query("COMMIT"), /^LockLost: the transaction was rolled back/);
       }),
     );
     assert.match(String(warnings), /was lost before its transaction ended/);

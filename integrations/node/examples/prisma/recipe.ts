@@ -7,6 +7,7 @@ export async function transaction<T>(
   work: (tx: Prisma.TransactionClient, handle: Transaction) => Promise<T>,
 ): Promise<T> {
   let callbacks: (() => void)[] | undefined = [];
+  const checks = new Set<() => void>();
   const handleOf = (tx: Prisma.TransactionClient): Transaction => ({
     dialect: "postgresql",
     async execute(sql, values) {
@@ -15,9 +16,15 @@ export async function transaction<T>(
       return { rows, rowCount: rows.length };
     },
     onEnd: (callback) => (callbacks ? callbacks.push(callback) : callback()),
+    beforeCommit: (check) => checks.add(check),
   });
+  const checked = async (tx: Prisma.TransactionClient) => {
+    const result = await work(tx, handleOf(tx));
+    checks.forEach((check) => check());
+    return result;
+  };
   try {
-    return await prisma.$transaction((tx) => work(tx, handleOf(tx)), { timeout: 30_000 });
+    return await prisma.$transaction(checked, { timeout: 30_000 });
   } finally {
     const due = callbacks;
     callbacks = undefined;

@@ -1,8 +1,7 @@
 import { inspect } from "node:util";
-import { HoldEnded, InvalidArgument, RowMissing, StaleToken } from "../errors.js";
+import { HoldEnded, InvalidArgument, RowMissing, StaleToken, UsageError } from "../errors.js";
 import { Held } from "../held.js";
 import type { LeaseUse } from "../lease-use.js";
-import { warnOnce } from "../request.js";
 import type { Link } from "./types.js";
 
 /** @internal The hold or the bare token that a guard was given. */
@@ -37,23 +36,25 @@ export class Fence {
    */
   async write(link: Link, resource: string, send: () => Promise<void>): Promise<void> {
     if (this.#use && !link.onEnd && (await link.isInTransaction())) {
-      warnOnce(
-        `The write to ${resource} is in a transaction whose end the guard cannot see, so the lock can be released` +
-          " while that transaction is still open. Pass the client of pg itself, or commit before the release",
+      throw new UsageError(
+        `nothing was written to ${resource}, because the guard cannot see the end of this transaction, so its lock could` +
+          " end before the commit. Pass the client of pg itself, or an implementation of `Transaction`",
       );
     }
     this.check(resource);
-    const write = this.#use?.lease.beginWrite(link.connection);
+    const lease = this.#use?.lease;
+    const end = lease?.beginWrite(link.connection);
     let needsLock = true;
     try {
       await send();
-      write?.accept();
     } catch (error) {
       needsLock = error instanceof RowMissing;
       throw error;
     } finally {
-      if (write && needsLock && link.onEnd) link.onEnd(write.end);
-      else write?.end();
+      if (lease && end && needsLock && link.onEnd) {
+        link.beforeCommit?.(lease.checkBeforeCommit);
+        link.onEnd(end);
+      } else end?.();
     }
   }
 

@@ -82,6 +82,7 @@ function adaptOwn(handle: Partial<Transaction>): Adapter | undefined {
         execute: (sql, values) => own.execute(sql, values),
         isInTransaction: async () => true,
         onEnd: (callback) => own.onEnd(callback),
+        beforeCommit: (check) => own.beforeCommit?.(check),
       }),
   };
 }

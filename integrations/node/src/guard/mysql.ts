@@ -2,7 +2,7 @@
 import { TransactionState } from "./state.js";
 import type { Adapter, Link } from "./types.js";
 
-type Command = NodeJS.EventEmitter & { sql?: string };
+type Command = NodeJS.EventEmitter & { sql?: string; onResult?: (error: Error) => void };
 type Result = Record<string, unknown>[] | { affectedRows: number; serverStatus: number };
 
 interface Connection {
@@ -56,6 +56,7 @@ function linkOf(connection: Connection): Link {
     // Only the answer to a statement without rows has the status.
     isInTransaction: () => link.execute("DO 0", []).then(() => state.isOpen === true),
     onEnd: (callback) => state.onEnd(callback),
+    beforeCommit: (check) => state.beforeCommit(check),
   };
   return link;
 }
@@ -65,6 +66,11 @@ function observe(connection: Connection): TransactionState {
   const state = new TransactionState();
   const { addCommand } = connection;
   connection.addCommand = (command) => {
+    const [refusal, { onResult }] = [state.refusalOf(command.sql), command];
+    if (refusal) {
+      command.sql = "ROLLBACK";
+      command.onResult = () => (onResult ? onResult(refusal) : command.emit("error", refusal));
+    }
     command.once("end", () => {
       const isOutside = ((connection.serverStatus ?? IN_TRANSACTION) & IN_TRANSACTION) === 0;
       if (state.isOpen && (isOutside || ENDS_TRANSACTION.test(command.sql ?? ""))) state.report(false);

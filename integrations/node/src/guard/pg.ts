@@ -129,6 +129,7 @@ function linkOf(client: Client): Link {
       return state.isOpen === true;
     },
     onEnd: (callback) => state.onEnd(callback),
+    beforeCommit: (check) => state.beforeCommit(check),
   };
 }
 
@@ -138,7 +139,24 @@ function observe(client: Client, messages: NodeJS.EventEmitter): TransactionStat
   messages.prependListener("readyForQuery", ({ status }: { status: string }) => state.report(status !== "I"));
   messages.once("end", () => state.report(false));
   states.set(client, state);
+  checkCommits(client as unknown as { query: Query }, state);
   return state;
+}
+
+type Query = (statement: unknown, ...rest: unknown[]) => unknown;
+
+/** Each library commits through `query`, with a promise or a callback. */
+function checkCommits(client: { query: Query }, state: TransactionState): void {
+  const own = Object.hasOwn(client, "query") ? client.query : undefined;
+  const query: Query = (...values) => (own ?? Object.getPrototypeOf(client).query).apply(client, values);
+  client.query = (statement, ...rest) => {
+    const config = statement as { text?: string; callback?: unknown } | undefined;
+    const refusal = state.refusalOf(config?.text ?? statement);
+    if (!refusal) return query(statement, ...rest);
+    const callback = [...rest, config?.callback].find((it) => typeof it === "function");
+    if (callback) return query("ROLLBACK", () => callback(refusal));
+    return new Promise((_, reject) => query("ROLLBACK", () => reject(refusal)));
+  };
 }
 
 /** @internal */
@@ -151,9 +169,9 @@ export function newSavepoint(): string {
  * `drizzle(sql).transaction(…)`. PostgreSQL would ignore its `BEGIN`, and its `COMMIT` would end the fenced one.
  */
 export async function withNestedTransactions<T>(link: Link, work: () => T | Promise<T>): Promise<T> {
-  const client = link.connection as { query?: (statement: unknown, ...rest: unknown[]) => unknown };
-  if (!states.has(client as Client) || nesting.has(client)) return work();
-  const [query, wasOwn, open] = [client.query!, Object.hasOwn(client, "query"), [] as string[]];
+  const client = link.connection as { query: Query };
+  if (!states.has(client as unknown as Client) || nesting.has(client)) return work();
+  const [{ query }, open] = [client, [] as string[]];
   function translate(text: string): string {
     if (/^\s*(begin|start)\b[^;]*\b(isolation|read|deferrable)\b/i.test(text)) {
       throw new UsageError("a transaction inside a fenced one cannot have options; give them to the outer transaction");
@@ -170,8 +188,7 @@ export async function withNestedTransactions<T>(link: Link, work: () => T | Prom
     if (isRestored) return;
     isRestored = true;
     nesting.delete(client);
-    if (wasOwn) client.query = query;
-    else delete client.query;
+    client.query = query;
   }
   nesting.add(client);
   client.query = (statement, ...rest) => {

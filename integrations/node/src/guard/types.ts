@@ -12,6 +12,8 @@ export interface Transaction {
   execute(sql: string, values: unknown[]): Promise<{ rows: Record<string, unknown>[]; rowCount: number }>;
   /** Calls a function once, after the commit or the rollback, and at once if that is over. */
   onEnd(callback: () => void): void;
+  /** Calls a function just before the commit, and rolls back if it throws. Without it, a lost lock stops no commit. */
+  beforeCommit?(check: () => void): void;
 }
 
 /** An object whose `query` is that of `pg`: a `Pool`, a `Client`, or a wrapper of one. */

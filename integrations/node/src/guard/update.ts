@@ -92,6 +92,7 @@ class RowUpdate {
     const { token } = this.fence;
     // MySQL locks the row first. A subquery in the update would take a shared lock, and two writers would deadlock.
     let before = this.#isMysql ? await this.#lockRow() : undefined;
+    if (before !== undefined && Object.keys(this.update.set).length > 0) await this.#checkSnapshot(before);
     for (let tries = 0; tries < MAX_TRIES; tries++) {
       // MySQL can count only the rows that have changed, and a row that has this token already can stay the same.
       const canBeUnchanged = this.#isMysql && before === token;
@@ -136,6 +137,14 @@ class RowUpdate {
     }
   }
 
+  /** The new values can come from a snapshot that lacks the write of an earlier holder. */
+  async #checkSnapshot(newest: bigint): Promise<void> {
+    if ((await this.#read(this.update.where, false)).some((it) => it >= newest)) return;
+    const problem = `the write to ${this.table} was refused, because the row has changed since the snapshot of this`;
+    const remedy = "Roll back and try again, and claim the row before you read it";
+    throw new StaleToken(`${problem} transaction. ${remedy}`, "STALE", false, this.fence.token);
+  }
+
   /** Returns the token of the row, or throws the reason why the row cannot be written. */
   async #checkRow(): Promise<bigint> {
     const { where, once } = this.update;
@@ -163,10 +172,10 @@ class RowUpdate {
   }
 
   /** In MySQL, a plain read would see an old snapshot, or fix the snapshot for the later reads of the application. */
-  async #read(where: FencedUpdate["where"]): Promise<bigint[]> {
+  async #read(where: FencedUpdate["where"], locks = this.#isMysql): Promise<bigint[]> {
     const values: unknown[] = [];
     const sql = `SELECT ${this.#storedText} FROM ${this.#target} WHERE ${this.#condition(values, where)} LIMIT 2`;
-    return (await this.link.execute(this.#isMysql ? `${sql} FOR UPDATE` : sql, values)).rows.map(tokenOf);
+    return (await this.link.execute(locks ? `${sql} FOR UPDATE` : sql, values)).rows.map(tokenOf);
   }
 
   #severalRows(effect: string, mayHaveHappened: boolean): UsageError {
