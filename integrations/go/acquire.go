@@ -50,6 +50,8 @@ func (a *acquisition) run(ctx context.Context) (*answer, *Error) {
 		grant, err := a.step(ctx)
 		if err == nil && ctx.Err() != nil {
 			err = cancelled(ctx)
+		} else if err == nil && grant == nil {
+			err = a.checkWait(a.start)
 		}
 		if err != nil {
 			if a.body.Tag != nil && (a.isQueued || err.MayHaveHappened) {

@@ -16,7 +16,7 @@ type Client struct {
 	life         context.Context // ends with ErrClosed
 	endLife      context.CancelCauseFunc
 	closing      sync.Once
-	earlyRelease sync.Once
+	kept         sync.Map    // for each *Held that only lasts for a transaction, the time.Time of its release
 	afterGrant   func(*Held) // only in the double
 }
 
@@ -52,7 +52,7 @@ func (c *Client) Close() error {
 		c.endLife(ErrClosed)
 		for _, h := range all {
 			if !h.hasWork {
-				c.tasks.start(func() { h.Release() })
+				c.tasks.start(func() { h.releasing.Do(h.startRelease) })
 			}
 		}
 		c.tasks.wait()
@@ -86,12 +86,4 @@ func (c *Client) warn(message string, attributes ...any) {
 	} else {
 		c.tasks.start(log)
 	}
-}
-
-// warnOfEarlyRelease warns of a form in the program, which would otherwise repeat its warning at each call.
-func (c *Client) warnOfEarlyRelease(lock string) {
-	c.earlyRelease.Do(func() {
-		c.warn("lock was released while the transaction of its guard is open, so the next holder can read old values;"+
-			" commit inside the lock", "lock", lock)
-	})
 }

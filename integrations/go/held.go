@@ -1,13 +1,13 @@
 package holdfast
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"sync"
 	"time"
 
-	"holdfast/internal/hook"
 	"holdfast/internal/wire"
 )
 
@@ -32,9 +32,10 @@ type Held struct {
 	notice       *wire.Notice
 	timer        *time.Timer
 	ended        *Error
+	left         *Error // is set when the program releases the lock, which can last longer for a transaction
 	loss         *Error // the result of the release
 
-	transactions sync.Map // the hook.Transaction values in which guards have used it
+	transactions sync.Map // the hook.Transaction values in which guards have written
 	releasing    sync.Once
 	released     chan struct{} // is closed when the release has ended
 }
@@ -77,13 +78,16 @@ func (h *Held) Err() error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.remainingLocked()
-	return asError(h.ended)
+	return asError(cmp.Or(h.left, h.ended))
 }
 
 // Remaining returns how long the lock is certainly held if no further renewal succeeds.
 func (h *Held) Remaining() time.Duration {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	if h.left != nil {
+		return 0
+	}
 	return h.remainingLocked()
 }
 
@@ -108,35 +112,42 @@ func (h *Held) ReportProgress() {
 	h.progressedAt = time.Now()
 }
 
-// Release cancels the context of the lock, and then frees the lock, even if all contexts have ended. Its only error is
-// an [ErrLost], if the lock was lost before. If no node answers within Config.Timeout, it logs a warning, and the lock
+// Release cancels the context of the lock, and then frees the lock, even if all contexts have ended. It fails with
+// [ErrLost] if the lock was lost before. If no node answers within Config.Timeout, it logs a warning, and the lock
 // expires. Further calls return the same result.
+//
+// If a guard has written in a *sql.Tx that is still open, Release returns at once, and the client frees the lock when
+// that transaction ends. An open transaction of native pgx is rolled back instead, and the result is an [ErrInvalid].
 func (h *Held) Release() error { return h.ReleaseContext(context.Background()) }
 
 // ReleaseContext is like [Held.Release], but returns at most a second after ctx has ended. The client then continues
 // the release in the background, and [Client.Close] waits for it.
 func (h *Held) ReleaseContext(ctx context.Context) error {
-	h.releasing.Do(h.startRelease)
+	h.releasing.Do(func() {
+		h.rollBackUnprotected()
+		if !h.keep() {
+			h.startRelease()
+		}
+	})
 	awaitBriefly(ctx, h.released)
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return asError(h.loss)
 }
 
-func (h *Held) startRelease() {
+func (h *Held) startRelease() { h.free(func() { close(h.released) }) }
+
+// free ends the lock, and tells the cluster in the background.
+func (h *Held) free(done func()) {
 	r := h.request
-	isEarly := h.hasOpenTransaction()
 	h.mu.Lock()
 	h.remainingLocked()
 	loss := h.ended
-	h.loss = loss
+	h.loss = cmp.Or(loss, h.loss)
 	h.endLocked(newError(ErrReleased, "RELEASED", "%s was released", r.title))
 	h.mu.Unlock()
-	if isEarly && loss == nil {
-		r.client.warnOfEarlyRelease(r.title)
-	}
 	r.client.tasks.start(func() {
-		defer close(h.released)
+		defer done()
 		// A lost lock can still be taken in the cluster, for example after MaxHold or as the rest of a set.
 		if result, err := r.release(h.token); loss == nil && err == nil && result.NotHeld != nil {
 			h.mu.Lock()
@@ -246,6 +257,7 @@ func (h *Held) loseByClose() {
 
 func (h *Held) loseLocked(loss *Error) {
 	h.endLocked(loss)
+	h.preventCommits()
 	h.request.client.holds.remove(h)
 }
 
@@ -256,24 +268,6 @@ func (h *Held) endLocked(cause *Error) {
 		h.endLock(cause)
 		h.cancel(cause)
 	}
-}
-
-func (h *Held) noteTransaction(transaction hook.Transaction) {
-	if _, isKnown := h.transactions.LoadOrStore(transaction, nil); !isKnown {
-		h.hasOpenTransaction()
-	}
-}
-
-// hasOpenTransaction also forgets the transactions that have ended.
-func (h *Held) hasOpenTransaction() (found bool) {
-	for transaction := range h.transactions.Range {
-		if transaction.(hook.Transaction).IsOpen() {
-			found = true
-		} else {
-			h.transactions.Delete(transaction)
-		}
-	}
-	return found
 }
 
 // heldContext reads the clock before it answers. After a freeze, the work can run before the timer of the lock.

@@ -1,8 +1,11 @@
 // Package guard lets PostgreSQL, MariaDB and MySQL refuse the late write of a holder that has lost its lock.
 //
-// A guard stores the fencing token beside the data, and refuses older tokens. It never commits or rolls back. To read,
+// A guard stores the fencing token beside the data, and refuses older tokens. It never commits. To read,
 // decide and write, do all this inside the lock: begin a transaction, claim the row, read it, update it, and commit.
 // Roll back after any error. The guards of Holdfast's other clients can protect the same table.
+//
+// If the lock is released before the commit of a *sql.Tx, it lasts until that transaction ends. If it is lost, the
+// client rolls the transaction back.
 //
 // A [Table] keeps the token in a column of each row. [PresentToken] keeps it in a table of its own. Do not use both for
 // one row, because neither sees the tokens of the other.
@@ -75,18 +78,27 @@ func begin(db Handle, fence Fence) error {
 	if fence.Token() < 1 {
 		return invalid("the token is %d; it must be 1 or greater", fence.Token())
 	}
-	if err := fence.Err(); err != nil {
-		return err
+	return fence.Err()
+}
+
+// note lets the lock last until the end of the transaction of a write. A missing row counts, because the program can
+// insert it under the lock. A refused token has written nothing.
+func note(db Handle, fence Fence, result error) error {
+	if result != nil && !errors.Is(result, ErrNoRow) {
+		return result
 	}
 	if tx, ok := db.(sqlTx); ok && reflect.ValueOf(tx).Comparable() {
 		hook.NoteTransaction(fence, transaction{tx})
+	} else if native, ok := db.(pgxHandle); ok && native.tx != nil && reflect.ValueOf(native.tx).Comparable() {
+		hook.NoteTransaction(fence, pgxTransaction{native.tx})
 	}
-	return nil
+	return result
 }
 
 // sqlTx is a *sql.Tx, or a type that embeds one.
 type sqlTx interface {
 	Stmt(*sql.Stmt) *sql.Stmt
+	Rollback() error
 }
 
 // sqlConn is a *sql.Conn, or a type that embeds one.
@@ -94,8 +106,9 @@ type sqlConn interface {
 	Raw(func(any) error) error
 }
 
-// transaction lets a lock warn if it is released before the commit.
 type transaction struct{ tx sqlTx }
+
+func (t transaction) RollBack() bool { return t.tx.Rollback() == nil }
 
 // IsOpen sends nothing. A statement of no database is always refused, but with ErrTxDone only after the transaction.
 func (t transaction) IsOpen() bool {
@@ -139,7 +152,7 @@ func queryNumbers(ctx context.Context, db Handle, resource, query string, values
 
 func queryRows(ctx context.Context, db Handle, query string, values []any) (Rows, error) {
 	if native, ok := db.(pgxHandle); ok {
-		return native(ctx, query, values...)
+		return native.query(ctx, query, values...)
 	}
 	rows, err := db.QueryContext(ctx, query, values...)
 	return sqlRows{rows}, err

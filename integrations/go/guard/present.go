@@ -32,7 +32,7 @@ func PresentToken(ctx context.Context, tx Handle, fence Fence, resource string) 
 		return &StaleError{Resource: resource, Token: fence.Token(), Newest: newest[0]}
 	}
 	if _, isTx := tx.(*sql.Tx); isTx {
-		return nil
+		return note(tx, fence, nil)
 	}
 	// The function leaves a mark until the end of its transaction.
 	marks, err := queryNumbers(ctx, tx, resource, "SELECT 1 WHERE current_setting('holdfast.presented', true) <> ''")
@@ -40,5 +40,5 @@ func PresentToken(ctx context.Context, tx Handle, fence Fence, resource string) 
 		return misuse(true,
 			"the token for %s protects nothing, because its connection is in no transaction; begin one", resource)
 	}
-	return err
+	return note(tx, fence, err)
 }

@@ -80,11 +80,15 @@ func (u *update) run(ctx context.Context) (err error) {
 	if err := begin(u.db, u.fence); err != nil {
 		return err
 	}
+	defer func() { err = note(u.db, u.fence, err) }()
 	token := u.fence.Token()
 	// MySQL locks the row first. A subquery in the update would take a shared lock, and two writers would deadlock.
 	var before int64
 	if u.Dialect == MySQL {
 		if before, err = u.checkRow(ctx); err != nil {
+			return err
+		}
+		if err := u.checkSnapshot(ctx, before); err != nil {
 			return err
 		}
 	}
@@ -196,7 +200,22 @@ func (u *update) checkRow(ctx context.Context) (int64, error) {
 	return tokens[0], nil
 }
 
+// checkSnapshot refuses new values that can come from a snapshot without the write of an earlier holder.
+func (u *update) checkSnapshot(ctx context.Context, newest int64) error {
+	isValue := func(it any) bool { _, isAddition := it.(addition); return !isAddition }
+	if !slices.ContainsFunc(slices.Collect(maps.Values(u.set)), isValue) {
+		return nil
+	}
+	s := u.selectStatement(u.where, false)
+	seen, err := queryNumbers(ctx, u.db, u.Name, s.text, s.values...)
+	if err != nil || len(seen) > 0 && seen[0] >= newest {
+		return err
+	}
+	return &holdfast.Error{Err: ErrStale, Reason: "STALE", Message: "the write to " + u.Name + " was refused, because the row" +
+		" has changed since the snapshot of this transaction. Roll back and try again, and claim the row before you read it"}
+}
+
 func (u *update) read(ctx context.Context, where Where) ([]int64, error) {
-	s := u.selectStatement(where)
+	s := u.selectStatement(where, u.Dialect == MySQL)
 	return queryNumbers(ctx, u.db, u.Name, s.text, s.values...)
 }

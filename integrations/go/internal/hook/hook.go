@@ -24,5 +24,12 @@ var NoteTransaction func(held any, transaction Transaction)
 
 // Transaction is a database transaction. Values for the same transaction are equal.
 type Transaction interface {
+	// RollBack returns false if the transaction had ended.
+	RollBack() bool
+}
+
+// Observable is a transaction that any goroutine can ask, and roll back.
+type Observable interface {
+	Transaction
 	IsOpen() bool
 }

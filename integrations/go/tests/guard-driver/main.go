@@ -79,6 +79,10 @@ func ending(id int, err error) map[string]any {
 		result["error"] = "LockLost"
 	case errors.As(err, &stale):
 		result["error"], result["token"], result["newest"] = "StaleToken", fmt.Sprint(stale.Token), fmt.Sprint(stale.Newest)
+	case errors.Is(err, guard.ErrStale):
+		result["error"] = "StaleToken"
+	case errors.Is(err, holdfast.ErrNotAcquired):
+		result["error"] = "NotAcquired"
 	case errors.Is(err, guard.ErrNoRow):
 		result["error"] = "RowMissing"
 	case errors.As(err, &details) && details.Reason == "USAGE":

@@ -4,9 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"errors"
-	"log/slog"
 	"os"
-	"strings"
 	"testing"
 
 	"github.com/jackc/pgx/v4/pgxpool"
@@ -79,10 +77,9 @@ func TestGuardsWorkWithPgx(t *testing.T) {
 	checkGuards(t, db, "with_pgx", guard.Pgx(pool), guard.Pgx(tx), func() error { return tx.Commit(t.Context()) })
 }
 
-func TestALockWarnsIfItIsReleasedBeforeTheCommitOfSqlx(t *testing.T) {
-	var log strings.Builder
-	slog.SetDefault(slog.New(slog.NewTextHandler(&log, nil)))
+func TestALockLastsUntilTheCommitOfSqlx(t *testing.T) {
 	locks := holdfasttest.NewCluster().NewClient()
+	defer locks.Close()
 	tx := open(t, "early").MustBegin()
 	defer tx.Rollback()
 
@@ -90,8 +87,35 @@ func TestALockWarnsIfItIsReleasedBeforeTheCommitOfSqlx(t *testing.T) {
 		return guard.PresentToken(ctx, tx, held, "early")
 	}), nil)
 
-	locks.Close()
-	if !strings.Contains(log.String(), "commit inside the lock") {
-		t.Fatalf("the log is %q", &log)
+	_, err := locks.Lock(t.Context(), "early", holdfast.NoWait())
+	expect(t, err, holdfast.ErrNotAcquired)
+	expect(t, tx.Commit(), nil)
+	expect(t, must(locks.Lock(t.Context(), "early")).Release(), nil)
+}
+
+func TestAReleaseBeforeTheCommitOfPgxRollsBackAndFails(t *testing.T) {
+	locks, db := holdfasttest.NewCluster().NewClient(), open(t, "early_pgx")
+	defer locks.Close()
+	pool := must(pgxpool.Connect(t.Context(), os.Getenv("DATABASE_URL")))
+	defer pool.Close()
+	table := guard.Table{Dialect: guard.PostgreSQL, Name: "early_pgx"}
+
+	for _, want := range []error{nil, holdfast.ErrInvalid} {
+		tx := must(pool.Begin(t.Context()))
+		expect(t, locks.WithLock(t.Context(), "early", func(ctx context.Context, held *holdfast.Held) error {
+			err := table.Update(ctx, guard.Pgx(tx), held, guard.Where{"id": 1}, guard.Set{"balance": guard.Add(-30)})
+			if err != nil || want != nil {
+				return err
+			}
+			return tx.Commit(ctx)
+		}), want)
+		if tx.Commit(t.Context()) == nil {
+			t.Fatal("the transaction was still open")
+		}
+	}
+
+	var balance int
+	if err := db.Get(&balance, "SELECT balance FROM early_pgx"); err != nil || balance != 70 {
+		t.Fatal(balance, err)
 	}
 }
