@@ -90,10 +90,9 @@ public final class AsyncCalls {
     /** Runs a call in another thread. If the future was cancelled meanwhile, {@code undo} gets the result. */
     private <R, T> CompletableFuture<T> start(
             Call<T> future, Callable<R> call, Function<R, T> convert, Consumer<R> undo) {
-        Callable<R> forCaller = TransactionLocks.onBehalfOfThisThread(call);
         FutureTask<Void> task = new FutureTask<>(() -> {
             try {
-                R result = future.report.during(forCaller);
+                R result = future.report.during(call);
                 if (!future.succeed(convert.apply(result))) {
                     undo.accept(result);
                 }

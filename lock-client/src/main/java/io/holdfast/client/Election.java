@@ -40,7 +40,7 @@ public final class Election {
     @CheckReturnValue
     public Optional<HeldLock> tryCampaign(String value, Duration maxWait) throws InterruptedException {
         return Optional.ofNullable(
-                client.locks().tryHold(request(value, maxWait), RenewalTerms.PLAIN, KeepAlive.NO_LISTENER, true));
+                client.locks().tryHold(request(value, maxWait), RenewalTerms.PLAIN, KeepAlive.NO_LISTENER));
     }
 
     /**

@@ -17,14 +17,13 @@ import java.util.function.Function;
  * try (HeldLock lock = client.tryLock("orders/42", Duration.ofSeconds(5))) {
  *     if (lock != null) {
  *         write(order, lock.token());
- *         lock.check(); // throws LeaseLost if the lock was lost meanwhile
  *     }
- * }
+ * } // throws LeaseLost if the lock was lost meanwhile
  * }</pre>
  *
  * <p><b>A lock can be lost while it is in use</b>, for example if this process is frozen for longer than its lease.
- * Then {@link #check} throws, {@link #isHeld} returns false, {@link #lostFuture} completes, and the client logs a
- * warning. Only the {@link #token} protects a resource from a late write.
+ * Then {@link #check} and {@link #close} throw, {@link #isHeld} returns false, {@link #lostFuture} completes, and the
+ * client logs a warning. Only the {@link #token} protects a resource from a late write.
  */
 public final class HeldLock implements AutoCloseable, FencingHold {
     final RenewedLock lock;
@@ -32,49 +31,39 @@ public final class HeldLock implements AutoCloseable, FencingHold {
     // That of the lock, unless this is a further user, which has its own terms and listener.
     private final KeepAlive keepAlive;
     private final TransactionLocks transactions;
-    private final Closing closing;
+    // Then the transaction is the user of the lock.
+    private final boolean isForTransaction;
     private final AtomicBoolean isClosed = new AtomicBoolean();
 
-    /** What {@link #close} does. */
-    private enum Closing {
-        LEAVES,
-        LEAVES_AND_THROWS_LOSS,
-        /** The transaction is the user of the lock. */
-        ONLY_THROWS_LOSS;
-
-        static Closing leaving(boolean throwsIfLost) {
-            return throwsIfLost ? LEAVES_AND_THROWS_LOSS : LEAVES;
-        }
-    }
-
-    /**
-     * Creates the first user of a lock.
-     *
-     * @param throwsIfLost whether {@link #close} reports a loss as an exception
-     */
-    HeldLock(RenewedLock lock, TransactionLocks transactions, boolean throwsIfLost) {
-        this(lock, lock.grants, lock.keepAlive, transactions, Closing.leaving(throwsIfLost));
+    /** Creates the first user of a lock. */
+    HeldLock(RenewedLock lock, TransactionLocks transactions) {
+        this(lock, lock.grants, lock.keepAlive, transactions, false);
     }
 
     private HeldLock(
-            RenewedLock lock, List<Grant> grants, KeepAlive keepAlive, TransactionLocks transactions, Closing closing) {
+            RenewedLock lock,
+            List<Grant> grants,
+            KeepAlive keepAlive,
+            TransactionLocks transactions,
+            boolean isForTransaction) {
         this.lock = lock;
         this.grants = grants;
         this.keepAlive = keepAlive;
         this.transactions = transactions;
-        this.closing = closing;
+        this.isForTransaction = isForTransaction;
     }
 
     /** {@return a further user of the same lock, which must be closed too} */
-    HeldLock share(Function<Grant, KeepAlive> renew, boolean throwsIfLost) {
+    HeldLock share(Function<Grant, KeepAlive> renew) {
         List<Grant> own = Grant.forNextBlock(grants, grants.get(0).writes());
         lock.join();
-        return new HeldLock(lock, own, renew.apply(own.get(0)), transactions, Closing.leaving(throwsIfLost));
+        lock.protect(own.get(0).writes());
+        return new HeldLock(lock, own, renew.apply(own.get(0)), transactions, false);
     }
 
     /** {@return an object in the place of this one, whose use of the lock has passed to a transaction} */
     HeldLock forTransaction() {
-        return new HeldLock(lock, grants, keepAlive, transactions, Closing.ONLY_THROWS_LOSS);
+        return new HeldLock(lock, grants, keepAlive, transactions, true);
     }
 
     /** {@return the grant of each lock, at least one; all have the same lease and token} */
@@ -160,27 +149,24 @@ public final class HeldLock implements AutoCloseable, FencingHold {
      * Releases the lock. An interrupt does not stop this, and a second call does nothing.
      *
      * <p>A lock from {@link Locks#holdForTransaction} is not released here, but when its transaction ends. If a guard
-     * was given another lock, and has written in a transaction of Spring that is still open, the lock ends for the
-     * application now, but the client renews it until that transaction ends. If it is a transaction of plain JDBC or
-     * JPA, the client releases the lock and logs a warning.
+     * was given another lock, and has written in a transaction that is still open, the lock ends for the application
+     * now, but the client renews it until that transaction ends.
      *
      * <p>If no node answers, the client logs a warning, and repeats the release in the background. That is not an
      * error, because the work is done, and the lock becomes free at the latest when its lease expires.
      *
-     * @throws HoldfastException.LeaseLost if the lock was lost before, but only if it comes from {@link Locks}. A lock
-     *     from {@link HoldfastClient#tryLock(String, Duration)} does not throw here: call {@link #check} at the end of
-     *     the work
+     * @throws HoldfastException.LeaseLost if the lock was lost before
      */
     @Override
     public void close() {
-        if (closing == Closing.ONLY_THROWS_LOSS) {
+        if (isForTransaction) {
             if (lock.users() > 0) {
                 lock.requireProtection();
             }
             return;
         }
         if (isClosed.compareAndSet(false, true)) {
-            leave(closing == Closing.LEAVES_AND_THROWS_LOSS);
+            leave(true);
         }
     }
 

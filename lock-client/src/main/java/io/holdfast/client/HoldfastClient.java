@@ -156,7 +156,7 @@ public final class HoldfastClient implements AutoCloseable {
     @CheckReturnValue
     public @Nullable HeldLock tryLock(LockRequest request, RenewalTerms terms, LeaseListener listener)
             throws InterruptedException {
-        return locks.tryHold(request, terms, listener, false);
+        return locks.tryHold(request, terms, listener);
     }
 
     /**
@@ -219,7 +219,8 @@ public final class HoldfastClient implements AutoCloseable {
             throws InterruptedException {
         return transactions.ask(
                 Locks.wantsOf(request),
-                transactionId -> acquirer.acquire(request, transactionId, atMostTimeout(search), waiting, isManaged));
+                (transactionId, check) -> acquirer.acquire(
+                        request, transactionId, atMostTimeout(search), waiting.andThen(it -> check.run()), isManaged));
     }
 
     static Acquisition acquisition(LockAcquirer.Result result) {
@@ -266,8 +267,8 @@ public final class HoldfastClient implements AutoCloseable {
             throws InterruptedException {
         return transactions.ask(
                 request.wants(),
-                transactionId ->
-                        acquirer.acquireAll(request, transactionId, atMostTimeout(search), waiting, isManaged));
+                (transactionId, check) -> acquirer.acquireAll(
+                        request, transactionId, atMostTimeout(search), waiting.andThen(it -> check.run()), isManaged));
     }
 
     static LockSetAcquisition setAcquisition(LockAcquirer.Result result) {
@@ -282,23 +283,30 @@ public final class HoldfastClient implements AutoCloseable {
 
     private static List<Grant> grants(LockAcquirer.Result.Granted granted) {
         UncommittedWrites writes = new UncommittedWrites();
-        return IntStream.range(0, granted.holds().size())
+        List<Grant> grants = IntStream.range(0, granted.holds().size())
                 .mapToObj(i -> new Grant(
                         granted.holds().get(i), granted.local().get(i), granted.local(), granted.lease(), writes))
                 .toList();
+        writes.protectWith(() -> grants.forEach(Grant::check));
+        return grants;
     }
 
     /**
-     * Releases a lock. {@link Grant#isHeld} returns false from now on, whatever the result is. Logs a warning if a
-     * guard was given this grant, and the transaction of its write is still open.
+     * Releases a lock. {@link Grant#isHeld} returns false from now on, whatever the result is.
      *
      * @param grant the grant
      * @return released, or that it was no longer held
+     * @throws IllegalStateException if a guard has written under this grant in a transaction that is still open; the
+     *     lock then stays held
      * @throws HoldfastException if no leader answers in time; the lock becomes free when its lease expires
      * @throws InterruptedException if the thread is interrupted; the lock becomes free when its lease expires
      */
     public ReleaseResult release(Grant grant) throws InterruptedException {
-        transactions.warnIfUncommitted(grant.name(), grant.writes());
+        if (grant.isHeld() && grant.writes().isOpen()) {
+            throw new IllegalStateException(
+                    grant.name() + " was not released, because the transaction of a guarded write"
+                            + " is still open. Commit or roll back first");
+        }
         grant.end(); // before the request is sent: from then on, another client can get the lock
         return release(grant.name(), grant.owner(), OptionalLong.of(grant.token()));
     }

@@ -1,6 +1,7 @@
 package io.holdfast.client;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /** Why a call failed, and whether the request may have had an effect. */
@@ -60,6 +61,11 @@ public abstract sealed class HoldfastException extends RuntimeException {
             super(name + " was not granted: " + why.reason()
                     + why.holder().map(it -> ", locked by " + it.description()).orElse("") + describe(why.cycle()));
             this.why = why;
+        }
+
+        NotAcquired(String message, Acquisition.Reason reason) {
+            super(message);
+            this.why = new Acquisition.NotGranted(reason, Optional.empty());
         }
 
         private static String describe(List<WaitEdge> cycle) {

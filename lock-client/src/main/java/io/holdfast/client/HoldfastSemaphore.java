@@ -57,8 +57,7 @@ public final class HoldfastSemaphore {
      */
     @CheckReturnValue
     public Optional<HeldLock> tryAcquire(int permits, Duration maxWait) throws InterruptedException {
-        return Optional.ofNullable(
-                locks.tryHold(request(permits, maxWait), RenewalTerms.PLAIN, KeepAlive.NO_LISTENER, true));
+        return Optional.ofNullable(locks.tryHold(request(permits, maxWait), RenewalTerms.PLAIN, KeepAlive.NO_LISTENER));
     }
 
     private LockRequest request(int permits, Duration maxWait) {

@@ -164,7 +164,7 @@ public final class Locks {
 
     /**
      * Takes a lock, and renews it until it is closed. As {@link HoldfastClient#tryLock(LockRequest)}, but throws an
-     * exception if the lock is not available, and when a lost lock is closed.
+     * exception if the lock is not available.
      *
      * @param request the lock, how long to wait for it, and the settings; its owner must be a one-shot owner
      * @return the lock
@@ -209,7 +209,7 @@ public final class Locks {
     private HeldLock hold(LockRequest request, RenewalTerms terms, LeaseListener listener, Duration search)
             throws InterruptedException {
         requireOneShot(request.owner());
-        Optional<HeldLock> own = ownLock(wantsOf(request), request.ttl(), request.requestId(), terms, listener, true);
+        Optional<HeldLock> own = ownLock(wantsOf(request), request.requestId(), terms, listener);
         if (own.isPresent()) {
             return own.get();
         }
@@ -217,22 +217,19 @@ public final class Locks {
         if (result instanceof Acquisition.NotGranted no) {
             throw new HoldfastException.NotAcquired(request.name(), no);
         }
-        return renewed(List.of(((Acquisition.Granted) result).grant()), terms, listener, true);
+        return renewed(List.of(((Acquisition.Granted) result).grant()), terms, listener);
     }
 
     /**
      * Takes a lock if it is available in time.
      *
-     * @param throwsIfLost whether closing the lock reports a loss as an exception
      * @return null if others hold it for longer than the request waits
      * @throws HoldfastException.NotAcquired if waiting would not help, for example because the name is a semaphore
      */
     @Nullable
-    HeldLock tryHold(LockRequest request, RenewalTerms terms, LeaseListener listener, boolean throwsIfLost)
-            throws InterruptedException {
+    HeldLock tryHold(LockRequest request, RenewalTerms terms, LeaseListener listener) throws InterruptedException {
         requireOneShot(request.owner());
-        Optional<HeldLock> own =
-                ownLock(wantsOf(request), request.ttl(), request.requestId(), terms, listener, throwsIfLost);
+        Optional<HeldLock> own = ownLock(wantsOf(request), request.requestId(), terms, listener);
         if (own.isPresent()) {
             return own.get();
         }
@@ -242,7 +239,7 @@ public final class Locks {
         do {
             Acquisition result = client.acquire(request.withMaxWait(left), search(left), holder -> {});
             if (result instanceof Acquisition.Granted granted) {
-                return renewed(List.of(granted.grant()), terms, listener, throwsIfLost);
+                return renewed(List.of(granted.grant()), terms, listener);
             }
             Acquisition.NotGranted no = (Acquisition.NotGranted) result;
             switch (no.reason()) {
@@ -278,7 +275,7 @@ public final class Locks {
     private HeldLock holdAll(LockSetRequest request, RenewalTerms terms, LeaseListener listener, Duration search)
             throws InterruptedException {
         requireOneShot(request.owner());
-        Optional<HeldLock> own = ownLock(request.wants(), request.ttl(), request.requestId(), terms, listener, true);
+        Optional<HeldLock> own = ownLock(request.wants(), request.requestId(), terms, listener);
         if (own.isPresent()) {
             return own.get();
         }
@@ -288,7 +285,7 @@ public final class Locks {
                     request.wants().stream().map(LockSetRequest.Want::name).collect(Collectors.joining(", "));
             throw new HoldfastException.NotAcquired(names, no.why());
         }
-        return renewed(((LockSetAcquisition.Granted) result).grant().grants(), terms, listener, true);
+        return renewed(((LockSetAcquisition.Granted) result).grant().grants(), terms, listener);
     }
 
     /**
@@ -345,7 +342,7 @@ public final class Locks {
         try {
             return transactions.holdForTransaction(wants, () -> {
                 Optional<HeldLock> entered = holds.covering(wants);
-                return entered.isPresent() ? shared(entered.get(), terms, KeepAlive.NO_LISTENER, true) : taking.take();
+                return entered.isPresent() ? shared(entered.get(), terms, KeepAlive.NO_LISTENER) : taking.take();
             });
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -380,31 +377,25 @@ public final class Locks {
 
     /** {@return the lock that a transaction of the caller's thread has, so that a request would wait for itself} */
     private Optional<HeldLock> ownLock(
-            List<LockSetRequest.Want> wants,
-            Duration ttl,
-            Optional<String> requestId,
-            RenewalTerms terms,
-            LeaseListener listener,
-            boolean throwsIfLost) {
+            List<LockSetRequest.Want> wants, Optional<String> requestId, RenewalTerms terms, LeaseListener listener) {
         // The cluster must see an id of the application, with which another process may repeat the request.
         return transactions
                 .covering(wants)
-                .map(it -> shared(it, terms, listener, throwsIfLost))
+                .map(it -> shared(it, terms, listener))
                 .or(() -> requestId.isPresent()
                         ? Optional.empty()
-                        : transactions.takeBack(wants, ttl, grants -> renewed(grants, terms, listener, throwsIfLost)));
+                        : transactions.takeBack(wants, grants -> renewed(grants, terms, listener)));
     }
 
-    private HeldLock shared(HeldLock lock, RenewalTerms terms, LeaseListener listener, boolean throwsIfLost) {
-        return lock.share(grant -> KeepAlive.startAsOne(watchdog, grant, terms, listener), throwsIfLost);
+    private HeldLock shared(HeldLock lock, RenewalTerms terms, LeaseListener listener) {
+        return lock.share(grant -> KeepAlive.startAsOne(watchdog, grant, terms, listener));
     }
 
-    private HeldLock renewed(List<Grant> grants, RenewalTerms terms, LeaseListener listener, boolean throwsIfLost) {
+    private HeldLock renewed(List<Grant> grants, RenewalTerms terms, LeaseListener listener) {
         KeepAlive keepAlive = KeepAlive.startAsOne(watchdog, grants.get(0), terms, listener);
         return new HeldLock(
                 new RenewedLock(grants, keepAlive, () -> client.holds().releaseUninterruptibly(grants), releasing),
-                transactions,
-                throwsIfLost);
+                transactions);
     }
 
     private static void requireOneShot(Owner owner) {

@@ -1,6 +1,7 @@
 package io.holdfast.client;
 
 import io.holdfast.client.internal.acquire.Uninterruptibly;
+import io.holdfast.guard.UncommittedWrites;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -35,6 +36,17 @@ final class RenewedLock {
         this.keepAlive = keepAlive;
         this.release = release;
         this.releasing = releasing;
+        protect(first().writes());
+    }
+
+    /** Lets a loss prevent the commit of the guarded writes of one user. */
+    void protect(UncommittedWrites writes) {
+        writes.protectWith(this::requireProtection);
+        var unused = keepAlive.lostFuture().thenRun(() -> {
+            if (!isOnlyUnrenewed()) {
+                writes.preventCommits();
+            }
+        });
     }
 
     Grant first() {

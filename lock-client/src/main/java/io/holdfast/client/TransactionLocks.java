@@ -2,23 +2,22 @@ package io.holdfast.client;
 
 import io.holdfast.client.LockSetRequest.Want;
 import io.holdfast.client.internal.lease.Watchdog;
+import io.holdfast.client.spi.ClientClock;
 import io.holdfast.guard.UncommittedWrites;
 import io.holdfast.guard.internal.ReportingTransaction;
 import io.holdfast.guard.internal.SpringTransactions;
 import java.time.Duration;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,31 +25,27 @@ import org.slf4j.LoggerFactory;
  * The locks of a client that last until a transaction ends. Thread safe.
  *
  * <p>A lock is <em>explicit</em> if the application has asked for that. It is <em>kept</em> if the application has
- * closed it while the transaction of a fenced write was open. The thread of the transaction gets either of them without
+ * closed it while the transaction of a fenced write was open. A transaction of Spring gets either of them again without
  * a request, because it would wait for itself.
  */
 final class TransactionLocks {
-    /** How long another thread waits for a kept lock. The transaction can be waiting for that thread. */
-    private static final Duration WAIT_OF_OTHER_THREAD = Duration.ofMinutes(2);
+    /** After this time, a wait counts as long. The other clients have the same limits. */
+    private static final Duration LONG_WAIT = Duration.ofSeconds(10);
+
+    private static final Duration MAX_WAIT_BESIDE_KEPT = Duration.ofSeconds(20);
 
     /** How many names of its locks the warning about a transaction shows. */
     private static final int MOST_NAMES = 5;
 
     private static final Logger LOG = LoggerFactory.getLogger(TransactionLocks.class);
 
-    private static final String REMEDY = "Take it with Locks.holdForTransaction, or commit before you release the lock";
-
-    /** Limits the memory and the log lines of a program that has a resource for each row. */
+    /** Limits the memory and the log lines of a program that waits for many locks. */
     private static final int MOST_WARNINGS = 1_000;
 
-    /** The thread that has started the asynchronous call which the current thread runs. */
-    private static final ThreadLocal<Thread> CALLER = new ThreadLocal<>();
-
-    private final WaitingCalls waits;
+    private final ClientClock clock;
     private final Map<Thread, Locker> lockers = new ConcurrentHashMap<>();
     private final Map<Key, Explicit> explicit = new ConcurrentHashMap<>();
     private final Map<Key, Kept> kept = new ConcurrentHashMap<>();
-    private final Set<String> warnedResources = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean hasWarnedOfSpring = new AtomicBoolean();
     private final Set<String> warnedWaits = ConcurrentHashMap.newKeySet();
     private volatile long minuteStartNanos;
@@ -80,25 +75,16 @@ final class TransactionLocks {
     }
 
     TransactionLocks(Watchdog watchdog) {
-        this.waits = new WaitingCalls(watchdog, () -> !lockers.isEmpty() || !kept.isEmpty(), this::check);
+        this.clock = watchdog.clock();
     }
 
-    /** {@return a call that asks for locks on behalf of the current thread, in whichever thread it runs} */
-    static <T> Callable<T> onBehalfOfThisThread(Callable<T> call) {
-        Thread caller = Thread.currentThread();
-        return () -> {
-            CALLER.set(caller);
-            try {
-                return call.call();
-            } finally {
-                CALLER.remove();
-            }
-        };
+    private Duration since(long nanos) {
+        return Duration.ofNanos(clock.nanoTime() - nanos);
     }
 
-    private static List<Key> keys(RenewedLock lock, Set<Thread> threads) {
-        return threads.stream()
-                .flatMap(thread -> lock.grants.stream().map(it -> new Key(it.name(), thread)))
+    private static List<Key> keys(RenewedLock lock) {
+        return lock.grants.stream()
+                .map(it -> new Key(it.name(), Thread.currentThread()))
                 .toList();
     }
 
@@ -127,46 +113,42 @@ final class TransactionLocks {
 
     /** Asks the cluster for locks. The id is that of the transaction that will hold them, or 0. */
     interface Asking<T> {
-        T ask(long transactionId) throws InterruptedException;
+        T ask(long transactionId, Runnable whileWaiting) throws InterruptedException;
     }
 
     /** Runs a request for locks. Each request of the client passes here, so that the long waits are known. */
     <T> T ask(List<Want> wants, Asking<T> asking) throws InterruptedException {
-        Thread caller = Objects.requireNonNullElse(CALLER.get(), Thread.currentThread());
-        keptOf(wants, caller)
-                .forEach(it -> it.releaseEarly(
-                        "the thread of that transaction asks for it in another form or transaction, or the"
-                                + " lock is lost or being revoked"));
+        for (Kept it : keptOf(wants)) {
+            it.refuseOrRelease(wants);
+        }
         Locker locker = lockers.get(Thread.currentThread());
-        WaitingCalls.Call call = waits.begin(wants, caller);
-        try (call) {
-            return asking.ask(locker != null && locker.isTaking ? locker.transactionId : 0);
-        }
+        long start = clock.nanoTime();
+        return asking.ask(
+                locker != null && locker.isTaking ? locker.transactionId : 0, () -> checkWait(wants, locker, start));
     }
 
-    /** Ends the kept locks that a transaction may be waiting for, and warns of the other waits that may never end. */
-    private void check(List<WaitingCalls.Call> longWaits) {
-        Set<Thread> threads = new HashSet<>();
-        Map<String, Duration> forName = new HashMap<>();
-        for (WaitingCalls.Call call : longWaits) {
-            threads.add(call.caller);
-            call.wants.forEach(it -> forName.merge(it.name(), call.waited(), TransactionLocks::longer));
-            Locker locker = call.isAsynchronous ? null : lockers.get(call.caller);
-            if (locker != null) {
-                warnOfTransactionsWait(call.wants, locker);
+    /** Fails a long wait for which the transaction of a kept lock can be waiting, and warns of other long waits. */
+    private void checkWait(List<Want> wants, @Nullable Locker locker, long startNanos) {
+        Duration waited = since(startNanos);
+        if (waited.compareTo(LONG_WAIT) < 0) {
+            return;
+        }
+        Set<String> names = wants.stream().map(Want::name).collect(Collectors.toSet());
+        kept.forEach((key, it) -> {
+            if (waited.compareTo(MAX_WAIT_BESIDE_KEPT) >= 0
+                    && since(it.sinceNanos).compareTo(MAX_WAIT_BESIDE_KEPT) >= 0
+                    && (names.contains(key.name) || it.sinceNanos - startNanos <= 0)) {
+                throw it.refusal(
+                        wants, "the call has waited for " + MAX_WAIT_BESIDE_KEPT.toSeconds() + " s while this client");
             }
+        });
+        if (locker != null) {
+            warnOfTransactionsWait(wants, locker);
         }
-        new HashSet<>(kept.values()).forEach(it -> it.endIfInTheWay(threads, forName));
-        if (!forName.isEmpty()) {
-            lockers.values().stream()
-                    .flatMap(it -> it.names.stream())
-                    .filter(forName::containsKey)
-                    .forEach(this::warnOfWaitFor);
-        }
-    }
-
-    private static Duration longer(Duration one, Duration other) {
-        return one.compareTo(other) >= 0 ? one : other;
+        lockers.values().stream()
+                .flatMap(it -> it.names.stream())
+                .filter(names::contains)
+                .forEach(this::warnOfWaitFor);
     }
 
     // ---- explicit locks
@@ -192,7 +174,6 @@ final class TransactionLocks {
         Locker locker = lockers.computeIfAbsent(thread, it -> new Locker());
         try {
             locker.isTaking = true;
-            waits.watch();
             HeldLock handle = taking.take().forTransaction();
             holdUntilEnd(new Explicit(transaction, handle), locker);
             return handle;
@@ -205,7 +186,7 @@ final class TransactionLocks {
     private void holdUntilEnd(Explicit entry, Locker locker) {
         Thread thread = Thread.currentThread();
         RenewedLock lock = entry.handle.lock;
-        List<Key> keys = keys(lock, Set.of(thread));
+        List<Key> keys = keys(lock);
         for (Key key : keys) {
             explicit.put(key, entry);
             locker.names.add(key.name);
@@ -260,93 +241,46 @@ final class TransactionLocks {
         // An inner transaction would not see what this one has written under the lock.
         private final Optional<ReportingTransaction> transaction = SpringTransactions.current();
         private final AtomicBoolean isOver = new AtomicBoolean();
-        private final AtomicBoolean hasReportedLoss = new AtomicBoolean();
-        private final Set<Thread> threads;
-        private final long sinceNanos = waits.nanoTime();
-        private volatile boolean hasWarned;
+        final long sinceNanos = clock.nanoTime();
 
-        Kept(RenewedLock lock, UncommittedWrites writes, Set<Thread> threads) {
+        Kept(RenewedLock lock, UncommittedWrites writes) {
             this.lock = lock;
             this.writes = writes;
-            this.threads = threads;
-            this.keys = keys(lock, threads);
+            this.keys = keys(lock);
         }
 
         void start() {
             lock.keepAlive.stopInterrupts();
             keys.forEach(key -> kept.putIfAbsent(key, this));
-            waits.watch();
-            var unused = lock.keepAlive.lostFuture().thenAccept(loss -> reportLoss());
-            writes.afterTransactions(() -> {
-                if (!lock.isValid()) {
-                    reportLoss(); // this process may have been frozen until now
-                }
-                if (end()) {
-                    warnIfUncommitted(lock.first().name(), writes);
-                    lock.leave(false);
-                }
-            });
+            writes.afterTransactions(this::release);
         }
 
-        private void reportLoss() {
-            if (!isOver.get() && hasReportedLoss.compareAndSet(false, true)) {
-                LOG.error(
-                        "{} was lost before the transaction of its fenced write ended, so the next holder can read old"
-                                + " values. {}",
-                        lock.first().name(),
-                        REMEDY);
-            }
-        }
-
-        /**
-         * Releases the lock if its transaction may be waiting for it.
-         *
-         * @param waiting the threads that have waited long
-         * @param forName the longest of those waits for each name
-         */
-        void endIfInTheWay(Set<Thread> waiting, Map<String, Duration> forName) {
-            Duration age = waits.since(sinceNanos);
-            if (age.compareTo(WaitingCalls.LONG_WAIT) < 0) {
-                return;
-            }
-            Duration waited = keys.stream()
-                    .map(it -> forName.getOrDefault(it.name, Duration.ZERO))
-                    .reduce(Duration.ZERO, TransactionLocks::longer);
-            if (writes.hasOnlyMissingRows()) {
-                releaseEarly("the guard has found no row, and the lock was closed 10 s ago");
-            } else if (threads.stream().anyMatch(waiting::contains)) {
-                releaseEarly("the thread of that transaction has waited for another lock for 10 s");
-            } else if (waited.compareTo(WAIT_OF_OTHER_THREAD) >= 0 && age.compareTo(WAIT_OF_OTHER_THREAD) >= 0) {
-                releaseEarly("another thread of this client has waited for it for two minutes");
-            } else if (!waited.isZero() && !hasWarned) {
-                hasWarned = true;
-                LOG.warn(
-                        "A thread has waited for {} for 10 s. The lock is closed, but this client keeps it until the"
-                                + " transaction of its fenced write ends, or until the thread has waited for two"
-                                + " minutes. {}",
-                        lock.first().name(),
-                        REMEDY);
-            }
-        }
-
-        boolean isFor(List<Want> wants, Duration ttl) {
-            Set<Want> held = lock.grants.stream()
-                    .map(it -> new Want(it.name(), it.terms()))
-                    .collect(Collectors.toSet());
-            return held.equals(Set.copyOf(wants))
-                    && lock.first().ttl().compareTo(ttl) >= 0
+        boolean isFor(List<Want> wants) {
+            return covers(lock, wants)
+                    && writes.areReported()
                     && transaction.equals(SpringTransactions.current())
-                    && lock.isValid()
-                    && lock.grants.stream().allMatch(it -> it.notice().isEmpty());
+                    && lock.isValid();
         }
 
-        void releaseEarly(String why) {
+        /** The thread that has kept the lock would wait for itself, unless its transaction has just ended. */
+        void refuseOrRelease(List<Want> wants) {
+            if (writes.isOpen() && lock.isValid()) {
+                throw refusal(wants, "this thread");
+            }
+            release();
+        }
+
+        HoldfastException.NotAcquired refusal(List<Want> wants, String subject) {
+            return new HoldfastException.NotAcquired(
+                    title(wants) + " was not granted: " + subject + " keeps "
+                            + lock.first().name()
+                            + " for the open transaction of a guarded write, which may wait for the call. Commit inside"
+                            + " the lock, or take it with Locks.holdForTransaction",
+                    Acquisition.Reason.DEADLOCK);
+        }
+
+        private void release() {
             if (end()) {
-                LOG.warn(
-                        "{} is released while the transaction of its fenced write is still open, because {}. {}",
-                        lock.first().name(),
-                        why,
-                        REMEDY);
                 lock.leave(false);
             }
         }
@@ -359,41 +293,38 @@ final class TransactionLocks {
     }
 
     /**
-     * Handles a lock that is held, and that its last user closes. Warns if it is about to be released too early.
+     * Handles a lock that is held, and that its last user closes.
      *
      * @return whether the lock is kept; otherwise the caller releases it
      */
     boolean keep(RenewedLock lock, UncommittedWrites writes) {
-        Set<Thread> threads = writes.reportingThreads();
-        if (threads.isEmpty()) {
-            warnIfUncommitted(lock.first().name(), writes);
+        if (!writes.isOpen()) {
             warnIfSpringCommitsLater(lock.first());
             return false;
         }
-        new Kept(lock, writes, threads).start();
+        new Kept(lock, writes).start();
         return true;
     }
 
-    private List<Kept> keptOf(List<Want> wants, Thread caller) {
+    /** An asynchronous call finds none, because its work can have another transaction. */
+    private List<Kept> keptOf(List<Want> wants) {
         if (kept.isEmpty()) {
             return List.of();
         }
-
         return wants.stream()
-                .map(it -> kept.get(new Key(it.name(), caller)))
+                .map(it -> kept.get(new Key(it.name(), Thread.currentThread())))
                 .filter(Objects::nonNull)
                 .toList();
     }
 
     /**
-     * {@return the kept lock of the current thread, if it is what the request asks for}. An asynchronous call finds
-     * none, because its work can have another transaction.
+     * {@return the lock that is kept for the transaction of the current thread, if it covers the request}
      *
      * @param renew renews the grants under the terms of the new request
      */
-    Optional<HeldLock> takeBack(List<Want> wants, Duration ttl, Function<List<Grant>, HeldLock> renew) {
-        for (Kept it : keptOf(wants, Thread.currentThread())) {
-            if (it.isFor(wants, ttl) && it.end()) {
+    Optional<HeldLock> takeBack(List<Want> wants, Function<List<Grant>, HeldLock> renew) {
+        for (Kept it : keptOf(wants)) {
+            if (it.isFor(wants) && it.end()) {
                 HeldLock next = renew.apply(Grant.forNextBlock(it.lock.grants, it.writes));
                 it.lock.keepAlive.close();
                 return Optional.of(next);
@@ -427,24 +358,11 @@ final class TransactionLocks {
     }
 
     private boolean isFirstInMinute(String wait) {
-        if (waits.since(minuteStartNanos).toMinutes() >= 1 || warnedWaits.isEmpty()) {
+        if (since(minuteStartNanos).toMinutes() >= 1 || warnedWaits.isEmpty()) {
             warnedWaits.clear();
-            minuteStartNanos = waits.nanoTime();
+            minuteStartNanos = clock.nanoTime();
         }
         return warnedWaits.size() < MOST_WARNINGS && warnedWaits.add(wait);
-    }
-
-    /** Warns, once for each table or resource, if a lock is about to be released before the commit of its writes. */
-    void warnIfUncommitted(String name, UncommittedWrites writes) {
-        for (String resource : writes.openResources()) {
-            if (warnedResources.size() < MOST_WARNINGS && warnedResources.add(resource)) {
-                LOG.warn(
-                        "{} is released, but the transaction of its fenced write to {} is still open, so the next"
-                                + " holder can read old values. Commit before you release the lock",
-                        name,
-                        resource);
-            }
-        }
     }
 
     /** Warns at the commit, because Spring also calls a transaction active while it reports the commit. */
@@ -457,9 +375,8 @@ final class TransactionLocks {
                     if (hasWarnedOfSpring.compareAndSet(false, true)) {
                         LOG.warn(
                                 "{} was released inside a transaction that commits only now, so the next holder can read old"
-                                        + " values. {}. This warning is not repeated",
-                                grant.name(),
-                                REMEDY);
+                                        + " values. Take it with Locks.holdForTransaction, or commit before you release it. This warning is not repeated",
+                                grant.name());
                     }
                 }));
     }

@@ -9,8 +9,6 @@ import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** Runs work with a presented token: in a transaction of its own, or behind a savepoint of an open one. */
@@ -18,9 +16,6 @@ final class FencedTransaction {
     /** The transactions that this class has begun and not ended. */
     private static final Map<Connection, ReportingTransaction> BEGUN =
             Collections.synchronizedMap(new IdentityHashMap<>());
-
-    /** The places in the application that have got the warning of {@link #warnThatNothingCommits}. */
-    private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
 
     private final Connection connection;
     private final String resource;
@@ -60,17 +55,19 @@ final class FencedTransaction {
             }
             return begin(work);
         }
-        if (commit.isEmpty() && !isInBlock) {
-            warnThatNothingCommits();
+        // A pool can have switched auto-commit off. Then the application may not know that it has a transaction.
+        if (commit.isEmpty() && !isInBlock && !connection.getAutoCommit()) {
+            throw new IllegalStateException(
+                    "the fenced transaction cannot tell who commits, because its connection has no"
+                            + " auto-commit. Pass Commit.BY_GUARD, or Commit.BY_CALLER if you commit it yourself");
         }
         return join(work);
     }
 
     private <T extends @Nullable Object, E extends Exception> T begin(PostgresFence.Call<T, E> work)
             throws SQLException, E {
-        // A Lock no longer has these if the work unlocks it.
-        long token = hold.token();
-        Optional<UncommittedWrites> writes = hold.uncommittedWrites();
+        long token = hold.token(); // a Lock no longer has it if the work unlocks it
+        boolean hasOwnCheck = hold.uncommittedWrites().isPresent();
         ReportingTransaction transaction = new ReportingTransaction();
         boolean wasAutoCommit = connection.getAutoCommit();
         connection.setAutoCommit(false);
@@ -81,9 +78,10 @@ final class FencedTransaction {
             // This fails if the work has caught the error of a statement. Then a commit would silently roll back.
             PostgresFence.present(connection, resource, token, WritesPerGrant.MANY)
                     .orElseThrow();
-            if (writes.filter(UncommittedWrites::delaysRelease).isEmpty()) {
+            if (!hasOwnCheck) {
                 hold.check();
             }
+            transaction.commitBegins();
             connection.commit();
             connection.setAutoCommit(wasAutoCommit);
             return result;
@@ -109,7 +107,7 @@ final class FencedTransaction {
         try {
             PostgresFence.present(connection, resource, hold.token(), WritesPerGrant.MANY)
                     .orElseThrow();
-            forget = UncommittedWrites.record(hold, connection, resource, new WriteResult.Accepted());
+            forget = UncommittedWrites.record(hold, connection);
             T result = work.call(connection);
             execute("RELEASE SAVEPOINT holdfast_fence");
             return result;
@@ -121,24 +119,6 @@ final class FencedTransaction {
                 e.addSuppressed(alsoFailed);
             }
             throw e;
-        }
-    }
-
-    /** A pool can have switched auto-commit off. Then the application may not know that it has a transaction. */
-    private void warnThatNothingCommits() {
-        Set<String> guard = Set.of(FencedTransaction.class.getName(), PostgresFence.class.getName());
-        String caller = StackWalker.getInstance()
-                .walk(frames ->
-                        frames.filter(it -> !guard.contains(it.getClassName())).findFirst())
-                .map(Object::toString)
-                .orElse("");
-        if (WARNED.add(caller)) {
-            System.getLogger(PostgresFence.class.getName())
-                    .log(
-                            System.Logger.Level.WARNING,
-                            "The fenced transaction at " + caller + " does not commit, because its connection has no"
-                                    + " auto-commit. Say who commits: with Commit.BY_GUARD, or with Commit.BY_CALLER"
-                                    + " if you commit it yourself");
         }
     }
 

@@ -1,12 +1,14 @@
 package io.holdfast.guard;
 
 import com.google.errorprone.annotations.CheckReturnValue;
+import io.holdfast.guard.internal.SpringTransactions;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.OptionalLong;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +37,9 @@ public final class FencedUpdate {
     /** A condition that is always true. It is part of the update, so that it also works in auto-commit mode. */
     private static final String LIMIT_WAIT = "(SELECT set_config('lock_timeout',"
             + " COALESCE(NULLIF(current_setting('lock_timeout'), '0'), '20s'), true)) IS NOT NULL";
+
+    /** Assignments such as {@code stock = stock - ?}, whose result does not depend on what the application has read. */
+    private static final Pattern ONLY_ADDITIONS = Pattern.compile("(\\s*(\\S+)\\s*=\\s*\\2\\s*[-+][^,]*(,|$))*");
 
     private final String table;
     private final String assignments;
@@ -108,8 +113,8 @@ public final class FencedUpdate {
      * @param hold the lock under which to write. If it is lost or released, its {@link FencingHold#check} throws an
      *     exception, and nothing is written
      * @param parameters of the assignments, then of the condition
-     * @return accepted; stale if the row has seen a newer token; missing if there is no such row. After a refusal, end
-     *     the transaction, because it can have locked the row
+     * @return accepted; stale if the row has seen a newer token, or has changed since the snapshot of the transaction;
+     *     missing if there is no such row. After a refusal, end the transaction, because it can have locked the row
      * @throws IllegalArgumentException if parameters are missing or too many
      * @throws IllegalStateException if the condition selects several rows, or the column is too small for the token
      * @throws SQLException as the database says
@@ -120,8 +125,15 @@ public final class FencedUpdate {
         requireParameters(parameters.length);
         hold.check();
         FencedUpdate permitted = allowing(UncommittedWrites.permitted(hold, () -> resource(parameters), writes));
+        // The application can insert a missing row under the lock. A transaction that only this update has begun may
+        // never end.
+        boolean needsLockWithoutRow = assignments.isEmpty()
+                || SqlDialect.of(connection).hasBegun(connection)
+                || SpringTransactions.current().isPresent();
         WriteResult result = permitted.new Execution(connection, hold, parameters).run();
-        var unused = UncommittedWrites.record(hold, connection, table, result);
+        if (result.isAccepted() || (result instanceof WriteResult.Missing && needsLockWithoutRow)) {
+            var unused = UncommittedWrites.record(hold, connection);
+        }
         return result;
     }
 
@@ -208,12 +220,15 @@ public final class FencedUpdate {
                 return new WriteResult.Accepted();
             }
             for (int tries = 1; ; tries++) {
-                OptionalLong newest = newest();
+                OptionalLong newest = newest(dialect == SqlDialect.MYSQL);
                 if (newest.isEmpty()) {
                     return new WriteResult.Missing(resource(parameters));
                 }
                 if (!writes.accepts(newest.getAsLong(), token)) {
                     return new WriteResult.Stale(resource(parameters), token, newest);
+                }
+                if (tries == 1 && hasOldSnapshot(newest.getAsLong())) {
+                    return new WriteResult.Stale(resource(parameters), token, OptionalLong.empty());
                 }
                 if (tries == MOST_TRIES) {
                     // With useAffectedRows, MySQL does not count a row that has the new values already. Otherwise the
@@ -227,6 +242,13 @@ public final class FencedUpdate {
                     return new WriteResult.Accepted();
                 }
             }
+        }
+
+        /** {@return whether the new values can come from a snapshot that lacks the write of an earlier holder} */
+        private boolean hasOldSnapshot(long newest) throws SQLException {
+            return dialect == SqlDialect.MYSQL
+                    && !ONLY_ADDITIONS.matcher(assignments).matches()
+                    && newest(false).orElse(-1) < newest;
         }
 
         private boolean update() throws SQLException {
@@ -258,13 +280,12 @@ public final class FencedUpdate {
         }
 
         /** {@return the newest token of the row; 0 if there was none, empty if there is no such row} */
-        private OptionalLong newest() throws SQLException {
-            boolean isMysql = dialect == SqlDialect.MYSQL;
+        private OptionalLong newest(boolean locksRow) throws SQLException {
             try (PreparedStatement statement =
-                    connection.prepareStatement(select(condition) + (isMysql ? " FOR UPDATE" : ""))) {
+                    connection.prepareStatement(select(condition) + (locksRow ? " FOR UPDATE" : ""))) {
                 bindCondition(statement, 1);
                 try (ResultSet rows = statement.executeQuery()) {
-                    if (isMysql) {
+                    if (locksRow) {
                         requireRoom(rows);
                     }
                     if (!rows.next()) {

@@ -209,11 +209,8 @@ public final class PostgresFence {
      * Presents the token of a lock, and runs statements under it. An exception undoes these statements and no others.
      *
      * <p>If the connection is in auto-commit mode, this begins a transaction, and commits it if the lock is still held
-     * after the work. Otherwise it joins the open transaction with a savepoint, and the application commits. Calls can
-     * nest.
-     *
-     * <p>A pool can switch auto-commit off, and then nothing may commit. So the guard warns if it joins a transaction
-     * that neither Spring nor another call of this method has begun. Prefer the form with a {@link Commit}.
+     * after the work. Inside a transaction of Spring or another fenced transaction, it joins that one with a savepoint.
+     * On any other connection without auto-commit, it cannot tell who commits: use the form with a {@link Commit}.
      *
      * @param <E> the application's own exception
      * @param connection to PostgreSQL
@@ -221,6 +218,7 @@ public final class PostgresFence {
      * @param hold the lock. If it is lost or released, its {@link FencingHold#check} throws an exception
      * @param work the statements
      * @throws StaleTokenException if the resource has seen a newer token
+     * @throws IllegalStateException if it is in doubt who commits; nothing is written
      * @throws IllegalArgumentException if the connection leads to MySQL, MariaDB or SQLite
      * @throws SQLException as the database says
      * @throws E if the work throws it
@@ -325,7 +323,9 @@ public final class PostgresFence {
         hold.check();
         WriteResult result =
                 present(connection, resource, hold.token(), UncommittedWrites.permitted(hold, () -> resource, writes));
-        var unused = UncommittedWrites.record(hold, connection, resource, result);
+        if (result.isAccepted()) {
+            var unused = UncommittedWrites.record(hold, connection);
+        }
         return result;
     }
 

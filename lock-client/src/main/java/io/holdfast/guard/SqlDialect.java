@@ -1,10 +1,13 @@
 package io.holdfast.guard;
 
+import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ThreadLocalRandom;
 
 /** The databases that the guards treat differently, and what each can tell about the transaction of a connection. */
 enum SqlDialect {
@@ -13,6 +16,10 @@ enum SqlDialect {
     MYSQL,
     SQLITE,
     OTHER;
+
+    private static final String MARK = "holdfast:";
+    private static final String POSTGRES_DRIVER = "org.postgresql.core.BaseConnection";
+    private static final int MYSQL_IN_TRANSACTION = 1;
 
     static SqlDialect of(Connection connection) throws SQLException {
         return switch (connection.getMetaData().getDatabaseProductName()) {
@@ -26,51 +33,89 @@ enum SqlDialect {
     /** {@return whether the application must commit the next statement}. Needs no network. */
     boolean isInTransaction(Connection connection) throws SQLException {
         // In auto-commit mode, the application can have sent BEGIN.
-        return !connection.getAutoCommit() || (this == POSTGRESQL && hasBegun(connection));
+        return !connection.getAutoCommit() || hasBegun(connection);
     }
 
     /**
-     * Returns a text that changes when the transaction of a connection ends. Does not begin a transaction.
+     * Marks the open transaction of a connection, if that is necessary to recognize it.
+     *
+     * @return as {@link #transactionId}
+     */
+    Optional<String> mark(Connection connection) throws SQLException {
+        if (!hasBegun(connection)) {
+            return Optional.empty();
+        }
+        Optional<String> id = transactionId(connection);
+        if (this == POSTGRESQL && id.filter(it -> it.startsWith(MARK)).isEmpty()) {
+            // The server tells the driver of each change of this setting, and resets it when the transaction ends.
+            String mark = MARK + Long.toHexString(ThreadLocalRandom.current().nextLong());
+            try (Statement statement = connection.createStatement()) {
+                statement.execute("SELECT set_config('application_name', '" + mark
+                        + " ' || current_setting('application_name'), true)");
+            }
+            return transactionId(connection);
+        }
+        return id;
+    }
+
+    /**
+     * Returns a text that changes when a {@linkplain #mark marked} transaction ends. Only MySQL needs a query for it.
      *
      * @return empty if the database or its driver cannot tell
      */
     Optional<String> transactionId(Connection connection) throws SQLException {
-        return switch (this) {
-            case POSTGRESQL ->
-                hasBegun(connection)
-                        ? values(connection, "SELECT extract(epoch FROM transaction_timestamp())", 1)
-                        : Optional.empty();
-            case MYSQL ->
-                values(
-                        connection,
-                        "SHOW SESSION STATUS WHERE Variable_name IN ('Com_begin', 'Com_commit', 'Com_rollback')",
-                        2);
-            case SQLITE, OTHER -> Optional.empty();
-        };
-    }
-
-    private static Optional<String> values(Connection connection, String query, int column) throws SQLException {
-        StringBuilder values = new StringBuilder();
+        if (this != MYSQL) {
+            return askDriver(connection, POSTGRES_DRIVER, "getParameterStatuses")
+                    .map(it -> String.valueOf(((Map<?, ?>) it).get("application_name")));
+        }
+        StringBuilder counts = new StringBuilder();
         try (Statement statement = connection.createStatement();
-                ResultSet rows = statement.executeQuery(query)) {
+                ResultSet rows = statement.executeQuery(
+                        "SHOW SESSION STATUS WHERE Variable_name IN ('Com_begin', 'Com_commit', 'Com_rollback')")) {
             while (rows.next()) {
-                values.append(rows.getString(column)).append(' ');
+                counts.append(rows.getString(2)).append(' ');
             }
         }
-        return values.isEmpty() ? Optional.empty() : Optional.of(values.toString());
+        return counts.isEmpty() ? Optional.empty() : Optional.of(counts.toString());
     }
 
-    /** Asks the PostgreSQL driver, because JDBC has no such method and a query would begin a transaction. */
-    private static boolean hasBegun(Connection connection) throws SQLException {
+    /**
+     * {@return whether a transaction has begun; false for an unknown driver}. Asks the driver, because JDBC has no such
+     * method and a query can begin a transaction.
+     */
+    boolean hasBegun(Connection connection) {
+        Optional<Boolean> answer = switch (this) {
+            case POSTGRESQL ->
+                askDriver(connection, POSTGRES_DRIVER, "getTransactionState")
+                        .map(it -> !it.toString().equals("IDLE"));
+            case MYSQL ->
+                askDriver(connection, "org.mariadb.jdbc.Connection", "getContext", "getServerStatus")
+                        .map(it -> ((Integer) it & MYSQL_IN_TRANSACTION) != 0)
+                        .or(() -> askMysqlDriver(connection));
+            case SQLITE, OTHER -> Optional.empty();
+        };
+        return answer.orElse(false);
+    }
+
+    private static Optional<Boolean> askMysqlDriver(Connection connection) {
+        String driver = "com.mysql.cj.jdbc.JdbcConnection";
+        return askDriver(connection, driver, "getSession", "getServerSession", "inTransactionOnServer")
+                .map(Boolean.class::cast);
+    }
+
+    /** {@return the result of a chain of getters; empty if the connection is closed or has another driver} */
+    private static Optional<Object> askDriver(Connection connection, String driver, String... getters) {
         try {
-            Class<?> driver = Class.forName("org.postgresql.core.BaseConnection");
-            if (!connection.isWrapperFor(driver)) {
-                return false;
+            Class<?> type = Class.forName(driver);
+            Object value = connection.unwrap(type);
+            for (String name : getters) {
+                Method getter = type.getMethod(name);
+                value = getter.invoke(value);
+                type = getter.getReturnType();
             }
-            Object state = driver.getMethod("getTransactionState").invoke(connection.unwrap(driver));
-            return !String.valueOf(state).equals("IDLE");
-        } catch (ReflectiveOperationException e) {
-            return false; // another driver
+            return Optional.ofNullable(value);
+        } catch (ReflectiveOperationException | SQLException e) {
+            return Optional.empty();
         }
     }
 }

@@ -38,7 +38,8 @@ public final class StaleTokenException extends RuntimeException {
     static String message(WriteResult.Stale it) {
         String refused = "write to " + it.resource() + " refused: token " + it.token();
         if (it.newest().isEmpty()) {
-            return refused + " is stale";
+            return refused
+                    + " is stale, or the row has changed since the snapshot of this transaction. Roll back, and claim the row before you read it";
         }
         long newest = it.newest().getAsLong();
         return newest == it.token()

@@ -10,42 +10,36 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The fenced writes of one hold whose transactions have not ended. Guards add them, and the lock asks for them before
  * it is released. Applications do not use this class. Thread safe.
- *
- * <p>Spring and {@link PostgresFence#runInTransaction} report the end of their transactions, so the release can wait
- * for it. JDBC does not, so the lock can only warn.
  */
 public final class UncommittedWrites {
     // Guarded by this object.
-    private final List<Write> writes = new ArrayList<>();
+    private final List<OpenTransaction> writes = new ArrayList<>();
 
-    private volatile boolean delaysRelease;
+    private volatile Runnable protection = () -> {};
 
     // What this block has written, if an earlier block had the same token; otherwise null.
     private final @Nullable Set<String> written;
-
-    private record Write(OpenTransaction transaction, String resource, boolean isAccepted) {}
 
     /** Creates an empty set of writes. */
     public UncommittedWrites() {
         this.written = null;
     }
 
-    private UncommittedWrites(List<Write> earlier) {
+    private UncommittedWrites(UncommittedWrites earlier) {
         this.written = ConcurrentHashMap.newKeySet();
-        writes.addAll(earlier);
+        this.protection = earlier.protection;
+        writes.addAll(earlier.all());
     }
 
     /** {@return a copy for a block that gets the same lock again, with the same token} */
     public UncommittedWrites forNextBlock() {
-        return new UncommittedWrites(all());
+        return new UncommittedWrites(this);
     }
 
     /**
@@ -60,20 +54,24 @@ public final class UncommittedWrites {
     }
 
     /**
-     * Records a write, if its connection is in a transaction. A stale token has written nothing, and does not count. A
-     * missing row counts, because the application can insert it under the lock.
+     * Sets what each commit must check.
+     *
+     * @param check throws an exception unless the lock is held, or is kept after its release
+     */
+    public void protectWith(Runnable check) {
+        protection = check;
+    }
+
+    /**
+     * Records a write, if its connection is in a transaction.
      *
      * @return removes the record, for a write that a rollback to a savepoint has undone
      */
-    static Runnable record(FencingHold hold, Connection connection, String resource, WriteResult result)
-            throws SQLException {
+    static Runnable record(FencingHold hold, Connection connection) throws SQLException {
         Optional<UncommittedWrites> writes = hold.uncommittedWrites();
-        if (writes.isEmpty() || result instanceof WriteResult.Stale) {
-            return () -> {};
-        }
         List<Runnable> removals = new ArrayList<>();
-        for (OpenTransaction it : transactionsOf(connection)) {
-            removals.add(writes.get().add(new Write(it, resource, result instanceof WriteResult.Accepted)));
+        if (writes.isPresent()) {
+            transactionsOf(connection).forEach(it -> removals.add(writes.get().add(it)));
         }
         return () -> removals.forEach(Runnable::run);
     }
@@ -92,89 +90,63 @@ public final class UncommittedWrites {
         SpringTransactions.current().ifPresent(found::add);
         // Spring reports only the end of its innermost transaction, which can be that of another data source.
         if (found.isEmpty() || SpringTransactions.usesSeveralDataSources()) {
-            dialect.transactionId(connection)
+            dialect.mark(connection)
                     .ifPresent(id -> found.add(new JdbcTransaction(connection, dialect, id, Thread.currentThread())));
         }
         return found;
     }
 
-    private synchronized Runnable add(Write write) {
-        // A lock can be held for millions of transactions, so only the first writes of each open one are stored.
-        writes.removeIf(it -> it.transaction().hasEndedBefore(write.transaction()));
-        if (writes.stream()
-                .anyMatch(it ->
-                        it.transaction().equals(write.transaction()) && (it.isAccepted() || !write.isAccepted()))) {
+    private synchronized Runnable add(OpenTransaction transaction) {
+        // A lock can be held for millions of transactions, so only the open ones are stored.
+        writes.removeIf(it -> it.hasEndedBefore(transaction));
+        if (writes.contains(transaction)) {
             return () -> {};
         }
-        writes.add(write);
-        return () -> remove(write);
+        writes.add(transaction);
+        transaction.beforeCommit(() -> {
+            if (all().contains(transaction)) {
+                protection.run();
+            }
+        });
+        return () -> remove(transaction);
     }
 
-    private synchronized void remove(Write write) {
-        writes.remove(write);
+    private synchronized void remove(OpenTransaction transaction) {
+        writes.remove(transaction);
     }
 
-    /** {@return whether the program has released the lock, which is kept for its transactions} */
-    boolean delaysRelease() {
-        return delaysRelease;
-    }
-
-    private synchronized List<Write> all() {
+    private synchronized List<OpenTransaction> all() {
         return List.copyOf(writes);
     }
 
-    private List<ReportingTransaction> reporting() {
-        return all().stream()
-                .map(Write::transaction)
-                .filter(ReportingTransaction.class::isInstance)
-                .map(ReportingTransaction.class::cast)
-                .filter(ReportingTransaction::isOpen)
-                .distinct()
-                .toList();
+    /** {@return whether a transaction is open}. Can send a query on a connection with which this thread has written. */
+    public boolean isOpen() {
+        return all().stream().anyMatch(OpenTransaction::isOpen);
     }
 
-    /** {@return whether transactions that will report their end are open, and the guards have found no row in them} */
-    public boolean hasOnlyMissingRows() {
-        List<Write> open = all().stream()
-                .filter(it -> it.transaction() instanceof ReportingTransaction
-                        && it.transaction().isOpen())
-                .toList();
-        return !open.isEmpty() && open.stream().noneMatch(Write::isAccepted);
-    }
-
-    /** {@return the threads whose transactions are open and will report their end; empty if there is none} */
-    public Set<Thread> reportingThreads() {
-        return reporting().stream().map(ReportingTransaction::thread).collect(Collectors.toSet());
+    /** {@return whether all open transactions are of Spring or of a guard, and so belong to a thread} */
+    public boolean areReported() {
+        return all().stream().allMatch(it -> it instanceof ReportingTransaction || !it.isOpen());
     }
 
     /**
-     * Runs an action when the transactions that report their end have ended, by commit or rollback.
+     * Runs an action when all transactions have ended, by commit or rollback.
      *
-     * @param action runs once, in the thread that ends the last transaction; at once if none is open
+     * @param action runs once; at once if none is open
      */
     public void afterTransactions(Runnable action) {
-        delaysRelease = true;
-        List<ReportingTransaction> open = reporting();
-        AtomicInteger left = new AtomicInteger(open.size() + 1);
-        Runnable countDown = () -> {
-            if (left.decrementAndGet() == 0) {
-                action.run();
-            }
-        };
-        open.forEach(it -> it.afterEnd(countDown));
-        countDown.run();
+        Runnable chain = action;
+        List<OpenTransaction> all = all();
+        for (int i = all.size() - 1; i >= 0; i--) {
+            OpenTransaction first = all.get(i);
+            Runnable rest = chain;
+            chain = () -> first.afterEnd(rest);
+        }
+        chain.run();
     }
 
-    /**
-     * Finds the writes that are certainly not committed. Can send a query on a connection with which the current thread
-     * has written.
-     *
-     * @return a table or resource for each transaction that is known to be open
-     */
-    public List<String> openResources() {
-        return all().stream()
-                .filter(it -> it.transaction().isOpen())
-                .map(Write::resource)
-                .toList();
+    /** Ends the transactions that would not check the lock before their commit. Does not block. */
+    public void preventCommits() {
+        all().forEach(OpenTransaction::preventCommit);
     }
 }

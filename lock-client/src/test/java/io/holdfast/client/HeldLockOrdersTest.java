@@ -95,8 +95,7 @@ class HeldLockOrdersTest {
                                 return new ReleaseResult.Released(65_536);
                             },
                             new AtomicInteger()),
-                    new TransactionLocks(watchdog),
-                    true);
+                    new TransactionLocks(watchdog));
         }
 
         private void renew(RenewalSender.Due due) {

@@ -87,11 +87,11 @@ class HeldLockTest {
     }
 
     @Test
-    void close_does_not_throw_after_a_loss_unless_the_lock_was_taken_with_hold() throws InterruptedException {
+    void close_throws_after_a_loss_whichever_call_has_taken_the_lock() throws InterruptedException {
         HeldLock lock = taken();
         HeldLock strict = client.locks().hold(A);
         loseAll();
-        lock.close();
+        assertThatThrownBy(lock::close).isInstanceOf(HoldfastException.LeaseLost.class);
         assertThatThrownBy(strict::close)
                 .isInstanceOfSatisfying(
                         HoldfastException.LeaseLost.class,
@@ -111,14 +111,14 @@ class HeldLockTest {
     }
 
     @Test
-    void after_the_deadline_check_throws_and_close_does_not() throws InterruptedException {
+    void after_the_deadline_check_and_close_throw() throws InterruptedException {
         HeldLock lock = taken();
         HeldLock strict = client.locks().hold(A);
         loseAll();
         clock.passMillis(10_000);
         assertThat(lock.isHeld()).isFalse();
         assertThatThrownBy(lock::check).isInstanceOf(HoldfastException.LeaseLost.class);
-        lock.close();
+        assertThatThrownBy(lock::close).isInstanceOf(HoldfastException.LeaseLost.class);
         assertThatThrownBy(strict::close)
                 .isInstanceOfSatisfying(
                         HoldfastException.LeaseLost.class,

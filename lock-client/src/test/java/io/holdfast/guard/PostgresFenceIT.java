@@ -165,8 +165,9 @@ class PostgresFenceIT {
     @Test
     void a_fenced_transaction_reports_a_failed_statement_that_its_work_has_ignored() throws SQLException {
         for (Connection connection : List.of(autoCommitting(), transaction())) {
+            Commit commit = connection.getAutoCommit() ? Commit.BY_GUARD : Commit.BY_CALLER;
             assertThatExceptionOfType(SQLException.class)
-                    .isThrownBy(() -> PostgresFence.runInTransaction(connection, "a", new TestHold(5), it -> {
+                    .isThrownBy(() -> PostgresFence.runInTransaction(connection, "a", new TestHold(5), commit, it -> {
                         record(it, 1);
                         assertThatExceptionOfType(SQLException.class).isThrownBy(() -> run(it, "SELECT 1 / 0"));
                     }));

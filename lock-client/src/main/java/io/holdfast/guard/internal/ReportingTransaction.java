@@ -3,18 +3,12 @@ package io.holdfast.guard.internal;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A transaction of the thread that creates this object, whose owner reports its end. Thread safe. */
+/** A transaction whose owner reports its end. Thread safe. */
 public final class ReportingTransaction implements OpenTransaction {
-    private final Thread thread = Thread.currentThread();
-
     // Guarded by this object.
     private final List<Runnable> actions = new ArrayList<>();
     private final List<Runnable> checks = new ArrayList<>();
     private boolean isOpen = true;
-
-    public Thread thread() {
-        return thread;
-    }
 
     @Override
     public synchronized boolean isOpen() {
@@ -26,12 +20,13 @@ public final class ReportingTransaction implements OpenTransaction {
         return !isOpen();
     }
 
-    /** Runs a check before a commit by Spring. If it throws an exception, Spring rolls back. */
+    @Override
     public synchronized void beforeCommit(Runnable check) {
         checks.add(check);
     }
 
-    void commitBegins() {
+    /** Runs the checks. */
+    public void commitBegins() {
         List<Runnable> due;
         synchronized (this) {
             due = List.copyOf(checks);
@@ -39,7 +34,7 @@ public final class ReportingTransaction implements OpenTransaction {
         due.forEach(Runnable::run);
     }
 
-    /** Runs an action after the commit or rollback; at once if that is over. */
+    @Override
     public void afterEnd(Runnable action) {
         synchronized (this) {
             if (isOpen) {

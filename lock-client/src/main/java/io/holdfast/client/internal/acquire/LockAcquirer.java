@@ -280,7 +280,7 @@ public final class LockAcquirer {
                         ? new HoldfastException.Unavailable(true, String.valueOf(e.getMessage()))
                         : e;
             } catch (HoldfastException e) {
-                if (e.mayHaveTakenEffect()) {
+                if (e.mayHaveTakenEffect() || e instanceof HoldfastException.NotAcquired) { // onWaiting can refuse
                     abandon();
                 }
                 throw e;
