@@ -79,7 +79,7 @@ final class Bank {
         Object[] end = fails ? new Object[] {FAIL} : new Object[0];
         Object[] work = guarded(from, to, moves(from, to, amount, entry));
         // A block inside the transaction is the form that Django's ATOMIC_REQUESTS and @Transactional lead to.
-        Object program = switch (random.nextInt(guard.keepsLock() ? 4 : 2)) {
+        Object program = switch (random.nextInt(guard.canName() ? 4 : 2)) {
             case 0 -> lock(names(from, to), STEADY_TTL, transaction(join(work, end)));
             case 1 -> transaction(join(new Object[] {lock(names(from, to), STEADY_TTL, work)}, end));
             case 2 -> transaction(join(new Object[] {untilEnd(from, to, work)}, end));

@@ -90,7 +90,7 @@ class BankIT {
             each.assertThat(faults).as("%s", bank.guard).isEmpty();
             each.assertThat(bank.explicitBlocks() > 0)
                     .as("explicit locks of %s", bank.guard)
-                    .isEqualTo(bank.guard.keepsLock());
+                    .isEqualTo(bank.guard.canName());
             each.assertThat(bank.counts()).as("%s", bank.guard).doesNotContain(0L);
         }));
     }

@@ -9,9 +9,9 @@ import java.util.regex.Pattern;
  *
  * @param library the name that the driver of the language knows
  * @param title the name in the table of the manual
- * @param keepsLock whether the library reports the end of a transaction, so that a lock can last until then
+ * @param canName whether a call can name a transaction of the library, with {@code until} or {@code holdForTransaction}
  */
-record Combination(Language language, String library, String title, Server server, boolean keepsLock) {
+record Combination(Language language, String library, String title, Server server, boolean canName) {
     enum Language {
         JAVA("Java"),
         PYTHON("Python"),
@@ -72,10 +72,10 @@ record Combination(Language language, String library, String title, Server serve
             Language language,
             String library,
             String title,
-            boolean keepsLock,
+            boolean canName,
             Server... servers) {
         for (Server server : servers) {
-            all.add(new Combination(language, library, title, server, keepsLock));
+            all.add(new Combination(language, library, title, server, canName));
         }
     }
 
@@ -88,14 +88,19 @@ record Combination(Language language, String library, String title, Server serve
         return all().stream().filter(it -> only.matcher(it.toString()).find()).toList();
     }
 
+    /** {@return all combinations, unless {@code -Dguards.only} chooses some} */
+    static List<Combination> ofTheManual() {
+        return System.getProperty("guards.only") == null ? all() : chosen();
+    }
+
     /** {@return the chosen combinations that have fenced transactions} */
     static List<Combination> withPostgres() {
         return chosen().stream().filter(Combination::isPostgres).toList();
     }
 
-    /** {@return the chosen combinations whose library reports the end of its transactions} */
+    /** {@return the chosen combinations in which a call can name its transaction} */
     static List<Combination> reporting() {
-        return chosen().stream().filter(Combination::keepsLock).toList();
+        return chosen().stream().filter(Combination::canName).toList();
     }
 
     /** {@return whether a guard can begin and commit a transaction; in Go, only the program does that} */

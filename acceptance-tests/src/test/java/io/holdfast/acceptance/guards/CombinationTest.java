@@ -21,7 +21,7 @@ class CombinationTest {
                 .formatted(
                         start,
                         tested.stream().map(it -> it.server().title).distinct().collect(Collectors.joining(", ")),
-                        tested.getFirst().keepsLock() ? "yes" : "no")));
+                        tested.getFirst().canName() ? "yes" : "no")));
 
         assertThat(Files.readString(GuardServers.MANUAL.resolveSibling("guard-reference.md")))
                 .contains(table + "\n");

@@ -42,9 +42,6 @@ final class GuardDriver implements AutoCloseable {
     /** What the client has warned of. */
     final List<String> warnings = new CopyOnWriteArrayList<>();
 
-    /** Those of the warnings that the client has logged as errors. */
-    final List<String> errors = new CopyOnWriteArrayList<>();
-
     private final GuardServers servers;
     private final Process process;
     private final AtomicInteger lastId = new AtomicInteger();
@@ -166,9 +163,6 @@ final class GuardDriver implements AutoCloseable {
                 run.states.add(message);
             } else {
                 warnings.add(message.path("warning").asText());
-                if (message.path("isError").asBoolean()) {
-                    errors.add(message.path("warning").asText());
-                }
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);

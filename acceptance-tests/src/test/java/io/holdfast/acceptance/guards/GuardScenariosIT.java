@@ -109,9 +109,7 @@ class GuardScenariosIT extends GuardScenarios {
         Run open = run(guard, transaction(lock(name, fenced(name, record(name), RELEASE)), PAUSE))
                 .awaitPause();
 
-        if (guard.keepsLock()) {
-            assertThat(servers.isLocked(name)).isTrue();
-        }
+        assertThat(servers.isLocked(name)).isTrue();
         open.proceed().succeeds();
         assertThat(servers.ledger(guard.server(), name)).containsExactly(name);
         await(() -> !servers.isLocked(name));

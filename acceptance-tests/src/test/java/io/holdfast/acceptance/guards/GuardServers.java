@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.acceptance.guards.Combination.Language;
 import io.holdfast.acceptance.guards.Combination.Server;
+import io.holdfast.client.HoldfastClient;
 import io.holdfast.guard.PostgresFence;
 import io.holdfast.jepsen.process.ClassArchive;
 import io.holdfast.jepsen.process.NodeProcess;
@@ -36,6 +37,7 @@ final class GuardServers implements AutoCloseable {
     static final long FIRST_BALANCE = 1_000;
 
     private final RealCluster cluster;
+    private final HoldfastClient operator;
 
     private final TestDatabase postgres;
     private final MariaDb maria;
@@ -47,15 +49,18 @@ final class GuardServers implements AutoCloseable {
     }
 
     GuardServers(Path folder, int nodes) throws IOException, InterruptedException, SQLException {
-        if (Combination.chosen().stream().anyMatch(it -> it.language() == Language.NODE)) {
+        if (Combination.ofTheManual().stream().anyMatch(it -> it.language() == Language.NODE)) {
             var unused = run("npm", "run", "--silent", "--prefix", GuardDriver.INTEGRATIONS + "/node", "build");
         }
-        if (Combination.chosen().stream().anyMatch(it -> it.language() == Language.GO)) {
+        if (Combination.ofTheManual().stream().anyMatch(it -> it.language() == Language.GO)) {
             var unused = run(GuardDriver.INTEGRATIONS + "/go/tests/build");
         }
         cluster =
                 RealCluster.start(folder.resolve("node"), nodes, ClassArchive.quickJava(), RealCluster.WITH_HTTP_PORT);
 
+        operator = HoldfastClient.builder()
+                .endpoints(List.of(cluster.endpoints().split(",", -1)))
+                .build();
         postgres = new TestDatabase(500);
         maria = new MariaDb(Files.createDirectory(folder.resolve("maria")));
         connections.put(Server.POSTGRESQL, DriverManager.getConnection(postgres.address()));
@@ -163,6 +168,12 @@ final class GuardServers implements AutoCloseable {
         return look(name).getLock().getWaiterCount();
     }
 
+    /** Revokes a lock without a grace period. */
+    void takeAway(String name) throws InterruptedException {
+        long token = look(name).getLock().getHolders(0).getToken();
+        var unused = operator.holds().revoke(name, token, Duration.ZERO, "test", "operator");
+    }
+
     private GetLockResponse look(String name) {
         return cluster.leader()
                 .wire()
@@ -204,6 +215,7 @@ final class GuardServers implements AutoCloseable {
     @Override
     public void close() throws SQLException {
         try (cluster;
+                operator;
                 postgres;
                 maria) {
             for (Connection connection : connections.values()) {

@@ -79,9 +79,7 @@ final class JavaGuardDriver {
         AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
             @Override
             protected void append(ILoggingEvent event) {
-                answers.println(JSON.createObjectNode()
-                        .put("warning", event.getFormattedMessage())
-                        .put("isError", event.getLevel() == Level.ERROR));
+                answers.println(JSON.createObjectNode().put("warning", event.getFormattedMessage()));
             }
         };
         appender.start();
@@ -175,11 +173,16 @@ final class JavaGuardDriver {
                 case "release" -> ((HeldLock) Objects.requireNonNull(hold)).close();
                 case "transaction" -> library.inTransaction(inside -> runAll(body, inside, hold));
                 case "fenced" ->
-                    library.withConnection(connection -> PostgresFence.runInTransaction(
-                            connection,
-                            step.get(1).asText(),
-                            Objects.requireNonNull(hold),
-                            same -> runAll(body, SqlLibrary.within(same), hold)));
+                    library.withConnection(connection -> {
+                        String resource = step.get(1).asText();
+                        PostgresFence.Work<RuntimeException> work = same -> runAll(body, SqlLibrary.within(same), hold);
+                        if (connection.getAutoCommit() || library instanceof SqlLibrary.Spring) {
+                            PostgresFence.runInTransaction(connection, resource, Objects.requireNonNull(hold), work);
+                        } else {
+                            PostgresFence.runInTransaction(
+                                    connection, resource, Objects.requireNonNull(hold), Commit.BY_CALLER, work);
+                        }
+                    });
                 case "sql" -> execute(library, step.get(1).asText());
                 case "read" -> read(library, step.get(1).asInt());
                 case "store" ->
@@ -284,6 +287,10 @@ final class JavaGuardDriver {
                 "error",
                 switch (error) {
                     case HoldfastException.LeaseLost lost -> "LockLost";
+                    // The loss has ended the connection, and the end of the block has reported it.
+                    case Throwable it
+                    when Stream.of(it.getSuppressed()).anyMatch(HoldfastException.LeaseLost.class::isInstance) ->
+                        "LockLost";
                     case HoldfastException.NotAcquired refused -> "NotAcquired";
                     case StaleTokenException stale -> "StaleToken";
                     case NoSuchElementException missing -> "RowMissing";

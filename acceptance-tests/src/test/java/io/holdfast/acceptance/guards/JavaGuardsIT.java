@@ -1,6 +1,5 @@
 package io.holdfast.acceptance.guards;
 
-import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -10,7 +9,6 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
@@ -47,8 +45,6 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.FutureTask;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import javax.sql.DataSource;
@@ -340,7 +336,7 @@ class JavaGuardsIT {
     }
 
     @Test
-    void the_loss_of_a_kept_lock_does_not_interrupt_the_commit() throws Exception {
+    void the_loss_of_a_kept_lock_prevents_the_commit_without_an_interrupt() throws Exception {
         TransactionStatus transaction = begin();
         HeldLock lock = client.locks()
                 .hold(LockRequest.of(NAME).withTtl(ofSeconds(5)), RenewalTerms.PLAIN.interruptingHolder());
@@ -352,52 +348,8 @@ class JavaGuardsIT {
 
         assertThat(lock.lostFuture()).isDone();
         assertThat(Thread.interrupted()).isFalse();
-        spring.commit(transaction);
-        Awaitility.await().until(() -> !log.list.isEmpty());
-        assertThat(log.list).singleElement().returns(Level.ERROR, ILoggingEvent::getLevel);
-        assertThat(value(Server.POSTGRESQL, "balance")).isEqualTo(71);
-    }
-
-    @Test
-    void a_kept_lock_is_released_if_its_thread_asks_for_it_again_through_a_future() throws Exception {
-        var unusedTransaction = begin();
-        var unusedLock = writeAndClose();
-
-        CompletableFuture<Acquisition> again = client.async().acquire(LockRequest.of(NAME));
-
-        Awaitility.await().pollInSameThread().atMost(ofSeconds(60)).until(() -> {
-            holdfast.clock().advance(ofMillis(10));
-            return again.isDone();
-        });
-        assertThat(again.get()).isInstanceOf(Acquisition.Granted.class);
-        assertThat(warnings()).singleElement().asString().contains("asks for it in another form");
-    }
-
-    @Test
-    void another_thread_that_waits_for_a_kept_lock_causes_a_warning_and_gets_it_after_two_minutes() throws Exception {
-        var unusedTransaction = begin();
-        var unusedLock = writeAndClose();
-        holdfast.clock().advance(ofMinutes(5));
-        long start = holdfast.clock().nanoTime();
-
-        FutureTask<Long> grantedAt = new FutureTask<>(() -> {
-            try (HeldLock lock = client.locks().hold(LockRequest.of(NAME).withMaxWait(LockRequest.FOREVER))) {
-                return holdfast.clock().nanoTime();
-            }
-        });
-        Thread.ofPlatform().daemon().start(grantedAt);
-        Awaitility.await()
-                .pollInSameThread()
-                .pollInterval(ofMillis(1))
-                .atMost(ofSeconds(60))
-                .until(() -> {
-                    holdfast.clock().advance(ofMillis(250));
-                    return grantedAt.isDone();
-                });
-
-        assertThat(grantedAt.get() - start).isGreaterThanOrEqualTo(ofMinutes(2).toNanos());
-        assertThat(warnings()).hasSize(2).allMatch(it -> it.contains("holdForTransaction"));
-        assertThat(warnings().getFirst()).startsWith("A thread has waited for " + NAME + " for 10 s");
+        assertThatThrownBy(() -> spring.commit(transaction)).isInstanceOf(HoldfastException.LeaseLost.class);
+        assertThat(value(Server.POSTGRESQL, "balance")).isEqualTo(70);
     }
 
     @Test
@@ -471,14 +423,15 @@ class JavaGuardsIT {
     }
 
     @Test
-    void an_inner_transaction_gets_a_kept_lock_only_with_a_new_token_and_a_warning() throws Exception {
+    void an_inner_transaction_does_not_get_a_kept_lock() throws Exception {
         var unusedOuter = begin();
-        long token = writeAndClose().token();
+        var unusedLock = writeAndClose();
         var unusedInner = begin();
 
-        assertThat(hold(NAME).token()).isGreaterThan(token);
-
-        assertThat(warnings()).singleElement().asString().contains("another form or transaction");
+        assertThatExceptionOfType(HoldfastException.NotAcquired.class)
+                .isThrownBy(() -> hold(NAME))
+                .withMessageContaining("this thread keeps " + NAME);
+        assertThat(isLocked(NAME)).isTrue();
     }
 
     @Test
@@ -496,16 +449,6 @@ class JavaGuardsIT {
 
         assertThat(losses).singleElement().asString().contains("longer than its terms");
         assertThatThrownBy(block::close).isInstanceOf(HoldfastException.LeaseLost.class);
-    }
-
-    @Test
-    void a_request_for_a_longer_ttl_does_not_get_the_kept_lock() throws Exception {
-        var unusedTransaction = begin();
-        var unused = writeAndClose();
-
-        HeldLock longer = client.locks().hold(LockRequest.of(NAME).withTtl(ofSeconds(60)));
-
-        assertThat(longer.remaining()).isGreaterThan(ofSeconds(50));
     }
 
     @Test
@@ -562,9 +505,8 @@ class JavaGuardsIT {
 
     @ParameterizedTest
     @EnumSource
-    void plain_jdbc_warns_once_and_only_while_the_transaction_of_the_write_is_open(Server server) throws Exception {
-        // A client warns once for each table, so each run has its own alias.
-        FencedUpdate add = FencedUpdate.of("accounts " + server + "_warns").where("id = 1");
+    void plain_jdbc_keeps_a_lock_only_while_the_transaction_of_the_write_is_open(Server server) throws Exception {
+        FencedUpdate add = FencedUpdate.of("accounts").where("id = 1");
         try (Connection connection = pool(server).getConnection()) {
             connection.setAutoCommit(false);
             for (boolean commits : new boolean[] {true, false}) {
@@ -577,15 +519,17 @@ class JavaGuardsIT {
                     }
                     assertThat(Debits.readBalance(connection)).isEqualTo(70); // begins another transaction
                 }
+                assertThat(isLocked(NAME)).isFalse();
             }
-            assertThat(warnings()).isEmpty();
 
-            for (int i = 0; i < 2; i++) {
-                try (HeldLock lock = hold(NAME)) {
-                    add.execute(connection, lock).orElseThrow();
-                }
+            try (HeldLock lock = hold(NAME)) {
+                add.execute(connection, lock).orElseThrow();
             }
-            assertThat(warnings()).singleElement().asString().contains(NAME, "accounts", "is still open");
+
+            assertThatThrownBy(() -> hold(NAME)).hasMessageContaining("this thread keeps " + NAME);
+            connection.commit();
+            assertThat(Debits.readBalance(connection)).isEqualTo(70);
+            client.locks().hold(LockRequest.of(NAME).withMaxWait(ofSeconds(30))).close();
         }
     }
 
@@ -625,30 +569,27 @@ class JavaGuardsIT {
     }
 
     @Test
-    void a_write_inside_the_transaction_of_another_manager_warns_only_if_it_belongs_to_the_outer_one()
+    void a_lock_outlasts_the_transaction_of_another_manager_only_if_its_write_belongs_to_the_outer_one()
             throws Exception {
-        var unused = begin();
+        TransactionStatus outer = begin();
         TransactionTemplate inner = new TransactionTemplate(new JdbcTransactionManager(pool(Server.MARIADB)));
-        FencedUpdate claim = FencedUpdate.of("accounts two_managers").where("id = 1");
-
         for (Server server : List.of(Server.MARIADB, Server.POSTGRESQL)) {
-            assertThat(warnings()).isEmpty();
             HeldLock lock = hold(NAME);
             inner.executeWithoutResult(status -> {
-                jdbc(server).execute((Connection it) -> claim.execute(it, lock)).orElseThrow();
+                add(server, lock).orElseThrow();
                 lock.close();
                 assertThat(isLocked(NAME)).isTrue();
             });
+            assertThat(isLocked(NAME)).isEqualTo(server == Server.POSTGRESQL);
         }
 
-        assertThat(warnings()).singleElement().asString().contains("two_managers", "is still open");
+        spring.commit(outer);
+
+        Awaitility.await().until(() -> !isLocked(NAME));
     }
 
     @Test
-    void a_fenced_transaction_warns_once_unless_it_is_told_who_commits() throws SQLException {
-        java.util.logging.Logger logger = java.util.logging.Logger.getLogger(PostgresFence.class.getName());
-        List<String> messages = new ArrayList<>();
-        logger.setFilter(it -> !messages.add(it.getMessage()));
+    void a_fenced_transaction_without_auto_commit_must_be_told_who_commits() throws SQLException {
         FencingHold token = FencingHold.unchecked(5);
         try (Connection connection = pool(Server.POSTGRESQL).getConnection()) {
             assertThatIllegalStateException()
@@ -657,35 +598,31 @@ class JavaGuardsIT {
             connection.setAutoCommit(false);
             ADD.execute(connection, token).orElseThrow();
             PostgresFence.runInTransaction(connection, NAME, token, Commit.BY_CALLER, it -> {});
-            assertThat(messages).isEmpty();
 
-            for (int i = 0; i < 2; i++) {
-                PostgresFence.runInTransaction(connection, NAME, token, it -> {});
-            }
+            assertThatIllegalStateException()
+                    .isThrownBy(() -> PostgresFence.runInTransaction(connection, NAME, token, it -> {}))
+                    .withMessageContaining("Commit.BY_GUARD");
+
             assertThat(value(Server.POSTGRESQL, "balance")).isEqualTo(70);
             PostgresFence.runInTransaction(connection, NAME, token, Commit.BY_GUARD, it -> {});
-
             assertThat(value(Server.POSTGRESQL, "balance")).isEqualTo(71);
             assertThat(connection.getAutoCommit()).isFalse();
-        } finally {
-            logger.setFilter(null);
         }
-
-        assertThat(messages).singleElement().asString().contains("JavaGuardsIT", "Commit.BY_GUARD");
     }
 
     @Test
-    void a_grant_that_the_program_renews_is_checked_and_released_at_once_with_a_warning() throws Exception {
+    void a_grant_that_the_program_renews_is_released_only_after_the_commit() throws Exception {
         Grant grant = ((Acquisition.Granted) client.acquire(LockRequest.of(NAME))).grant();
-        var unused = begin();
-        jdbc(Server.POSTGRESQL)
-                .execute((Connection it) -> PostgresFence.present(it, "of a grant", grant))
-                .orElseThrow();
+        TransactionStatus transaction = begin();
+        add(Server.POSTGRESQL, grant).orElseThrow();
 
+        assertThatIllegalStateException()
+                .isThrownBy(() -> client.release(grant))
+                .withMessageContaining("still open");
+        spring.commit(transaction);
         client.release(grant);
 
         assertThat(isLocked(NAME)).isFalse();
-        assertThat(warnings()).singleElement().asString().contains("of a grant");
         assertThatExceptionOfType(HoldfastException.LeaseLost.class).isThrownBy(() -> add(Server.POSTGRESQL, grant));
     }
 

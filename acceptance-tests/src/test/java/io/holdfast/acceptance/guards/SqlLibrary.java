@@ -81,13 +81,8 @@ interface SqlLibrary {
         public void inTransaction(Consumer<SqlLibrary> work) {
             withConnection(connection -> {
                 connection.setAutoCommit(false);
-                try {
-                    work.accept(within(connection));
-                    connection.commit();
-                } catch (RuntimeException e) {
-                    connection.rollback();
-                    throw e;
-                }
+                work.accept(within(connection));
+                connection.commit(); // after an exception, the pool rolls back
             });
         }
     }

@@ -20,6 +20,7 @@ import static io.holdfast.acceptance.guards.Steps.store;
 import static io.holdfast.acceptance.guards.Steps.together;
 import static io.holdfast.acceptance.guards.Steps.token;
 import static io.holdfast.acceptance.guards.Steps.transaction;
+import static io.holdfast.acceptance.guards.Steps.write;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.acceptance.guards.Combination.Language;
@@ -38,6 +39,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** How long a lock lasts inside a transaction, and who commits. Each {@link Combination} must keep these rules. */
 class TransactionScenariosIT extends GuardScenarios {
+    private static final Duration LONG_TTL = Duration.ofMinutes(10);
     private static final List<String> REFUSED = List.of("UsageError", "InvalidArgument");
 
     @Retention(RetentionPolicy.RUNTIME)
@@ -54,7 +56,7 @@ class TransactionScenariosIT extends GuardScenarios {
         }
         String name = newName(guard);
         Object block = lockUntilEnd(name, record(name), RELEASE, CHECK);
-        if (!guard.keepsLock()) {
+        if (!guard.canName()) {
             Ending refusal = run(guard, transaction(block)).awaitEnd();
             assertThat(refusal.error()).isIn(REFUSED);
             assertThat(refusal.message()).containsIgnoringCase("commit inside");
@@ -125,7 +127,7 @@ class TransactionScenariosIT extends GuardScenarios {
     }
 
     @Test
-    void a_loss_before_the_commit_prevents_the_commit_or_is_logged_as_an_error() {
+    void a_loss_prevents_the_commit_also_without_a_guard() {
         List<Runnable> checks = new ArrayList<>();
         for (Combination guard : Combination.reporting()) {
             String name = newName(guard);
@@ -133,14 +135,13 @@ class TransactionScenariosIT extends GuardScenarios {
             Object again = lockUntilEnd(List.of(name + "again"), Duration.ofSeconds(3), Duration.ofSeconds(2));
             Run committing = run(guard, transaction(block, record(name), PAUSE)).awaitPause();
             Run asking = run(guard, transaction(again, PAUSE, again)).awaitPause();
-            boolean canPrevent = guard.library().matches("spring|sqlalchemy.*");
             checks.add(() -> {
                 await(() -> !servers.isLocked(name) && !servers.isLocked(name + "again"));
                 var unused = asking.proceed().ends("LockLost");
-                unused = committing.proceed().ends(canPrevent ? "LockLost" : "");
-                assertThat(servers.ledger(guard.server(), name)).hasSize(canPrevent ? 0 : 1);
-                await(() -> canPrevent
-                        || driverOf(guard).errors.stream().anyMatch(it -> it.contains(name + " was lost before")));
+                assertThat(committing.proceed().awaitEnd().message())
+                        .as("%s", guard)
+                        .containsPattern(name + " is (no longer held|lost)");
+                assertThat(servers.ledger(guard.server(), name)).isEmpty();
             });
         }
 
@@ -166,43 +167,16 @@ class TransactionScenariosIT extends GuardScenarios {
     // ---- a guard keeps the lock by itself
 
     @ForEachGuard
-    void a_lock_lasts_until_the_commit_or_the_client_warns(Combination guard) {
-        int account = newAccount(guard);
-        String name = newName(guard);
-        // A client warns once, so this scenario needs a new process.
-        try (GuardDriver driver = new GuardDriver(guard.language(), servers)) {
-            driver.start(guard, lock(name, transaction(add(account, 1))), lock(name, add(account, 1)))
-                    .succeeds();
-            assertThat(driver.warnings).isEmpty();
-
-            Run early = driver.start(guard, transaction(lock(name, add(account, 1)), PAUSE))
-                    .awaitPause();
-
-            assertThat(servers.isLocked(name)).isEqualTo(guard.keepsLock());
-            if (!guard.keepsLock()) {
-                await(() -> !driver.warnings.isEmpty());
-            }
-            early.proceed().succeeds();
-            await(() -> !servers.isLocked(name));
-            assertThat(driver.warnings).hasSize(guard.keepsLock() ? 0 : 1);
-            assertThat(change(guard, account)).isEqualTo(3);
-        }
-    }
-
-    @ForEachGuard
     void a_lock_also_lasts_until_the_commit_of_a_row_that_the_guard_has_not_found(Combination guard) {
         String name = newName(guard);
-        // A client warns once, so this scenario needs a new process.
-        try (GuardDriver driver = new GuardDriver(guard.language(), servers)) {
-            Run creating = driver.start(guard, transaction(lock(name, ignoringErrors(claim(-1)), record(name)), PAUSE))
-                    .awaitPause();
 
-            assertThat(servers.isLocked(name)).isEqualTo(guard.keepsLock());
-            await(() -> driver.warnings.size() == (guard.keepsLock() ? 0 : 1));
-            creating.proceed().succeeds();
-            await(() -> !servers.isLocked(name));
-            assertThat(servers.ledger(guard.server(), name)).containsExactly(name);
-        }
+        Run creating = run(guard, transaction(lock(name, ignoringErrors(claim(-1)), record(name)), PAUSE))
+                .awaitPause();
+
+        assertThat(servers.isLocked(name)).isTrue();
+        creating.proceed().succeeds();
+        await(() -> !servers.isLocked(name));
+        assertThat(servers.ledger(guard.server(), name)).containsExactly(name);
     }
 
     @ForEachGuard
@@ -212,7 +186,7 @@ class TransactionScenariosIT extends GuardScenarios {
 
         Run failing = run(guard, transaction(lock(name, write), PAUSE, FAIL)).awaitPause();
 
-        assertThat(servers.isLocked(name)).isEqualTo(guard.keepsLock());
+        assertThat(servers.isLocked(name)).isTrue();
         failing.proceed().ends("Failed");
         await(() -> !servers.isLocked(name));
     }
@@ -237,7 +211,7 @@ class TransactionScenariosIT extends GuardScenarios {
         await(() -> !servers.isLocked(name));
     }
 
-    @ForEachGuard
+    @ForEachReportingLibrary
     void each_block_of_a_transaction_can_make_one_write_that_must_not_be_repeated(Combination guard) {
         int account = newAccount(guard);
         String name = newName(guard);
@@ -249,7 +223,7 @@ class TransactionScenariosIT extends GuardScenarios {
         assertThat(change(guard, account)).isEqualTo(2);
     }
 
-    @ForEachReportingLibrary
+    @ForEachGuard
     void a_refused_write_keeps_no_lock(Combination guard) {
         int account = newAccount(guard);
         String name = newName(guard);
@@ -262,38 +236,132 @@ class TransactionScenariosIT extends GuardScenarios {
         idle.proceed().succeeds();
     }
 
-    /** All parts take 10 s, so they run at once. The slow transactions have a process in which no call waits. */
-    @Test
-    void a_kept_lock_lasts_unless_its_process_waits_and_each_long_wait_causes_a_warning() {
-        Map<Language, GuardDriver> quiet = new EnumMap<>(Language.class);
-        try {
-            List<Runnable> checks = new ArrayList<>();
-            for (Combination guard : Combination.reporting()) {
-                checks.add(slowTransaction(
-                        guard, quiet.computeIfAbsent(guard.language(), it -> new GuardDriver(it, servers))));
-            }
-            for (Combination guard : Combination.reporting()) {
-                checks.add(waitForExplicitLock(guard));
-                checks.add(transactionsThatWaitForKeptLocks(guard));
-            }
-            checks.reversed().forEach(Runnable::run);
-        } finally {
-            quiet.values().forEach(GuardDriver::close);
+    // ---- two debits of 30, with each library of the manual
+
+    @Retention(RetentionPolicy.RUNTIME)
+    @ParameterizedTest(name = "{0}")
+    @MethodSource("io.holdfast.acceptance.guards.Combination#ofTheManual")
+    @interface ForEachLibrary {}
+
+    /** The debits of one account. Only the first one claims the row, so only the lock protects the neighbour's read. */
+    private final class TwoDebits {
+        final Combination guard;
+        final int account;
+        final String name;
+        private int reported;
+
+        TwoDebits(Combination guard) {
+            this.guard = guard;
+            this.account = newAccount(guard);
+            this.name = newName(guard);
+        }
+
+        Run pausedInsideLock(Duration ttl) {
+            Object work = transaction(claim(account), read(account), write(account, -30), PAUSE);
+            return run(guard, lock(List.of(name), ttl, work)).awaitPause();
+        }
+
+        Run pausedAfterLock(Duration ttl) {
+            Object block = lock(List.of(name), ttl, claim(account), read(account), write(account, -30));
+            return run(guard, transaction(block, PAUSE)).awaitPause();
+        }
+
+        Run neighbour() {
+            return run(guard, lock(name, transaction(read(account), write(account, -30))));
+        }
+
+        Ending end(Run debit) {
+            Ending ending = debit.awaitEnd();
+            reported += ending.error().isEmpty() ? 1 : 0;
+            return ending;
+        }
+
+        void assertReportedAndStored(int debits) {
+            assertThat(change(guard, account)).as("the balance with %s", guard).isEqualTo(-30L * reported);
+            assertThat(reported).as("the successful debits with %s", guard).isEqualTo(debits);
+            await(() -> !servers.isLocked(name));
         }
     }
 
-    /** {@return the checks for the time when 10 s are over} */
-    private Runnable slowTransaction(Combination guard, GuardDriver driver) {
-        String name = newName(guard);
-        Object written = lock(name + "written", claim(newAccount(guard)));
-        Object missing = lock(name + "missing", ignoringErrors(claim(-1)));
-        Run slow = driver.start(guard, transaction(written, missing, PAUSE)).awaitPause();
+    @ForEachLibrary
+    void no_debit_is_lost_with_a_commit_inside_the_lock_or_after_it(Combination guard) {
+        for (boolean isInside : List.of(true, false)) {
+            TwoDebits debits = new TwoDebits(guard);
+            Run first = isInside ? debits.pausedInsideLock(LONG_TTL) : debits.pausedAfterLock(LONG_TTL);
+            Run neighbour = debits.neighbour();
+            await(() -> servers.waiters(debits.name) == 1);
+
+            var unused = List.of(debits.end(first.proceed()), debits.end(neighbour));
+
+            debits.assertReportedAndStored(2);
+        }
+    }
+
+    @ForEachLibrary
+    void no_debit_is_lost_if_a_read_before_the_lock_is_repeated_under_it(Combination guard) {
+        for (boolean claims : List.of(true, false)) {
+            TwoDebits debits = new TwoDebits(guard);
+            int account = debits.account;
+            Object block =
+                    lock(debits.name, claims ? claim(account) : read(account), read(account), write(account, -30));
+            Run first = run(guard, transaction(read(account), PAUSE, block)).awaitPause();
+
+            var unused = debits.end(debits.neighbour());
+            String error = debits.end(first.proceed()).error();
+
+            // MariaDB reads from its snapshot. Since version 11.6.2, it refuses such a transaction by itself.
+            assertThat(error).isIn(guard.isPostgres() ? List.of("") : List.of("", "StaleToken", "Other"));
+            debits.assertReportedAndStored(error.isEmpty() ? 2 : 1);
+        }
+    }
+
+    @Test
+    void no_debit_is_lost_or_stored_unreported_after_a_loss() throws InterruptedException {
+        Duration ttl = Duration.ofSeconds(5);
+        // Loading a library can delay the renewals of its process.
+        Combination.ofTheManual().forEach(it -> run(it, read(newAccount(it))).succeeds());
+        List<Runnable> checks = new ArrayList<>();
+        for (Combination guard : Combination.ofTheManual()) {
+            for (boolean isInside : List.of(true, false)) {
+                TwoDebits debits = new TwoDebits(guard);
+                Run first = isInside ? debits.pausedInsideLock(ttl) : debits.pausedAfterLock(ttl);
+                servers.takeAway(debits.name);
+                Object debit = transaction(read(debits.account), PAUSE, write(debits.account, -30));
+                Run neighbour = run(guard, lock(debits.name, debit)).awaitPause();
+                checks.add(() -> {
+                    var unused = List.of(debits.end(first.proceed()), debits.end(neighbour.proceed()));
+                    debits.assertReportedAndStored(1);
+                });
+            }
+        }
+
+        Thread.sleep(ttl); // each client knows of its loss after the TTL, and no program can show that earlier
+
+        checks.forEach(Runnable::run);
+    }
+
+    /** All parts take 20 s, so they run at once. */
+    @Test
+    void no_debit_is_lost_beside_a_slow_transaction_and_each_long_wait_fails_or_causes_a_warning() {
+        List<Runnable> checks = new ArrayList<>();
+        Combination.reporting().forEach(it -> checks.add(waitForExplicitLock(it)));
+        Combination.ofTheManual().forEach(it -> checks.add(slowTransaction(it)));
+        Combination.chosen().forEach(it -> checks.add(transactionsThatWaitForKeptLocks(it)));
+
+        checks.forEach(Runnable::run);
+    }
+
+    /** {@return the checks for the time when 20 s are over} */
+    private Runnable slowTransaction(Combination guard) {
+        TwoDebits debits = new TwoDebits(guard);
+        Run slow = debits.pausedAfterLock(LONG_TTL);
+        Run neighbour = debits.neighbour();
         return () -> {
-            await(() -> !servers.isLocked(name + "missing"));
-            assertThat(servers.isLocked(name + "written")).as("%s", guard).isTrue();
-            slow.proceed().succeeds();
-            await(() -> !servers.isLocked(name + "written"));
-            assertThat(driver.warnings).noneMatch(it -> it.contains(name + "written"));
+            assertThat(debits.end(neighbour).message())
+                    .contains(debits.name + " was not granted", "for the open transaction of a guarded write");
+            assertThat(servers.isLocked(debits.name)).as("%s", guard).isTrue();
+            var unused = debits.end(slow.proceed());
+            debits.assertReportedAndStored(1);
         };
     }
 
@@ -307,8 +375,10 @@ class TransactionScenariosIT extends GuardScenarios {
         }
         crossing.forEach(Run::proceed);
         return () -> {
-            crossing.forEach(Run::succeeds);
-            awaitWarning(guard, name, guard.language() == Language.JAVA ? "holdForTransaction" : "until");
+            assertThat(crossing.stream().map(it -> it.awaitEnd().error()))
+                    .as("%s", guard)
+                    .contains("NotAcquired")
+                    .isSubsetOf("", "NotAcquired");
         };
     }
 
@@ -329,9 +399,9 @@ class TransactionScenariosIT extends GuardScenarios {
         await(() -> driverOf(guard).warnings.stream().anyMatch(it -> it.contains(subject) && it.contains(remedy)));
     }
 
-    /** {@return a block that gets a kept lock back. In Node.js, it must name its transaction for that} */
+    /** {@return a block that gets a kept lock back. Only Spring and Django know the transaction of a thread} */
     private static Object lockAgain(Combination guard, String name, Object... body) {
-        return guard.language() == Language.NODE ? lockUntilEnd(name, body) : lock(name, body);
+        return guard.library().matches("spring|django") ? lock(name, body) : lockUntilEnd(name, body);
     }
 
     /** Runs two blocks in one transaction. In between, another transaction of the process begins to wait. */
@@ -366,7 +436,7 @@ class TransactionScenariosIT extends GuardScenarios {
                 .awaitEnd();
 
         // A library that does not show the blocks of the program has only a transaction, which the guard commits.
-        boolean isCommitted = inside.error().equals("Failed") && !guard.keepsLock();
+        boolean isCommitted = inside.error().equals("Failed") && !guard.canName();
         assertThat(isCommitted || REFUSED.contains(inside.error()))
                 .as("%s", inside)
                 .isTrue();
