@@ -144,7 +144,7 @@ class PermissionsIT {
                 .filter(line -> line.startsWith("shop"))
                 .findFirst()
                 .orElseThrow()
-                .replaceFirst(" \\(.*", "")
+                .replaceAll(" \\([^)]*\\)", "")
                 .replaceFirst(".* ", "");
         replaceWithoutFailure(clients.get(1), admin, id);
         String old = Files.readString(folder.resolve("old-token"));

@@ -222,7 +222,7 @@ final class RunIT {
         String said = output(
                 shell(LAUNCHER + " revoke revoked --if-token " + token + " --reason repair --by ops --yes 2>&1"));
 
-        assertThat(said).contains("the holder may continue until its next renewal: usually within 1.3s");
+        assertThat(said).contains("has 30.0s to stop");
         assertThat(run.inputReader().lines().toList())
                 .anyMatch(it -> it.contains("revoked by ops: repair; stopping the command"))
                 .contains("cleaned");

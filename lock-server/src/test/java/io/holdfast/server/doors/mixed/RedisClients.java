@@ -26,7 +26,8 @@ record RedisClients(SharedTable table) implements ProtocolClients {
 
     @Override
     public boolean owns(HoldView hold) {
-        return hold.owner().toString().equals("redis");
+        // A revoked hold has lost its key, and only keeps other clients waiting.
+        return hold.owner().toString().equals("redis") && hold.notice().isEmpty();
     }
 
     RedisReply run(String... words) {
