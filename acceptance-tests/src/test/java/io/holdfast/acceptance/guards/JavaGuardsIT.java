@@ -136,7 +136,7 @@ class JavaGuardsIT {
     }
 
     private static String mariaUrl() {
-        return "jdbc:mariadb://" + maria.address() + "?user=root";
+        return "jdbc:mariadb://" + maria.address() + "?sslMode=disable&user=root";
     }
 
     private static HikariDataSource pool(Server server) {

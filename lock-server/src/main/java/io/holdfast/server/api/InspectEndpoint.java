@@ -118,15 +118,15 @@ final class InspectEndpoint extends InspectServiceGrpc.InspectServiceImplBase {
         router.read(InspectServiceGrpc.getListWaitsMethod(), request, out, InspectEndpoint::query, this::waits);
     }
 
-    private static Function<LockTable, WaitReport> query(ListWaitsRequest request) {
+    private static Function<LockTable, WaitGraphReport> query(ListWaitsRequest request) {
         RequestValidator fields = new RequestValidator();
         fields.inRange("max_edges", request.getMaxEdges(), 0, MAX_EDGES, "");
         fields.done();
         int most = request.getMaxEdges() == 0 ? DEFAULT_EDGES : request.getMaxEdges();
-        return table -> WaitReport.read(table, most);
+        return table -> WaitGraphReport.read(table, most);
     }
 
-    private ListWaitsResponse waits(Answer<WaitReport> answer) {
+    private ListWaitsResponse waits(Answer<WaitGraphReport> answer) {
         return answer.value().response().setHeader(responses.header(answer)).build();
     }
 

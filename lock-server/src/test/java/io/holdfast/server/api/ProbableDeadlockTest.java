@@ -106,21 +106,21 @@ class ProbableDeadlockTest {
         request("http", "x", "", "z");
         python(1, "q");
         assertThat(cycleAfter(60)).isEmpty();
-        assertThat(WaitReport.read(table, 1_000).response().getHasAllDeadlocks())
+        assertThat(WaitGraphReport.read(table, 1_000).response().getHasAllDeadlocks())
                 .isTrue();
 
         request("http", "w", "", "y");
         python(2, "p");
 
         assertThat(cycleAfter(60)).containsExactlyInAnyOrder("p", "q");
-        ListWaitsResponse.Builder response = WaitReport.read(table, 1_000).response();
+        ListWaitsResponse.Builder response = WaitGraphReport.read(table, 1_000).response();
         assertThat(response.getEdgesList().subList(0, 2))
                 .extracting(it ->
                         it.getWaiter().getId() + it.getName() + it.getBlocker().getId())
                 .containsExactly("wyx", "xzw");
         assertThat(response.getIsCut()).isTrue();
         assertThat(response.getHasAllDeadlocks()).isTrue();
-        assertThat(WaitReport.read(table, 1).response().getHasAllDeadlocks()).isFalse();
+        assertThat(WaitGraphReport.read(table, 1).response().getHasAllDeadlocks()).isFalse();
         assertThat(table.stalledLocks(0, 1_000)).isEmpty();
     }
 

@@ -31,11 +31,11 @@ import java.util.stream.Stream;
  * @param blockers the edges that can be part of a cycle
  * @param stalled the locks for the search for a {@link ProbableDeadlock}; empty if they have too many clients
  */
-record WaitReport(int maxEdges, WaitForGraph graph, WaitForGraph blockers, Optional<List<LockView>> stalled) {
+record WaitGraphReport(int maxEdges, WaitForGraph graph, WaitForGraph blockers, Optional<List<LockView>> stalled) {
     private static final int MAX_SEARCHED_EDGES = 100_000;
 
-    static WaitReport read(LockTable table, int maxEdges) {
-        return new WaitReport(
+    static WaitGraphReport read(LockTable table, int maxEdges) {
+        return new WaitGraphReport(
                 maxEdges,
                 table.waitForGraph(maxEdges),
                 table.graphOfBlockers(MAX_SEARCHED_EDGES),
