@@ -99,6 +99,7 @@ class PortContractIT {
         "acquire=redisson_unlock_latch:{orders/",
         "acquire=redisson_lock_queue:{orders/",
         "acquire=redisson_lock_timeout:{orders/",
+        "acquire=redisson_lock_alive:{orders/",
         "acquire=redisson_lock_token:{orders/"
     };
     private static final AtomicInteger NUMBERS = new AtomicInteger();
