@@ -118,7 +118,7 @@ final class ProductionSetup implements AutoCloseable {
         String holdfast = """
                 case $1 in
                   run | elect) set -- "$1" --timeout 1m "${@:2}" ;;
-                  acquire | release | get | list | revoke | auth) set -- "$@" --timeout 1m ;;
+                  acquire | release | get | list | revoke | auth | observe) set -- "$@" --timeout 1m ;;
                   cluster) [[ $2 = @(add|status) ]] || set -- "$@" --timeout 1m ;;
                 esac
                 """ + "exec '" + checkout.resolve("holdfast") + "' \"$@\"";

@@ -125,6 +125,7 @@ class ProductionSetupIT {
     private static String local(String recipe) {
         return recipe.replaceAll("(?m)^(export )?(PATH|HOLDFAST_ENDPOINTS|HOLDFAST_TLS_CA)=.*\n", "")
                 .replace("HOLDFAST_ACCESS_TOKEN_FILE=/etc/report/token\n", "")
+                .replace("export HOLDFAST_ACCESS_TOKEN_FILE=$PWD/access-tokens\n", "")
                 .replaceAll("(?m)^([\\d*]+ +){5}", "")
                 .replace("\\%", "%")
                 .replace(" --timeout 5m ", " ") // the setup adds its own
