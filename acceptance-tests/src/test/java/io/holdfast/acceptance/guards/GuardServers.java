@@ -64,7 +64,9 @@ final class GuardServers implements AutoCloseable {
         postgres = new TestDatabase(500);
         maria = new MariaDb(Files.createDirectory(folder.resolve("maria")));
         connections.put(Server.POSTGRESQL, DriverManager.getConnection(postgres.address()));
-        connections.put(Server.MARIADB, DriverManager.getConnection("jdbc:mariadb://" + maria.address() + "?sslMode=disable", "root", ""));
+        connections.put(
+                Server.MARIADB,
+                DriverManager.getConnection("jdbc:mariadb://" + maria.address() + "?sslMode=disable", "root", ""));
         createTables();
     }
 

@@ -182,8 +182,8 @@ class HostsIT {
         String unpack = Procedure.read("installation.md").replaceFirst("(?s).*(mkdir -p /opt/holdfast.*?)```.*", "$1");
         host.run("sudo sh -e <<'END'\n" + unpack + "END");
 
-        String output =
-                host.run("holdfast init lock-1; sudo holdfast setup --new-cluster lock-1.holdfast; . ./ops.env; holdfast acquire a");
+        String output = host.run(
+                "holdfast init lock-1; sudo holdfast setup --new-cluster lock-1.holdfast; . ./ops.env; holdfast acquire a");
 
         assertThat(output).contains("n1 serves. Cluster prod is complete.", "a\n  token");
         assertThat(

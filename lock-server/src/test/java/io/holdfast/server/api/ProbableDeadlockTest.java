@@ -120,7 +120,8 @@ class ProbableDeadlockTest {
                 .containsExactly("wyx", "xzw");
         assertThat(response.getIsCut()).isTrue();
         assertThat(response.getHasAllDeadlocks()).isTrue();
-        assertThat(WaitGraphReport.read(table, 1).response().getHasAllDeadlocks()).isFalse();
+        assertThat(WaitGraphReport.read(table, 1).response().getHasAllDeadlocks())
+                .isFalse();
         assertThat(table.stalledLocks(0, 1_000)).isEmpty();
     }
 
