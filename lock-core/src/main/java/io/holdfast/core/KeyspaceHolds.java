@@ -75,7 +75,8 @@ final class KeyspaceHolds implements KeyspaceLocks {
         }
         Hold holder = lock.holders.first();
         if (holder == null && lock.delay != null) {
-            return Optional.of(new OtherOwner(Optional.empty(), lock.delay.deadlineNanos() - state.clockNanos()));
+            return Optional.of(
+                    new OtherOwner(Optional.empty(), lock.delay.deadlineNanos() - state.clockNanos(), false));
         }
         // Without a holder, the lock is reserved for the first waiter, which waits for other locks too.
         LeaseState lease = holder != null ? holder.lease : Objects.requireNonNull(lock.queue.first()).lease;
@@ -83,7 +84,10 @@ final class KeyspaceHolds implements KeyspaceLocks {
         if (holder != null && holder.notice != null && state.featureLevel() >= FeatureLevel.REFUSED_RENEWALS) {
             remaining = Math.min(remaining, holder.notice.deadlineNanos() - state.clockNanos());
         }
-        return Optional.of(new OtherOwner(Optional.of(lease.owner()), remaining));
+        return Optional.of(new OtherOwner(
+                Optional.of(lease.owner()),
+                remaining,
+                holder != null && lease.keyspace().equals(keyspace)));
     }
 
     @Override

@@ -352,7 +352,21 @@ final class State {
         if (reachesShares && !keepsRoom) {
             startShares();
         }
+        if (before < FeatureLevel.REFUSED_RENEWALS && featureLevel >= FeatureLevel.REFUSED_RENEWALS) {
+            deleteRevokedKeys();
+        }
         return featureLevel;
+    }
+
+    /** A key that was revoked at a lower level still exists, and its renewals would no longer extend its hold. */
+    private void deleteRevokedKeys() {
+        for (Lock lock : locks.sorted().values()) {
+            Hold hold = lock.holders.first();
+            HostedKeyspace keyspace = hold == null || hold.notice == null ? null : keyspaces.get(hold.lease.keyspace());
+            if (hold != null && keyspace != null) {
+                keyspace.holdEnded(hold.name());
+            }
+        }
     }
 
     /** Switches the shares off, and raises the limits that operators have set by the data that now counts for them. */

@@ -52,6 +52,7 @@ final class OncePerPeriod {
 
     private @Nullable Grant reservation;
     private @Nullable Thread renewing;
+    private boolean holdsJob;
     private boolean mayBeUsed;
     private boolean hasRecordedSuccess;
 
@@ -112,6 +113,7 @@ final class OncePerPeriod {
 
     /** Uses the period for the command, which starts next. The caller holds the lock of the job. */
     void begin(HoldfastClient client) throws InterruptedException, Skipped {
+        holdsJob = true;
         if (repeatsFailed) {
             requireNoMarker(client);
         }
@@ -245,13 +247,17 @@ final class OncePerPeriod {
                             + (result.equals(UNFINISHED)
                                     ? "ended without a result"
                                     : InvisibleCharacters.escape(result))
-                            + ". To run the job again, leave out --once-per; for retries, use --repeat-failed",
+                            + ". To run the job again, leave out --once-per; for retries, give all starts --repeat-failed",
                     Cause.FAILED_RUN);
         }
     }
 
     private boolean isRunning(HoldfastClient client, Holder marker) throws InterruptedException {
-        return holders(client, job.name()).anyMatch(it -> it.ownerLabel().equals(marker.ownerLabel()));
+        long own = holdsJob && job.label().equals(marker.ownerLabel()) ? 1 : 0;
+        return holders(client, job.name())
+                        .filter(it -> it.ownerLabel().equals(marker.ownerLabel()))
+                        .count()
+                > own;
     }
 
     private static Stream<Holder> holders(HoldfastClient client, String lock) throws InterruptedException {
@@ -261,6 +267,7 @@ final class OncePerPeriod {
     private void requireNoMarker(HoldfastClient client) throws InterruptedException, Skipped {
         Optional<Holder> marker = read(client, period);
         if (marker.isPresent()) {
+            requireNoFailure(client, marker.get());
             throw skipped(marker.get());
         }
     }

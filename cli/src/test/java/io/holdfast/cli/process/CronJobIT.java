@@ -86,6 +86,9 @@ final class CronJobIT {
         assertThat(retry.code()).isEqualTo(1);
         assertThat(retry.out()).isEmpty();
         assertThat(retry.err()).contains("the run of this period by web has failed with exit code 3");
+        assertThat(end(holdfast(line.replace("--label", "--repeat-failed --label")))
+                        .code())
+                .isEqualTo(1);
         assertThat(CommandLineRun.of("history", "once", "--endpoints", node.endpoints())
                         .out())
                 .containsSubsequence("acquired", "value \"run failed with exit code 3\"", "released");

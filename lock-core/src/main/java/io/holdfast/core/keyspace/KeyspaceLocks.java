@@ -20,8 +20,9 @@ public interface KeyspaceLocks {
      *
      * @param owner that client; empty if a lock-delay keeps the lock
      * @param remainingNanos the rest of its lease, in ns
+     * @param isRevokedKey whether it is a revoked holder of this keyspace, whose key is gone
      */
-    record OtherOwner(Optional<LeaseOwner> owner, long remainingNanos) {
+    record OtherOwner(Optional<LeaseOwner> owner, long remainingNanos, boolean isRevokedKey) {
         /** {@return the id of the client, or {@code lock-delay}} */
         public String name() {
             return owner.map(LeaseOwner::toString).orElse("lock-delay");

@@ -10,6 +10,7 @@ import io.holdfast.v1.AcquireResponse;
 import io.holdfast.v1.GiveUpAllResponse;
 import io.holdfast.v1.GiveUpResponse;
 import io.holdfast.v1.RenewLeasesResponse;
+import io.holdfast.v1.RenewResponse;
 import io.holdfast.v1.RenewSessionsResponse;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.List;
@@ -35,6 +36,8 @@ final class Refusals {
             "current",
             "known");
 
+    private static final Set<String> WITH_EFFECT = Set.of("WAITING", "GONE", "PARTLY_ENDED", "REVOKING");
+
     private Refusals() {}
 
     /** {@return what finds the error in the answer to a request; empty if the request has succeeded} */
@@ -49,7 +52,7 @@ final class Refusals {
                         HttpResponseStatus.CONFLICT,
                         reason,
                         detail(reason),
-                        reason.equals("WAITING") || reason.equals("GONE") || reason.equals("PARTLY_ENDED"),
+                        WITH_EFFECT.contains(reason),
                         reason.equals("WAITING") || reason.equals("HELD"),
                         List.of(),
                         Map.of()));
@@ -62,8 +65,11 @@ final class Refusals {
             case RenewSessionsResponse it -> gone(it.getGoneCount());
             case RenewLeasesResponse it ->
                 gone(it.getGoneSessionsCount()
-                        + it.getGoneHoldsCount()
-                        + it.getSessionHolds().getGoneCount());
+                                + it.getGoneHoldsCount()
+                                + it.getSessionHolds().getGoneCount())
+                        .or(() -> revoking(
+                                it.getRevokingCount() + it.getSessionHolds().getRevokingCount()));
+            case RenewResponse it when it.getRenewed().hasNotice() -> Optional.of("REVOKING");
             // The wait has ended, whatever the result is.
             case GiveUpResponse it -> Optional.empty();
             case GiveUpAllResponse it -> Optional.empty();
@@ -92,6 +98,10 @@ final class Refusals {
         return count == 0 ? Optional.empty() : Optional.of("GONE");
     }
 
+    private static Optional<String> revoking(int count) {
+        return count == 0 ? Optional.empty() : Optional.of("REVOKING");
+    }
+
     private static String detail(String reason) {
         return switch (reason) {
             case "HELD" -> "the lock was not granted, because it is in use";
@@ -102,6 +112,7 @@ final class Refusals {
             case "NOT_HELD" -> "the lock is not held by this owner, or not with this token";
             case "STALE", "FREE" -> "the token is not that of a present holder";
             case "GONE" -> "at least one lease has ended; the others were renewed";
+            case "REVOKING" -> "the lock is being revoked; stop the work and release it before the end of its notice";
             default -> "the request was refused; the field answer has the details";
         };
     }

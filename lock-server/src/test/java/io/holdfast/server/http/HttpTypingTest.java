@@ -163,6 +163,10 @@ class HttpTypingTest {
         assertThat(get("/v1/lock/check?name=strict&token=" + token, UTF_8).status())
                 .isEqualTo(200);
         assertThat(post("lock/renew", mine).status()).isEqualTo(200);
+        String revocation = "{'name': 'strict', 'ifToken': " + token + ", 'graceMs': 3600000, 'reason': 'test'}";
+        assertThat(post("lock/revoke", revocation).status()).isEqualTo(200);
+        assertRefused(post("lock/renew", "{'name': 'strict', 'owner': 'x'}"), "REVOKING");
+        assertRefused(post("leases/renew", "{'holds': [{'name': 'strict', 'owner': 'x'}]}"), "REVOKING");
     }
 
     @Test

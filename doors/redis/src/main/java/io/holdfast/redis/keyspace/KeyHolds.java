@@ -110,6 +110,7 @@ public interface KeyHolds {
      *
      * @param owner the owner's name
      * @param remainingMillis how long the lease still lasts, in ms
+     * @param isRevokedKey whether it is a revoked Redis client instead, whose key is gone
      */
-    record OtherHold(String owner, long remainingMillis) {}
+    record OtherHold(String owner, long remainingMillis, boolean isRevokedKey) {}
 }

@@ -404,6 +404,13 @@ final class RedisRequest {
         StoredKey stored = find(name);
         if (stored == null) {
             Optional<KeyHolds.OtherHold> other = findOtherHold(name);
+            if (type == StoredValue.Hash.class
+                    && other.filter(KeyHolds.OtherHold::isRevokedKey).isPresent()) {
+                // Without a mode, Redisson takes its read-write lock for free, and fails when it writes the key.
+                StoredValue.Hash held = new StoredValue.Hash();
+                var unused = held.put("mode", "write");
+                return type.cast(held);
+            }
             return other.isPresent() && type == Text.class
                     ? type.cast(new Text("holdfast:" + shownOwner(name, other.get())))
                     : null;

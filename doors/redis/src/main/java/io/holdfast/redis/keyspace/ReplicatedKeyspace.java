@@ -271,7 +271,9 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
             return lockName(name)
                     .flatMap(locks::otherOwner)
                     .map(it -> new OtherHold(
-                            Bytes.encodeUtf8(it.name()), Math.ceilDiv(it.remainingNanos(), NANOS_PER_MILLI)));
+                            Bytes.encodeUtf8(it.name()),
+                            Math.ceilDiv(it.remainingNanos(), NANOS_PER_MILLI),
+                            it.isRevokedKey()));
         }
 
         @Override

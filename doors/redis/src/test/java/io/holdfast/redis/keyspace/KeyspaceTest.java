@@ -30,7 +30,7 @@ class KeyspaceTest {
 
         @Override
         public Optional<OtherHold> otherHold(String name) {
-            return name.equals("java") ? Optional.of(new OtherHold("worker-7", 5000)) : Optional.empty();
+            return name.equals("java") ? Optional.of(new OtherHold("worker-7", 5000, false)) : Optional.empty();
         }
 
         @Override

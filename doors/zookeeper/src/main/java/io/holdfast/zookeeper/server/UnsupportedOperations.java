@@ -21,7 +21,8 @@ final class UnsupportedOperations {
             when error == KeeperError.INVALID_ACL -> Optional.of("an ACL that is neither open nor for the creator");
             case KeeperRequest.Create it
             when error == KeeperError.BAD_ARGUMENTS && isValidWaiter(it) ->
-                Optional.of("a node of an unknown recipe for a lock that another protocol uses");
+                Optional.of(
+                        "a node of an unknown recipe for a lock that another protocol uses, or for its name with a first /");
             default -> Optional.empty();
         };
     }

@@ -3,6 +3,7 @@ package io.holdfast.server.doors.mixed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.command.Command;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.LockName;
 import io.holdfast.redis.value.RedisReply;
@@ -128,7 +129,7 @@ class RevokedSessionsTest {
     }
 
     @Test
-    void at_level_12_a_redis_holder_keeps_its_key_during_the_grace_period() {
+    void at_level_12_a_redis_holder_keeps_its_key_until_the_level_rises() {
         table = new SharedTable(12);
         RedisClients clients = new RedisClients(table);
         clients.run("SET", "leader", "x", "NX", "EX", "10");
@@ -136,6 +137,26 @@ class RevokedSessionsTest {
         table.run(revocation(table.holders("leader").getFirst().token(), 30, false));
 
         assertThat(clients.run("PEXPIRE", "leader", "60000")).isEqualTo(new RedisReply.Int(1));
+
+        table.run(new Command.RaiseFeatureLevel(FeatureLevel.NEWEST));
+        table.restore(0);
+
+        assertThat(clients.claims("leader"))
+                .as("the key after the level has risen")
+                .isEmpty();
+        assertThat(table.isFree("leader")).isFalse();
+    }
+
+    @Test
+    void a_revoked_read_write_lock_of_redisson_still_looks_held_to_its_waiters() {
+        RedisClients clients = new RedisClients(table);
+        clients.run("HSET", "leader", "mode", "write", "client:write", "1");
+        RedisReply mode = clients.run("HGET", "leader", "mode");
+
+        table.run(revocation(table.holders("leader").getFirst().token(), 30, false));
+
+        assertThat(clients.run("HGET", "leader", "mode")).isEqualTo(mode);
+        assertThat(clients.run("HEXISTS", "leader", "client:write")).isEqualTo(new RedisReply.Int(0));
     }
 
     private Command revocation(FencingToken token, int graceSeconds, boolean endsSession) {
