@@ -829,7 +829,8 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.16.0</version>
+        <!-- 3.16.0 prints a warning for each module that has only tests, or none. -->
+        <version>3.15.0</version>
         <configuration>
           <showWarnings>false</showWarnings>
           <parameters>true</parameters>
