@@ -247,7 +247,8 @@ clients:
 audit:
   # The node writes a line of JSON for each administrative request, forced release and refused request that it receives.
   # The present file has this name and ".0"; older ones have higher numbers. Only the user of the node can read them.
-  # Default: none. Allowed: a file, or none.
+  # The value in-data-folder means audit.log in the folder that "data" names.
+  # Default: none. Allowed: a file, in-data-folder, or none.
   file: none
   # Size at which a new file begins.
   # Default: 16MiB. Allowed: 64KiB to 1GiB.

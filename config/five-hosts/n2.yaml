@@ -27,6 +27,6 @@ tls:
   key: lock-2.key
   ca: ca.pem
   raft: required
-# Each request needs credentials. 'openssl rand -hex 32' makes the token for this file, which is the same on all hosts.
+# Each request needs credentials. On each host, this file has a line 'sha256 HASH' for your token, not the token.
 access:
   tokens: access-tokens

@@ -21,6 +21,6 @@ tls:
   key: lock-3.key
   ca: ca.pem
   raft: required
-# Each request needs credentials. 'openssl rand -hex 32' makes the token for this file, which is the same on all hosts.
+# Each request needs credentials. On each host, this file has a line 'sha256 HASH' for your token: see configure.sh.
 access:
   tokens: access-tokens

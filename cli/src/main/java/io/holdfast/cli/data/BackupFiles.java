@@ -178,9 +178,9 @@ final class BackupFiles {
                         ExitCode.USAGE,
                         "ACCESS_NOT_CONFIRMED",
                         "trust-backup-access",
-                        "nothing was restored: " + e.getMessage() + ". If the host still has its old data, put it back"
-                                + " and use --replace. Otherwise accept that these tokens work again, unless another host"
-                                + " knows of their removal: " + typed.apply(List.of(TRUST_OPTION)));
+                        "nothing was restored: " + e.getMessage() + ". Otherwise accept that removed tokens work"
+                                + " again, unless another host knows of their removal: "
+                                + typed.apply(List.of(TRUST_OPTION)));
             } catch (RestoreEpoch.BadEpochException e) {
                 String command = epoch.isPresent()
                         ? ""

@@ -24,7 +24,7 @@ import picocli.CommandLine.Spec;
             "If root runs it, the files get the owner of the data folder, or else of the folder above it.",
             "Make sure that no node of the old cluster runs or will run again: both clusters would grant the same locks.",
             "Changes after the backup are lost: locks that were released since then are held until their leases expire. The command lists the holds with the most time left.",
-            "Principals and access tokens stay as the old data of the hosts knew them last. On a host without such data, a backup with principals needs --trust-backup-access.",
+            "Principals and access tokens stay as the old data of the hosts knew them last. On a host without such data, or without a majority of the old members, a cluster with principals needs --trust-backup-access.",
             "A cluster of several nodes needs a new --epoch for each restore, so that new fencing tokens are greater than all earlier ones.",
             "Exit code: 0 restored, 1 the backup is damaged or from a newer version, 2 bad configuration, data folder, epoch or confirmation.",
             "",

@@ -21,8 +21,7 @@ public final class ClusterProblems {
             "OTHER_ADDRESS",
             "UNREACHABLE");
 
-    private static final String IF_DATA_IS_LOST = " If no node has its data any more, restore a backup first."
-            + " Empty nodes would form a new cluster, with low fencing tokens and no principals.";
+    private static final String IF_DATA_IS_LOST = " If no node has its data any more, restore a backup first.";
 
     private ClusterProblems() {}
 

@@ -3,6 +3,7 @@ package io.holdfast.cli.setup;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.cli.output.CommandFailure;
+import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.config.MemberConfig;
 import io.holdfast.server.config.ServerConfig;
@@ -84,13 +85,10 @@ final class ConfigurationText {
 
     /** {@return a configuration with an audit log in its data folder, where the node can always write} */
     static String withAuditLog(String text) {
-        Matcher data = Pattern.compile("(?m)^data: *(['\"]?)([^#\r\n]+?)\\1 *(?:#.*)?$")
-                .matcher(text);
-        if (!data.find() || Pattern.compile("(?m)^audit\\b").matcher(text).find()) {
+        if (Pattern.compile("(?m)^audit\\b").matcher(text).find()) {
             return text;
         }
-        String file = data.group(1) + data.group(2) + "/audit.log" + data.group(1);
-        return text.substring(0, data.end()) + "\naudit:\n  file: " + file + text.substring(data.end());
+        return text.replaceFirst("(?m)^members:", "audit:\n  file: " + ConfigKeys.IN_DATA_FOLDER + "\n$0");
     }
 
     private static String scalar(String text) {

@@ -1,5 +1,8 @@
 package io.holdfast.cli.setup;
 
+import static io.holdfast.server.access.AccessTokens.NODES;
+import static io.holdfast.server.access.AccessTokens.UNEXPOSED;
+import static io.holdfast.server.access.AccessTokens.tokenOfNodes;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.cli.output.CommandFailure;
@@ -33,16 +36,7 @@ import java.util.stream.Stream;
 final class FolderTokens {
     private static final int TOKEN_BYTES = 32;
 
-    /** The token below this line is the only one that hosts get written out. */
-    private static final String NODES = "# the nodes";
-
     private static final String OPERATOR = "# the operator";
-
-    /**
-     * Both files have this line, because the operator can overwrite one, and a lost folder gets only the other back.
-     */
-    private static final String UNEXPOSED =
-            "# Keep this line for 'holdfast init'. Hosts have only had hashes of the operator's tokens.";
 
     private final Path file;
     private final Path own;
@@ -61,7 +55,10 @@ final class FolderTokens {
         return own;
     }
 
-    /** {@return whether hosts can have had a token of the operator} */
+    /**
+     * {@return whether hosts can have had a token of the operator} Both files record the opposite, because the operator
+     * can overwrite one, and a lost folder gets only the other back.
+     */
     boolean canBeExposed() throws IOException {
         return !linesOf(file).contains(UNEXPOSED) && !linesOf(ofHosts).contains(UNEXPOSED);
     }
@@ -108,11 +105,11 @@ final class FolderTokens {
                     "dir", file + " is missing. Copy it from /etc/holdfast on a host, and repeat this command");
         }
         List<String> lines = new ArrayList<>(linesOf(file));
-        if ((isNewCluster || Files.notExists(file)) && !lines.contains(UNEXPOSED)) {
+        if ((isNewCluster || Files.notExists(file) || !canBeExposed()) && !lines.contains(UNEXPOSED)) {
             lines.addFirst(UNEXPOSED);
         }
         if (lines.contains(UNEXPOSED) || doHostsGetHashes()) {
-            Optional<String> ofNodes = ofNodes(lines);
+            Optional<String> ofNodes = tokenOfNodes(lines);
             if (ofNodes.isPresent() && !nodesNeedToken) {
                 lines.removeIf(it -> it.equals(NODES) || it.contains(ofNodes.get()));
             } else if (ofNodes.isEmpty() && nodesNeedToken) {
@@ -130,7 +127,7 @@ final class FolderTokens {
     private void completeOwn(List<String> lines) throws IOException {
         if (Files.notExists(own)) {
             List<String> usable = new ArrayList<>(tokensIn(file));
-            ofNodes(lines).ifPresent(usable::remove);
+            tokenOfNodes(lines).ifPresent(usable::remove);
             if (usable.isEmpty()) {
                 usable.add(newToken());
                 lines.addAll(List.of(OPERATOR, usable.getLast()));
@@ -144,18 +141,6 @@ final class FolderTokens {
             Printer.note("warning: the token in " + own + " is not in " + file + ". Unless it belongs to a principal,"
                     + " delete " + own.getFileName() + " and repeat this command, which then takes the last token");
         }
-    }
-
-    private static Optional<String> ofNodes(List<String> lines) {
-        int title = lines.indexOf(NODES);
-        return title < 0
-                ? Optional.empty()
-                : lines.stream()
-                        .skip(title + 1L)
-                        .limit(1)
-                        .map(String::strip)
-                        .filter(it -> it.matches("[!-~&&[^#]][!-~]+"))
-                        .findFirst();
     }
 
     private static AccessTokens.Content read(Path file) {
@@ -202,7 +187,7 @@ final class FolderTokens {
         removedHosts.putAll(content.removedHosts());
 
         List<String> lines = new ArrayList<>();
-        Optional<String> ofNodes = ofNodes(linesOf(file));
+        Optional<String> ofNodes = tokenOfNodes(linesOf(file));
         ofNodes.ifPresent(it -> lines.addAll(List.of(NODES, it)));
         if (!canBeExposed()) {
             lines.add(UNEXPOSED);

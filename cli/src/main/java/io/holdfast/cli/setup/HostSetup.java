@@ -270,11 +270,18 @@ final class HostSetup {
                 || draft.get(ConfigKeys.ACCESS_TOKENS).isEmpty()) {
             return;
         }
-        Optional<String> old =
-                new RunningMembers(before).below(FeatureLevel.ACCESS_REPORTS).map(it -> it.id());
-        if (old.isPresent()) {
-            throw refusal(title + " needs feature level " + FeatureLevel.ACCESS_REPORTS + " on all nodes, and "
-                    + old.get() + " has a lower one. First upgrade and restart all nodes");
+        // A stopped cluster cannot confirm its level, but its hosts can need their files for a restore.
+        RunningMembers withToken = new RunningMembers(before);
+        if (withToken.areAllStopped()) {
+            return;
+        }
+        // The setup of another host can have withdrawn the token. Upgraded nodes accept the certificate alone.
+        Optional<String> problem = withToken.whyLevelIsUnconfirmed(FeatureLevel.ACCESS_REPORTS);
+        if (problem.isPresent()
+                && new RunningMembers(draft)
+                        .whyLevelIsUnconfirmed(FeatureLevel.ACCESS_REPORTS)
+                        .isPresent()) {
+            throw refusal(title + " needs feature level " + FeatureLevel.ACCESS_REPORTS + ", and " + problem.get());
         }
     }
 

@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
         footer = {
             "",
             "Run it on each host of a cluster that has never served, before or after the start of its node. 'holdfast"
-                    + " setup' does this for you, and a configuration with only loopback addresses does not need it.",
+                    + " setup --new-cluster' does the same, and a configuration with only loopback addresses does not need it.",
             "Do not run it after a loss of data, or at each start: a new cluster grants held locks again, with low"
                     + " fencing tokens. Use 'holdfast restore' then.",
             "Exit code: 0 the node can begin a cluster or already has one, 2 bad configuration or data folder.",

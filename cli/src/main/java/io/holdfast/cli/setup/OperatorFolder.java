@@ -8,7 +8,6 @@ import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.cli.output.Printer;
 import io.holdfast.cli.process.SecretFiles;
 import io.holdfast.cli.process.TemporaryFolder;
-import io.holdfast.client.ClusterStatus;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.protocol.PemCertificates;
 import io.holdfast.server.config.ConfigException;
@@ -111,7 +110,7 @@ final class OperatorFolder {
                                 + " all permissions. First run 'holdfast init --harden', and 'holdfast setup' on the"
                                 + " hosts that stay. Then repeat this command without --harden");
             }
-            if (isExposed && isHardening) {
+            if (isHardening && hasTokens(present.getFirst())) {
                 requireUpgradedMembers(present.getFirst());
                 tokens.replaceAll();
             }
@@ -420,20 +419,20 @@ final class OperatorFolder {
         return HostFile.namedBy(config).contains(ConfigurationText.TOKENS);
     }
 
-    /** During an upgrade, no host could install the hardened files, nor any later change of the configuration. */
+    /** Below this level, an old node would keep accepting the withdrawn tokens, and could install no later file. */
     private void requireUpgradedMembers(ServerConfig config) throws IOException, InterruptedException {
         Map<String, Object> values = new HashMap<>(config.values());
         for (var key : List.of(ConfigKeys.TLS_CA, ConfigKeys.TLS_CERTIFICATE, ConfigKeys.TLS_KEY)) {
             values.put(key.name(), config.get(key).map(it -> Files.exists(it) ? it : tls.resolve(it.getFileName())));
         }
-        Optional<ClusterStatus.Node> old = new RunningMembers(
+        Optional<String> problem = new RunningMembers(
                         new ServerConfig(config.file(), config.members(), config.doors(), values, config.warnings()))
-                .below(FeatureLevel.ACCESS_REPORTS);
-        if (old.isPresent()) {
+                .whyLevelIsUnconfirmed(FeatureLevel.ACCESS_REPORTS);
+        if (problem.isPresent()) {
             throw CommandFailure.usage(
                     "harden",
                     "nothing was changed, because --harden needs feature level " + FeatureLevel.ACCESS_REPORTS
-                            + " on all nodes, and " + old.get().id() + " has a lower one. First finish the upgrade");
+                            + ", and " + problem.get());
         }
     }
 

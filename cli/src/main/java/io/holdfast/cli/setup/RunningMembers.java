@@ -13,13 +13,20 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /** Asks the members in a configuration. The node's own credentials are enough, so the host's file needs no others. */
 final class RunningMembers {
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(5);
     private static final int CONNECT_MILLIS = 2_000;
+
+    /** On a busy machine, the first question of a new process often gets no answer in time. */
+    private static final Duration MAX_WAIT = Duration.ofSeconds(20);
+
+    private static final Duration PAUSE = Duration.ofMillis(300);
 
     private final ServerConfig config;
 
@@ -30,6 +37,11 @@ final class RunningMembers {
     /** {@return whether another host accepts connections} If none does, a client would try until its timeout. */
     boolean anyListens() {
         return config.members().stream().filter(it -> !it.equals(config.self())).anyMatch(RunningMembers::listens);
+    }
+
+    /** {@return whether no member accepts connections, not even this one} */
+    boolean areAllStopped() {
+        return config.members().stream().noneMatch(RunningMembers::listens);
     }
 
     private static boolean listens(MemberConfig member) {
@@ -50,9 +62,10 @@ final class RunningMembers {
             return false;
         }
         try (HoldfastClient client = client()) {
-            return members(client)
-                    .anyMatch(it ->
-                            deniesAccess(it) || (it.isReachable() && it.health().isServing()));
+            Predicate<ClusterStatus.Node> serves =
+                    it -> deniesAccess(it) || (it.isReachable() && it.health().isServing());
+            return askUntil(client, nodes -> nodes.stream().anyMatch(serves) || isNoneLate(nodes)).stream()
+                    .anyMatch(serves);
         } catch (HoldfastException e) {
             return e instanceof HoldfastException.Denied;
         }
@@ -61,7 +74,7 @@ final class RunningMembers {
     /** {@return the address of a member that does not accept an access token; empty if none says so} */
     Optional<String> thatDenies(String token) throws InterruptedException {
         try (HoldfastClient client = builder().accessToken(token).build()) {
-            return members(client)
+            return askUntil(client, nodes -> anyDenies(nodes) || isNoneLate(nodes)).stream()
                     .filter(RunningMembers::deniesAccess)
                     .map(ClusterStatus.Node::endpoint)
                     .findFirst();
@@ -72,23 +85,64 @@ final class RunningMembers {
         }
     }
 
-    /** {@return a running member below a feature level; empty if none says so} */
-    Optional<ClusterStatus.Node> below(int featureLevel) throws IOException, InterruptedException {
-        if (config.members().stream().noneMatch(RunningMembers::listens)) {
+    /** {@return why no member confirms that the cluster has a feature level, and what to do; empty if one does} */
+    Optional<String> whyLevelIsUnconfirmed(int level) throws IOException, InterruptedException {
+        if (areAllStopped()) {
+            return Optional.of("no node accepts connections from this machine. Start the nodes");
+        }
+        Predicate<ClusterStatus.Node> confirms = it -> it.featureLevel() >= level;
+        Predicate<ClusterStatus.Node> isOld = it -> it.isReachable() && it.featureLevelKnown() < level;
+        List<ClusterStatus.Node> nodes;
+        try (HoldfastClient client = client()) {
+            nodes = askUntil(
+                    client, all -> all.stream().anyMatch(confirms.or(isOld)) || (anyDenies(all) && isNoneLate(all)));
+        } catch (HoldfastException e) {
+            return Optional.of("the nodes cannot be asked: " + e.getMessage());
+        }
+        if (nodes.stream().anyMatch(confirms)) {
             return Optional.empty();
         }
-        try (HoldfastClient client = client()) {
-            return members(client)
-                    .filter(it -> it.isReachable() && it.featureLevelKnown() < featureLevel)
-                    .findFirst();
-        } catch (HoldfastException e) {
-            return Optional.empty();
+        Optional<ClusterStatus.Node> old = nodes.stream().filter(isOld).findFirst();
+        if (old.isPresent()) {
+            return Optional.of(old.get().id() + " allows only level "
+                    + old.get().featureLevelKnown() + ". First finish the upgrade");
+        }
+        if (anyDenies(nodes)) {
+            return Optional.of("the nodes do not accept the first token in access-tokens. If you have changed that"
+                    + " file or hardened its folder, first run 'holdfast init', and 'holdfast setup' on the hosts");
+        }
+        String silent = nodes.stream()
+                .filter(it -> !it.isReachable())
+                .map(ClusterStatus.Node::endpoint)
+                .collect(Collectors.joining(", "));
+        return Optional.of("no node has confirmed it within " + MAX_WAIT.toSeconds() + " s"
+                + (silent.isEmpty() ? "" : " (no answer from " + silent + ")")
+                + ". The level rises when all members run this version. Remove a dead member first, with"
+                + " 'holdfast cluster remove'");
+    }
+
+    /** {@return the first answers of the members that are enough, or the last ones within {@link #MAX_WAIT}} */
+    private List<ClusterStatus.Node> askUntil(HoldfastClient client, Predicate<List<ClusterStatus.Node>> areEnough)
+            throws InterruptedException {
+        long end = System.nanoTime() + MAX_WAIT.toNanos();
+        while (true) {
+            ClusterStatus status = client.clusterStatus(false);
+            List<ClusterStatus.Node> nodes = config.members().stream()
+                    .flatMap(it -> nodeOf(status, it).stream())
+                    .toList();
+            if (areEnough.test(nodes) || System.nanoTime() - end >= 0) {
+                return nodes;
+            }
+            Thread.sleep(PAUSE);
         }
     }
 
-    private Stream<ClusterStatus.Node> members(HoldfastClient client) throws InterruptedException {
-        ClusterStatus status = client.clusterStatus(false);
-        return config.members().stream().flatMap(it -> nodeOf(status, it).stream());
+    private static boolean isNoneLate(List<ClusterStatus.Node> nodes) {
+        return nodes.stream().noneMatch(it -> hasTrouble(it, "NO_ANSWER"));
+    }
+
+    private static boolean anyDenies(List<ClusterStatus.Node> nodes) {
+        return nodes.stream().anyMatch(RunningMembers::deniesAccess);
     }
 
     /** {@return a new client with the certificate of the node, and its first access token if it has one} */
@@ -116,7 +170,11 @@ final class RunningMembers {
     }
 
     static boolean deniesAccess(ClusterStatus.Node node) {
-        return node.health().troubles().stream().anyMatch(it -> it.kind().equals("ACCESS_DENIED"));
+        return hasTrouble(node, "ACCESS_DENIED");
+    }
+
+    private static boolean hasTrouble(ClusterStatus.Node node, String kind) {
+        return node.health().troubles().stream().anyMatch(it -> it.kind().equals(kind));
     }
 
     static Optional<ClusterStatus.Node> nodeOf(ClusterStatus status, MemberConfig member) {

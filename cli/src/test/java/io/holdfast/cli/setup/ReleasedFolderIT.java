@@ -1,20 +1,34 @@
 package io.holdfast.cli.setup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.holdfast.cli.CommandLineRun;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.server.access.AccessTokens;
+import io.holdfast.server.config.ConfigFile;
+import io.holdfast.server.node.Node;
 import io.holdfast.server.node.StartCheck;
+import io.holdfast.statemachine.port.Ports;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
+import org.awaitility.core.ThrowingRunnable;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Uses the operator's folder, the files for hosts and the folder of a host that a released version has written. */
 class ReleasedFolderIT {
     private static final String ARCHIVE = "src/test/resources/released/ab62a393-init.tar.gz";
+
+    private final List<Node> nodes = new ArrayList<>();
 
     @TempDir
     Path folder;
@@ -23,6 +37,11 @@ class ReleasedFolderIT {
     void unpack() throws Exception {
         Process tar = new ProcessBuilder("tar", "-xzf", ARCHIVE, "-C", folder.toString()).start();
         assertThat(tar.waitFor()).isZero();
+    }
+
+    @AfterEach
+    void stopNodes() {
+        nodes.parallelStream().forEach(Node::close);
     }
 
     private static void succeeds(String... words) {
@@ -50,17 +69,31 @@ class ReleasedFolderIT {
     }
 
     @Test
+    @Tag("slow")
     void a_host_is_removed_only_with_a_token_that_it_has_never_had() throws Exception {
         List<String> exposed = FolderTokens.tokensIn(folder.resolve("host-1/access-tokens"));
         String[] remove = {"init", "--dir", path("operator"), "--remove", "n3"};
+        String[] harden = {"init", "--dir", path("operator"), "--harden"};
+        installWithFreePorts();
         for (int host = 1; host <= 3; host++) {
             Files.delete(folder.resolve("operator/127.254.0." + host + ".holdfast"));
         }
         assertThat(CommandLineRun.of(remove).err()).contains("holdfast init --harden");
+        assertThat(CommandLineRun.of(harden).err()).contains("nothing was changed", "no node accepts connections");
+        Path third = folder.resolve("host-3/node.yaml");
+        String upgraded = Files.readString(third);
+        Files.writeString(third, upgraded + "upgrade: { max-feature-level: 12 }\n");
+        for (int host = 1; host <= 3; host++) {
+            start(host);
+        }
+        assertThat(CommandLineRun.of(harden).err()).contains("nothing was changed", "n3 allows only level 12");
+        nodes.removeLast().close();
+        Files.writeString(third, upgraded);
+        start(3);
 
-        succeeds("init", "--dir", path("operator"), "--harden");
+        eventually(() -> succeeds(harden));
         String token = Files.readString(folder.resolve("operator/ops-token")).strip();
-        succeeds("init", "--dir", path("operator"), "--harden");
+        assertThat(CommandLineRun.of(harden).err()).contains("nothing was changed", "'holdfast setup' on the hosts");
         succeeds(remove);
         setup(1);
 
@@ -71,7 +104,43 @@ class ReleasedFolderIT {
         assertThat(installed.withdrawn())
                 .hasSameElementsAs(exposed.stream().map(AccessTokens::hash).toList());
         assertThat(folder.resolve("operator/ops-token.before")).hasContent(exposed.getLast());
-        assertThat(folder.resolve("host-1/node.yaml")).content().contains("audit.log");
+        assertThat(folder.resolve("host-1/node.yaml")).content().contains("file: in-data-folder");
+
+        // The second host can still confirm the level after the cluster has withdrawn its token.
+        RunningMembers ofSecond = new RunningMembers(ConfigFile.load(folder.resolve("host-2/node.yaml")));
+        eventually(() -> assertThat(ofSecond.whyLevelIsUnconfirmed(FeatureLevel.ACCESS_REPORTS))
+                .isPresent());
+        setup(2);
+
+        eventually(() -> succeeds(harden));
+        assertThat(folder.resolve("operator/access-tokens"))
+                .content()
+                .contains("withdrawn " + AccessTokens.hash(token));
+    }
+
+    /** Also renews the certificates of the archive, which expire. */
+    private void installWithFreePorts() throws IOException {
+        int port = Math.min(Ports.free(), 65_000);
+        for (int host = 1; host <= 3; host++) {
+            Path file = folder.resolve("operator/n" + host + ".yaml");
+            Files.writeString(
+                    file,
+                    Pattern.compile(":(74\\d1)'")
+                            .matcher(Files.readString(file))
+                            .replaceAll(it -> ":" + (port + Integer.parseInt(it.group(1)) - 7401) + "'"));
+        }
+        succeeds("init", "--dir", path("operator"), "--renew");
+        for (int host = 1; host <= 3; host++) {
+            setup(host);
+        }
+    }
+
+    private void start(int host) throws Exception {
+        nodes.add(Node.start(ConfigFile.load(folder.resolve("host-" + host + "/node.yaml")), reason -> {}));
+    }
+
+    private static void eventually(ThrowingRunnable assertion) {
+        await().atMost(Duration.ofMinutes(1)).pollInSameThread().untilAsserted(assertion);
     }
 
     @Test

@@ -6,6 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.holdfast.cli.CommandLineRun;
 import io.holdfast.server.access.AccessTokens;
+import io.holdfast.server.config.ConfigFile;
+import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.statemachine.disk.Folders;
 import io.holdfast.statemachine.port.Ports;
 import java.io.ByteArrayInputStream;
@@ -144,6 +146,32 @@ class SetupIT {
             assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(made.resolve(secret))))
                     .isEqualTo("rw-------");
         }
+    }
+
+    @Test
+    void the_audit_log_moves_with_the_data() throws Exception {
+        Files.writeString(operator().resolve("n1.yaml"), configuration(1).replace("data: data", "data: moved"));
+        succeeds(init(operator()));
+        succeeds(setup(fileOf(1), 1));
+
+        assertThat(ConfigFile.load(host(1).resolve("node.yaml")).get(ConfigKeys.AUDIT_FILE))
+                .hasValue(host(1).resolve("moved/audit.log"));
+    }
+
+    @Test
+    void a_node_refuses_the_tokens_of_the_operator_also_after_their_file_was_overwritten() throws Exception {
+        Files.writeString(operator().resolve("access-tokens"), NEW_TOKEN);
+        succeeds(init(operator()));
+        succeeds(setup(fileOf(1), 1));
+        Path installed = host(1).resolve("access-tokens");
+        List<String> check = List.of(
+                "server", "--check", "--config", host(1).resolve("node.yaml").toString());
+
+        Files.copy(operator().resolve("access-tokens"), installed, StandardCopyOption.REPLACE_EXISTING);
+        assertRefused(() -> run(check), "a token of the operator in clear text");
+
+        Files.copy(operator().resolve("access-tokens.hosts"), installed, StandardCopyOption.REPLACE_EXISTING);
+        succeeds(run(check));
     }
 
     @Test
@@ -331,7 +359,7 @@ class SetupIT {
         start(3);
         Objects.requireNonNull(nodes.get(3)).destroyForcibly().waitFor();
         succeeds(setup(fileOf(3), 4));
-        Path outdated = changed(3, "access-tokens", Files.readString(operator().resolve("access-tokens")) + NEW_TOKEN);
+        Path outdated = changed(3, "access-tokens", Files.readString(operator().resolve("ops-token")) + NEW_TOKEN);
 
         CommandLineRun run = setup(outdated, 5);
 

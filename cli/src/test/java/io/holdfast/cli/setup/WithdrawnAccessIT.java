@@ -163,6 +163,42 @@ class WithdrawnAccessIT {
     }
 
     @Test
+    void only_a_decision_gives_up_what_a_host_knows_after_a_restore() throws Exception {
+        String backup = folder.resolve("locks.zip").toString();
+        succeeds(at(1, ops, "backup", backup));
+        Path newer = token("newer", "auth", "token", "copier");
+        eventually(() -> succeeds(at(3, newer, "auth", "whoami")));
+        stopNodes();
+        String epoch = Long.toString(Instant.now().getEpochSecond() + 1);
+        List<String> restore =
+                List.of("restore", backup, "--replace", "--force-new-epoch", "--epoch", epoch, "--config");
+
+        // A single survivor cannot know whether it has missed a change.
+        Path alone = Files.writeString(
+                host(3).resolve("alone.yaml"),
+                Files.readString(Path.of(config(3))).replaceAll("(?m)^  - \\{ id: n[12],.*\n", ""));
+        assertThat(run(restore, alone.toString()).err())
+                .contains("nothing was restored", "[n3] are not a majority of the old ones [n1, n2, n3]");
+
+        for (int host = 1; host <= 3; host++) {
+            succeeds(run(restore, config(host)));
+        }
+        List<String> rejoin = List.of("server", "--rejoin", "--no-start", "--config", config(3));
+        assertThat(run(rejoin).err()).contains("was not moved aside", "removed tokens could work again");
+        Files.delete(host(3).resolve("data/access"));
+        eventually(() -> succeeds(run(rejoin))); // the name for the old data changes only once a second
+        for (int host = 1; host <= 3; host++) {
+            start(host);
+        }
+
+        eventually(() -> assertThat(within("4s", 3, ops, "auth", "whoami").err())
+                .contains(NET + "3:" + port + ": the restored cluster waits for n3,"));
+        assertThat(within("1s", 1, ops, "auth", "whoami").code()).isNotZero();
+        Files.createFile(host(3).resolve("data/skip-missing-hosts"));
+        succeeds(at(3, newer, "auth", "whoami"));
+    }
+
+    @Test
     void a_removed_host_has_no_access_also_after_its_name_has_returned() throws Exception {
         assertThat(permissionsOfHost(host(3))).isEqualTo("ADMIN");
         Objects.requireNonNull(nodes.remove(3)).close();

@@ -33,6 +33,13 @@ import org.slf4j.LoggerFactory;
  * each former one. See {@link FormerMembers#keyOf}.
  */
 public final class AccessTokens {
+    /** In a file of {@code holdfast init}, the token below this line is the only one that hosts get written out. */
+    public static final String NODES = "# the nodes";
+
+    /** With this line, {@code holdfast init} records that no host has had a token of the operator. */
+    public static final String UNEXPOSED =
+            "# Keep this line for 'holdfast init'. Hosts have only had hashes of the operator's tokens.";
+
     private static final Logger LOG = LoggerFactory.getLogger(AccessTokens.class);
     private static final Pattern FORM = Pattern.compile("[!-~]{16,256}");
     private static final Pattern HASH = Pattern.compile("(sha256|withdrawn) +([0-9a-f]{64})");
@@ -40,6 +47,7 @@ public final class AccessTokens {
     private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final Path file;
+    private final boolean isOfNode;
 
     // Both are written with this object's lock held.
     private volatile Content accepted;
@@ -62,9 +70,10 @@ public final class AccessTokens {
             Map<String, String> hosts,
             Map<String, String> removedHosts) {}
 
-    private AccessTokens(Path file, Content accepted) {
+    private AccessTokens(Path file, boolean isOfNode) throws IOException {
         this.file = file;
-        this.accepted = accepted;
+        this.isOfNode = isOfNode;
+        this.accepted = read(file, isOfNode);
     }
 
     /**
@@ -73,7 +82,25 @@ public final class AccessTokens {
      * @throws IOException if the file cannot be read, contains no token, or contains an invalid one
      */
     public static AccessTokens in(Path file) throws IOException {
-        return new AccessTokens(file, read(file));
+        return new AccessTokens(file, false);
+    }
+
+    /** Reads a file like {@link #in}, but refuses the one that must stay in the folder of {@code holdfast init}. */
+    static AccessTokens ofNode(Path file) throws IOException {
+        return new AccessTokens(file, true);
+    }
+
+    /** {@return the token below the line {@link #NODES}} */
+    public static Optional<String> tokenOfNodes(List<String> lines) {
+        int title = lines.indexOf(NODES);
+        return title < 0
+                ? Optional.empty()
+                : lines.stream()
+                        .skip(title + 1L)
+                        .limit(1)
+                        .map(String::strip)
+                        .filter(it -> it.matches("[!-~&&[^#]][!-~]+"))
+                        .findFirst();
     }
 
     /** {@return the first token that is written out, which this node sends to the others} */
@@ -95,7 +122,7 @@ public final class AccessTokens {
             checkedAtNanos = System.nanoTime();
             try {
                 if (!Files.getLastModifiedTime(file).equals(accepted.changed())) {
-                    accepted = read(file);
+                    accepted = read(file, isOfNode);
                     LOG.info(
                             "{} has {} access tokens now",
                             file,
@@ -107,7 +134,7 @@ public final class AccessTokens {
         }
     }
 
-    private static Content read(Path file) throws IOException {
+    private static Content read(Path file, boolean isOfNode) throws IOException {
         FileTime changed = Files.getLastModifiedTime(file);
         List<String> tokens = new ArrayList<>();
         Set<String> hashes = new TreeSet<>();
@@ -145,7 +172,20 @@ public final class AccessTokens {
         if (hashes.isEmpty()) {
             throw new IOException(file + " contains no access token; write one on each line");
         }
+        if (isOfNode) {
+            requireNoTokenOfOperator(file, tokens);
+        }
         return new Content(changed, List.copyOf(tokens), hashes, withdrawn, hosts, removedHosts);
+    }
+
+    /** {@code holdfast init} would later remove this host without replacing the tokens that it has. */
+    private static void requireNoTokenOfOperator(Path file, List<String> tokens) throws IOException {
+        List<String> lines = new String(Files.readAllBytes(file), UTF_8).lines().toList();
+        if (lines.contains(UNEXPOSED) && !tokenOfNodes(lines).stream().toList().containsAll(tokens)) {
+            throw new IOException(file + " is from 'holdfast init' and has a token of the operator in clear text, which"
+                    + " would give a removed host all permissions. Install access-tokens.hosts from the folder of init"
+                    + " under this name. When the cluster runs, replace the tokens with 'holdfast init --harden'");
+        }
     }
 
     /** {@return the SHA-256 hash of a token, in hexadecimal digits} */

@@ -63,7 +63,7 @@ public final class DoorSecurity {
 
     private static AccessTokens tokens(Path file) throws IOException {
         try {
-            return AccessTokens.in(file);
+            return AccessTokens.ofNode(file);
         } catch (IOException e) {
             throw new IOException("access.tokens: " + e.getMessage(), e);
         }

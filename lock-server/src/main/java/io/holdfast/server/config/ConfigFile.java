@@ -159,8 +159,13 @@ public final class ConfigFile {
             return absolute(key, folderOfEarlierVersions(key).orElse(path));
         }
         if (value instanceof Optional<?> optional && optional.orElse(null) instanceof Path path) {
-            Path found = absolute(key, path);
             boolean isOutput = key.equals(ConfigKeys.AUDIT_FILE);
+            if (isOutput
+                    && path.toString().equals(ConfigKeys.IN_DATA_FOLDER)
+                    && values.get(ConfigKeys.DATA.name()) instanceof Path data) {
+                return Optional.of(data.resolve("audit.log"));
+            }
+            Path found = absolute(key, path);
             if (needsFiles && !isOutput && !Files.isReadable(found)) {
                 top.refuse(
                         key.name(),

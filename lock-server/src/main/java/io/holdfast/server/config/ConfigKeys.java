@@ -262,10 +262,14 @@ public final class ConfigKeys {
             Maximum number of requests that one principal, or one address without credentials, can send to this node
             within a second; more are refused with OVERLOADED. Renewals and releases do not count."""));
 
-    public static final ConfigKey<Optional<Path>> AUDIT_FILE = add(optionalFile("audit.file", "a file", """
+    /** The value of {@link #AUDIT_FILE} for a log that moves with {@link #DATA}. */
+    public static final String IN_DATA_FOLDER = "in-data-folder";
+
+    public static final ConfigKey<Optional<Path>> AUDIT_FILE =
+            add(optionalFile("audit.file", "a file, " + IN_DATA_FOLDER, """
             The node writes a line of JSON for each administrative request, forced release and refused request that it
             receives. The present file has this name and ".0"; older ones have higher numbers. Only the user of the
-            node can read them."""));
+            node can read them. The value in-data-folder means audit.log in the folder that "data" names."""));
 
     public static final ConfigKey<Long> AUDIT_MAX_BYTES = add(size("audit.max-bytes", "16MiB", "64KiB", "1GiB", """
             Size at which a new file begins."""));

@@ -205,7 +205,7 @@ public final class BackupRestorer {
             access.save(
                     config.data(),
                     id.index(),
-                    config.members().size() > 1,
+                    config.members().stream().map(MemberConfig::id).toList(),
                     config.get(ConfigKeys.ACCESS_TOKENS).isPresent());
             // Last, because a node can start from the folder after this.
             DataFolder.claim(config);

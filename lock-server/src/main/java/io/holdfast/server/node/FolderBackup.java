@@ -8,6 +8,7 @@ import io.holdfast.server.withdrawal.AccessMemory;
 import io.holdfast.server.withdrawal.RestoredAccess;
 import io.holdfast.statemachine.disk.DamagedDataException;
 import io.holdfast.statemachine.disk.Folders;
+import io.holdfast.statemachine.ratis.folder.ConfigurationFile;
 import io.holdfast.statemachine.ratis.folder.LogReplay;
 import io.holdfast.statemachine.ratis.wire.PeerTls;
 import io.holdfast.statemachine.snapshot.PinnedState;
@@ -60,6 +61,11 @@ public final class FolderBackup {
             access.readMemory(AccessMemory.read(config.data()));
         } catch (IOException e) {
             LOG.debug("The file with the remembered access is damaged", e);
+        }
+        try {
+            access.readMembers(ConfigurationFile.members(RaftConnector.raftConfig(config, PeerTls.none())));
+        } catch (IOException e) {
+            LOG.debug("The list of members cannot be read", e);
         }
         try {
             DataFolder folder = DataFolder.openExisting(config);

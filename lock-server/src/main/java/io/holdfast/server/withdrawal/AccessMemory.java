@@ -43,6 +43,16 @@ public final class AccessMemory {
         }
     }
 
+    /** {@return whether the node was restored, and knows changes of access that its cluster may still lack} */
+    public boolean hasUnreportedChanges() {
+        return content.hasRestore() && (content.getRestore().getIsNewer() || content.getRemovedFileTokensCount() > 0);
+    }
+
+    /** {@return the file, which need not exist} */
+    public Path file() {
+        return folder.resolve(FILE);
+    }
+
     static void write(Path dataFolder, RememberedAccess content) throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (OutputStream out = new GZIPOutputStream(bytes)) {

@@ -86,7 +86,7 @@ public final class AccessReporter implements AutoCloseable {
             return Optional.empty();
         }
         RestoreProgress progress = progress(access.stored());
-        List<String> missing = missingOthers(progress);
+        List<String> missing = missingMembers(progress);
         return Optional.of(
                 progress.getIsComplete() || missing.isEmpty()
                         ? "this node was restored, and is reporting which access was removed after the backup; try again"
@@ -110,12 +110,19 @@ public final class AccessReporter implements AutoCloseable {
                 : RestoreProgress.newBuilder().setIndex(own).build();
     }
 
-    private List<String> missingOthers(RestoreProgress progress) {
-        return idsOf(cluster.view()).stream()
-                .filter(it ->
-                        !it.equals(nodeId) && !progress.getReportedNodesList().contains(it))
-                .sorted()
-                .toList();
+    /**
+     * {@return the members that the cluster waits for} A node that rejoins is not in the view for a moment. It has
+     * given up its old data, and nobody has decided to do without it, so it also waits for itself.
+     */
+    private List<String> missingMembers(RestoreProgress progress) {
+        Set<String> missing = new TreeSet<>(idsOf(cluster.view()));
+        missing.addAll(memory.getRestore().getMembersList());
+        missing.add(nodeId);
+        if (memory.hasRestore() || missing.size() == 1) {
+            missing.remove(nodeId);
+        }
+        progress.getReportedNodesList().forEach(missing::remove);
+        return List.copyOf(missing);
     }
 
     /** {@return the present and the former members} Thread safe. */
@@ -218,12 +225,12 @@ public final class AccessReporter implements AutoCloseable {
             Files.deleteIfExists(dataFolder.resolve(SKIP_FILE));
             return;
         }
-        List<String> missing = missingOthers(progress);
+        List<String> missing = missingMembers(progress);
         boolean isSkipping = !missing.isEmpty() && Files.exists(dataFolder.resolve(SKIP_FILE));
         boolean endsWait = missing.isEmpty()
                 || isSkipping
                 || (memory.hasRestore() && !memory.getRestore().getAwaitsOthers());
-        if (hasReported && !endsWait) {
+        if (!endsWait && (hasReported || !memory.hasRestore())) {
             return;
         }
         RestoredAccess.Differences differences = RestoredAccess.compare(memory, policy.state(), progress);

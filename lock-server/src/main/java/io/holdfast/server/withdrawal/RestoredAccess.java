@@ -30,6 +30,7 @@ public final class RestoredAccess {
     private final boolean isBackupTrusted;
     private RememberedAccess old = RememberedAccess.getDefaultInstance();
     private AccessState backup = AccessState.getDefaultInstance();
+    private List<String> oldMembers = List.of();
 
     /**
      * Begins without knowledge.
@@ -40,20 +41,27 @@ public final class RestoredAccess {
         this.isBackupTrusted = isBackupTrusted;
     }
 
-    /** The backup has principals, and nothing shows which of them still have access. */
+    /** There are principals, and nothing shows which of them still have access. */
     public static final class UndecidedException extends Exception {
         private static final long serialVersionUID = 1L;
 
-        UndecidedException(List<String> names) {
-            super("the backup has the principals " + String.join(", ", names.subList(0, Math.min(10, names.size())))
+        UndecidedException(List<String> names, String cause) {
+            super("the cluster would have the principals "
+                    + String.join(", ", names.subList(0, Math.min(10, names.size())))
                     + (names.size() > 10 ? " and " + (names.size() - 10) + " more" : "")
-                    + ", and this host has no data that shows which access tokens were removed after it");
+                    + ", and " + cause);
         }
     }
 
     /** Takes what the old data remembers. It outlasts a damaged log. */
     public void readMemory(AccessMemory memory) {
         old = memory.content;
+        oldMembers = old.getRestore().getMembersList();
+    }
+
+    /** Takes the ids of the members in the old data, after {@link #readMemory}. */
+    public void readMembers(List<String> ids) {
+        oldMembers = ids;
     }
 
     /** Takes the state at the end of the old log, after {@link #readMemory}. It can be a moment newer. */
@@ -82,17 +90,16 @@ public final class RestoredAccess {
      * Writes what the restored node must report.
      *
      * @param index the log index after which the restored cluster begins
-     * @param hasOthers whether that cluster has more members
+     * @param members the ids of the members of that cluster
      * @param hasTokenFile whether its nodes have the key {@code access.tokens}
      */
-    public void save(Path dataFolder, long index, boolean hasOthers, boolean hasTokenFile)
+    public void save(Path dataFolder, long index, List<String> members, boolean hasTokenFile)
             throws IOException, UndecidedException {
-        if (!isKnown() && backup.getPrincipalsCount() > 0 && !isBackupTrusted) {
-            throw new UndecidedException(
-                    principalsOf(backup).stream().map(Principal::getName).toList());
+        if (!isBackupTrusted) {
+            requireCompleteKnowledge(members);
         }
         boolean isNewer = isKnown() && !old.getState().equals(backup);
-        boolean awaitsOthers = hasOthers && (backup.getRevision() > 0 || hasTokenFile);
+        boolean awaitsOthers = members.size() > 1 && (backup.getRevision() > 0 || hasTokenFile);
         RememberedAccess.Builder memory = old.toBuilder().clearRestore();
         if (isNewer) {
             Set<String> valid = tokensOf(old.getState());
@@ -110,10 +117,38 @@ public final class RestoredAccess {
                     .clearState();
         }
         if (isNewer || awaitsOthers) {
-            memory.getRestoreBuilder().setIndex(index).setIsNewer(isNewer).setAwaitsOthers(awaitsOthers);
+            memory.getRestoreBuilder()
+                    .setIndex(index)
+                    .setIsNewer(isNewer)
+                    .setAwaitsOthers(awaitsOthers)
+                    .addAllMembers(members);
         }
         if (!memory.build().equals(RememberedAccess.getDefaultInstance())) {
             AccessMemory.write(dataFolder, memory.build());
+        }
+    }
+
+    /** A majority has stored each change, so only a majority of the old members is sure to know all of them. */
+    private void requireCompleteKnowledge(List<String> members) throws IOException, UndecidedException {
+        List<String> names = principalsOf(isKnown() ? old.getState() : backup).stream()
+                .map(Principal::getName)
+                .toList();
+        if (names.isEmpty()) {
+            return;
+        }
+        if (!isKnown()) {
+            throw new UndecidedException(
+                    names,
+                    "this host has no data that shows which access tokens were removed after the backup. If the host"
+                            + " still has its old data, put it back and use --replace");
+        }
+        if (2 * oldMembers.stream().filter(members::contains).count() <= oldMembers.size()) {
+            throw new UndecidedException(
+                    names,
+                    "this host can have missed the removal of an access token: the new members " + members
+                            + " are not a majority of the old ones "
+                            + (oldMembers.isEmpty() ? "(their list cannot be read)" : oldMembers.toString())
+                            + ". If more old hosts have their data, keep them as members");
         }
     }
 

@@ -1,6 +1,7 @@
 package io.holdfast.statemachine.ratis.folder;
 
 import io.holdfast.statemachine.disk.DamagedDataException;
+import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
 import io.holdfast.statemachine.ratis.config.RaftPeers;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -21,6 +22,19 @@ public final class ConfigurationFile {
     public static final String FILE = "raft-meta.conf";
 
     private ConfigurationFile() {}
+
+    /**
+     * Reads the ids of the voting members in the data of a stopped node.
+     *
+     * @throws IOException if the file is missing or damaged
+     */
+    public static List<String> members(RaftNodeConfig config) throws IOException {
+        Path file = PendingData.of(config).present().configuration();
+        return parse(file, Files.readAllBytes(file)).getConfigurationEntry().getPeersList().stream()
+                .map(it -> it.getId().toStringUtf8())
+                .sorted()
+                .toList();
+    }
 
     /**
      * Reads the log entry in the file and checks it more strictly than Ratis does.

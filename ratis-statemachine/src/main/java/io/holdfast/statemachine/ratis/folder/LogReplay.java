@@ -14,7 +14,6 @@ import io.holdfast.statemachine.snapshot.SnapshotChanges;
 import io.holdfast.statemachine.snapshot.StateFacts;
 import io.holdfast.statemachine.snapshot.StateStore;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -77,8 +76,7 @@ public final class LogReplay {
     }
 
     private static LogReplay replay(RaftNodeConfig config, long upTo, StateStore store) throws IOException {
-        PendingData pending = PendingData.of(config);
-        GroupFolder group = Files.exists(pending.hidden()) ? new GroupFolder(pending.hidden()) : pending.group();
+        GroupFolder group = PendingData.of(config).present();
         store.copyFrom(group.root(), upTo);
         LogReplay replay = new LogReplay(upTo, store.load());
         replay.read(SegmentFile.in(group.current()));

@@ -19,6 +19,11 @@ public record PendingData(GroupFolder group, Path hidden) {
         return new PendingData(GroupFolder.of(config), config.folder().resolve("unsettled"));
     }
 
+    /** {@return the folder that has the data now} */
+    GroupFolder present() {
+        return Files.exists(hidden) ? new GroupFolder(hidden) : group;
+    }
+
     public void hide() throws IOException {
         move(group.root(), hidden);
     }
