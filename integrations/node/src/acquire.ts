@@ -44,7 +44,6 @@ export interface LockOptions {
 /** @internal More than a timer can wait, so no timer may get a time that grows with the TTL. */
 export const MAX_TTL_MS = 400 * 86_400_000;
 const OPTIONS = "ttlMs waitMs signal shared capacity permits value label progressWithinMs maxHoldMs until".split(" ");
-const KEPT_CHECK_MS = 1000;
 const MAX_WAITS_PER_LOCK = 16; // in the queue of the cluster; further ones queue in this process
 const MAX_OVERTAKING_PER_LOCK = 100;
 
@@ -84,7 +83,7 @@ export class Acquire {
   readonly request: Request;
   readonly limits: HoldLimits;
   /** Is set for a call with `until`. */
-  transaction?: { readonly id: string; readonly hasLocks: boolean };
+  transaction?: { readonly id: string; readonly hasLocks: boolean; readonly connection: object };
   readonly #cancelled = new AbortController();
   readonly #body: Record<string, unknown>;
   /** Ends the present pause of a call that waits in this process. */
@@ -171,15 +170,12 @@ export class Acquire {
     this.#laterCalls?.forEach((it) => inTurn(() => it.#wake?.()));
   }
 
-  /** The program has released a kept lock, so a call with a limit is not refused for it, and its wait begins later. */
+  /** A call with a limit is not refused for a kept lock whose release is under way. Its wait begins later. */
   async #awaitKept(releases: Promise<void>[]): Promise<void> {
     const start = performance.now();
     let isDone = false;
     void Promise.all(releases).then(() => ((isDone = true), inTurn(() => this.#wake?.())));
-    while (!isDone) {
-      checkWait(this.request, this.calledAt);
-      await this.#rest(KEPT_CHECK_MS);
-    }
+    while (!isDone) await this.#rest(Infinity);
     this.#end += performance.now() - start;
   }
 
@@ -228,7 +224,7 @@ export class Acquire {
       this.checkCancelled();
       while (this.#leftMs && !place.takeTurn()) await this.#rest(this.#leftMs);
       for (;;) {
-        checkWait(this.request, this.calledAt);
+        checkWait(this.request, this.calledAt, this.transaction?.connection);
         const grant = await this.#step();
         this.checkCancelled();
         if (grant) return keep(grant);

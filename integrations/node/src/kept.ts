@@ -45,20 +45,26 @@ export function keptLeases(names: readonly string[]): Lease[] {
   return kept.size === 0 ? [] : [...new Set(names.flatMap((name) => [...(byName.get(name) ?? [])]))];
 }
 
-/** @internal Returns the ends of the kept leases that have one of the names, and that the program has released. */
+/** @internal Returns the ends of the kept leases that have one of the names, and whose transaction has just ended. */
 export function pendingReleases(names: readonly string[]): Promise<void>[] {
-  return keptLeases(names).flatMap((lease) => (lease.isUntil ? [] : kept.get(lease)!.ended));
+  return keptLeases(names).flatMap((lease) => (lease.isReleased ? kept.get(lease)!.ended : []));
 }
 
-/** @internal Fails a long wait for which the transaction of a kept lock can be waiting, which no client can see. */
-export function checkWait({ names, title }: Request, calledAt: number): void {
+/**
+ * @internal Fails a long wait for which the transaction of a kept lock can be waiting, which no client can see.
+ * `connection` is that of the transaction that the call has named.
+ */
+export function checkWait({ names, title, terms }: Request, calledAt: number, connection?: object): void {
   const longAgo = performance.now() - MAX_WAIT_BESIDE_KEPT_MS;
-  for (const [{ isUntil, request }, { since }] of calledAt <= longAgo ? kept : []) {
-    if (isUntil || since > longAgo || (since > calledAt && !request.names.some((it) => names.includes(it)))) continue;
+  for (const [lease, { since }] of calledAt <= longAgo ? kept : []) {
+    const { isUntil, request } = lease;
+    const isElection = terms.value !== "";
+    const mayBelong = since <= calledAt && !isElection && (!connection || lease.hasWriteOn(connection));
+    if (isUntil || since > longAgo || !(mayBelong || request.names.some((it) => names.includes(it)))) continue;
     throw new NotAcquired(
-      `${title} was not granted: the call has waited for ${MAX_WAIT_BESIDE_KEPT_MS / 1000} s while this client keeps` +
+      `${title} was not granted: the call has waited for ${MAX_WAIT_BESIDE_KEPT_MS / 1000} s while this process keeps` +
         ` ${request.title} for the open transaction of a guarded write, which may wait for the call. Commit inside the` +
-        " lock, or pass `until` to each call of that transaction",
+        " lock, or use one client and pass `until` to each call of that transaction",
       "DEADLOCK",
     );
   }

@@ -190,6 +190,10 @@ export class Lease {
     return !this.#freed && this.#uses.size > this.#running.size;
   }
 
+  get isReleased(): boolean {
+    return this.#freed !== undefined;
+  }
+
   /** Adds the use of a call. Its limits replace those of earlier calls, unless these had `until`. */
   add(use: Use, limits: HoldLimits, isUntil: boolean): void {
     this.progressedAt = performance.now();

@@ -63,6 +63,23 @@ test("until holds a lock from the start of a transaction to its end", async (con
   assert.deepEqual([held.isHeld, await locks.get("until")], [false, null]);
 });
 
+test("a guard opens no snapshot, and refuses values from an old one", async (context) => {
+  const connection = await mysql.createConnection(uri);
+  context.after(() => connection.end());
+  const write = (handle: Handle, token: bigint, id: number) =>
+    fencedUpdate(handle, token, "snapshots", { set: { n: token }, where: { id } });
+  await query("CREATE TABLE snapshots (id int PRIMARY KEY, n int, last_fencing_token bigint)");
+  await query("INSERT INTO snapshots VALUES (1, 0, 1), (2, 0, 1), (3, 0, 1)");
+  await connection.beginTransaction();
+  await write(connection, 2n, 1);
+  await write(pool, 3n, 2);
+  await write(connection, 4n, 2);
+  await write(pool, 5n, 3);
+  assert.deepEqual((await connection.query("SELECT n FROM snapshots WHERE id = 3"))[0], [{ n: 5 }]);
+  await write(pool, 6n, 3);
+  await assert.rejects(write(connection, 7n, 3), { name: "StaleToken", message: /since the snapshot/ });
+});
+
 test("a token cannot be presented to MySQL", async () => {
   const refusal = { name: "InvalidArgument", message: /use fencedUpdate/ };
   await assert.rejects(

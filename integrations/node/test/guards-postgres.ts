@@ -242,6 +242,8 @@ test("another library takes part through the interface Transaction", async () =>
       onEnd: (callback) => ends.push(callback),
       beforeCommit: (check) => checks.push(check),
     };
+    const older = { ...own, beforeCommit: undefined } as unknown as Transaction;
+    await assert.rejects(locks.lock(id, { until: older }), { name: "InvalidArgument", message: /beforeCommit/ });
     await locks.withLock(id, (held) => fencedTransaction(own, held, (sql) => add(sql, held, id)));
   });
   assert.ok(await other.get(id));

@@ -1,7 +1,7 @@
 // A lock that a guard keeps for an open transaction. TransactionScenariosIT tests how long.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fencedUpdate, present, type Held } from "holdfast";
+import { fencedUpdate, present, type Held, type NotAcquired } from "holdfast";
 import type { Client } from "pg";
 import { add, count, inTransaction, locks, newCounter, other } from "./postgres.js";
 import { ttlMs, until, warningsOf } from "./support.js";
@@ -76,6 +76,37 @@ test("a call without until waits for the commit, also in the function that has k
     await until(async () => (await other.get(id))?.waiters === 1);
     await client.query("COMMIT");
     assert.deepEqual(await second, [true, 1]);
+  });
+});
+
+test("a try beside a kept lock returns at once, and gets the lock right after the commit", async () => {
+  const id = await newCounter();
+  await inTransaction(async (client) => {
+    await locks.withLock(id, { ttlMs }, (held) => add(client, held, id));
+    await assert.rejects(locks.lock(id, { waitMs: 0 }), { name: "NotAcquired", reason: "HELD" });
+    await client.query("COMMIT");
+    assert.equal(await locks.tryWithLock(id, () => "entered"), "entered");
+  });
+});
+
+test("a long wait for another lock fails only if it can belong to the transaction of a kept lock", async (context) => {
+  const id = await newCounter();
+  await using _ = await other.lock(`${id}/b`, { ttlMs });
+  await inTransaction(async (client) => {
+    await locks.withLock(id, { ttlMs }, (held) => add(client, held, id));
+    await inTransaction(async (second) => {
+      const [signal, options] = [new AbortController(), { ttlMs: 1000 }];
+      const reasons = [{}, { until: client }, { until: second }, { value: "elected" }].map((it) =>
+        locks.lock(`${id}/b`, { ...options, ...it, signal: signal.signal }).catch((error: NotAcquired) => error.reason),
+      );
+      const now = performance.now.bind(performance);
+      await until(async () => (await other.get(`${id}/b`))?.waiters === 4);
+      context.mock.method(performance, "now", () => now() + 20_000);
+      assert.deepEqual(await Promise.all(reasons.slice(0, 2)), ["DEADLOCK", "DEADLOCK"]);
+      await until(async () => (await other.get(`${id}/b`))?.waiters === 2);
+      signal.abort();
+      assert.deepEqual(await Promise.all(reasons.slice(2)), [undefined, undefined]);
+    });
   });
 });
 

@@ -183,6 +183,18 @@ class Sqlite(Updates, unittest.TestCase):
             self.assertRaisesRegex(kind, "not renewed", self.update, held, {COLUMN: "late"})
         self.update(held.token)
 
+    def test_a_loss_prevents_the_commit_but_not_the_next_one(self):
+        cluster = InMemoryCluster()
+        self.database.commit()
+        with cluster.connect().lock("a") as held:
+            self.update(held, add={"stock": 1})
+        cluster.expire("a")
+        gc.collect()
+        self.assertRaises(sqlite3.OperationalError, self.database.commit)
+        self.update(TOKEN, add={"stock": 10})
+        self.database.commit()
+        self.assertEqual(self.row()[1], 15)
+
     def test_the_child_of_a_fork_writes_with_the_hold_of_its_parent(self):
         with InMemoryCluster().connect().lock("a") as held, warnings.catch_warnings():
             warnings.simplefilter("ignore", DeprecationWarning)  # for a fork beside threads
@@ -205,6 +217,36 @@ class MariaDb(Updates, unittest.TestCase):
     def test_a_column_that_cuts_the_token_off_is_reported(self):
         self.update(2**31 - 2, column="stock")
         self.assertRaisesRegex(UsageError, "make it a bigint", self.update, TOKEN, column="stock")
+
+    def test_a_guard_opens_no_snapshot_and_refuses_values_from_an_old_one(self):
+        def write(database, token, row):
+            fenced_update(database, token, "pair", {"n": token}, where={"id": row})
+
+        self.admin("CREATE OR REPLACE TABLE pair (id int PRIMARY KEY, n int, last_fencing_token bigint)")
+        self.admin("INSERT INTO pair VALUES (1, 0, 1), (2, 0, 1), (3, 0, 1)")
+        self.database.commit()
+        with pymysql.connect(**place(MYSQL_URL), autocommit=True) as other:
+            write(self.database, 2, 1)
+            write(other, 3, 2)
+            write(self.database, 4, 2)
+            write(other, 5, 3)
+            self.assertEqual(self.admin("SELECT n FROM pair WHERE id = 3"), ((5,),))
+            write(other, 6, 3)
+        self.assertRaisesRegex(StaleToken, "since the snapshot", write, self.database, 7, 3)
+
+    def test_the_next_user_of_a_pooled_connection_does_not_inherit_a_loss(self):
+        if not HAS_NEW_DRIVERS:
+            return  # Debian has no MySQL Connector
+        cluster, pooling = InMemoryCluster(), importlib.import_module("mysql.connector.pooling")
+        pool = pooling.MySQLConnectionPool(pool_size=1, pool_name="one", **place(MYSQL_URL))
+        self.admin("CREATE OR REPLACE TABLE pooled (id int, last_fencing_token bigint) SELECT 1 AS id")
+        with self.assertRaises(LockLost), pool.get_connection() as first, cluster.connect().lock("a") as held:
+            fenced_update(first, held, "pooled", where={"id": 1})
+            cluster.expire("a")
+        with pool.get_connection() as second:
+            second.cursor().execute("UPDATE pooled SET id = 2")
+            second.commit()
+        self.assertEqual(self.admin("SELECT id FROM pooled"), ((2,),))
 
     def test_only_postgresql_has_fenced_transactions(self):
         self.assertRaisesRegex(InvalidArgument, "Use fenced_update", fenced_transaction, self.database, TOKEN, "a")

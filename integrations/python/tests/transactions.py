@@ -5,8 +5,10 @@ GuardScenariosIT runs this with the PostgreSQL of DATABASE_URL. TransactionScena
 
 import asyncio
 import contextlib
+import datetime
 import gc
 import importlib.util
+import json
 import os
 import time
 import unittest
@@ -22,6 +24,7 @@ import sqlalchemy
 import sqlalchemy.orm
 from forms import until
 from libraries import place
+from sqlalchemy.orm.attributes import flag_modified
 
 from holdfast import InvalidArgument, LockLost, NotAcquired, RowMissing, StaleToken, UsageError
 from holdfast.guard import aio, fenced_transaction, fenced_update, present
@@ -43,6 +46,12 @@ django.setup()
 class Counter(sqlalchemy.orm.declarative_base()):
     __tablename__ = "counters"
     id, n = sqlalchemy.Column(sqlalchemy.Integer, primary_key=True), sqlalchemy.Column(sqlalchemy.Integer)
+
+
+class Order(sqlalchemy.orm.declarative_base()):
+    __tablename__ = "orders"
+    id, n = sqlalchemy.Column(sqlalchemy.Text, primary_key=True), sqlalchemy.Column(sqlalchemy.Integer)
+    items, seen = sqlalchemy.Column(sqlalchemy.JSON), sqlalchemy.Column(sqlalchemy.DateTime(timezone=True))
 
 
 def admin(sql):
@@ -301,10 +310,14 @@ class Until(WithDatabase):
             self.assertRaisesRegex(UsageError, "wait for its own", self.again)
             self.assertTrue(self.other.check("a", first.token))
 
-    def test_a_call_that_only_tries_fails_if_the_kept_lock_stays(self):
-        with self.begin(), short_waits():
+    def test_a_wait_for_a_kept_lock_fails_with_each_client_and_a_try_returns_at_once(self):
+        with self.begin():
             first = self.block()
-            self.assertRegex(str(in_thread(self.block).exception(30)), "^a was not granted.*keeps a ")
+            self.assertIsNone(in_thread(self.locks.try_lock, "a").result(10))
+            for locks in (self.locks, self.other):
+                with short_waits():
+                    call = in_thread(lambda it: it.lock("a", ttl=1), locks)
+                    self.assertRegex(str(call.exception(30)), "^a was not granted.*keeps a ")
             self.assertTrue(self.other.check("a", first.token))
         self.assertEqual(stored(), 1)
 
@@ -369,6 +382,20 @@ class SqlAlchemy(Until, Commits):
             self.assertRaises(NotAcquired, self.block)
         self.assertEqual(in_thread(self.lock).result(20).token, first.token)
 
+    def test_a_wait_for_another_lock_fails_only_if_it_can_belong_to_the_transaction_of_a_kept_lock(self):
+        def reason(call, *arguments, **options):
+            with self.assertRaises(NotAcquired) as caught:
+                call("b", *arguments, ttl=0.3, wait=0.6, **options)
+            return caught.exception.reason
+
+        self.block()
+        with self.other.lock("b"), contextlib.closing(self.connect()) as second:
+            with mock.patch("holdfast._kept.MAX_WAIT_BESIDE_KEPT", 0):
+                own = [reason(self.locks.lock), reason(self.locks.lock, until=self.database)]
+                others = [reason(self.locks.elect, "me"), reason(self.locks.lock, until=second)]
+                others.append(in_thread(reason, self.locks.lock).result(30))
+        self.assertEqual((own, others), (2 * ["DEADLOCK"], 3 * ["TIMED_OUT"]))
+
     def lock_for(self, database):
         return self.locks.lock("a", until=database, wait=0)
 
@@ -425,11 +452,10 @@ class SqlAlchemySession(SqlAlchemy, unittest.TestCase):
                 pass
         self.await_free()
 
-    def test_a_guard_refreshes_loaded_objects_and_refuses_what_was_computed_from_an_old_one(self):
+    def test_a_claim_refreshes_loaded_objects_and_refuses_what_was_computed_from_an_old_one(self):
         guards = (
             lambda held: fenced_update(self.database, held, "counters", where={"id": 1}),
             lambda held: present(self.database, held),
-            self.write,
         )
         for guard in guards:
             counter = self.database.get(Counter, 1)
@@ -444,8 +470,9 @@ class SqlAlchemySession(SqlAlchemy, unittest.TestCase):
         with self.lock() as held, self.assertRaisesRegex(StaleToken, "old value of n"):
             fenced_update(self.database, held, "counters", {"n": counter.n + 1}, where={"id": 1})
         counter.n += 1
-        with self.lock() as held, self.assertRaisesRegex(StaleToken, "old value of n"):
-            guards[0](held)
+        for guard in guards:
+            with self.lock() as held, self.assertRaisesRegex(StaleToken, "old value of n"):
+                guard(held)
 
     def test_an_update_that_has_begun_the_transaction_and_has_found_no_row_keeps_no_lock(self):
         for is_kept in (False, True):
@@ -453,20 +480,73 @@ class SqlAlchemySession(SqlAlchemy, unittest.TestCase):
                 self.write(held, row=3)
             self.assertEqual(self.is_locked(), is_kept)
 
-    def test_the_next_request_of_a_thread_waits_for_the_commit_although_it_only_tries(self):
-        def request(session):
-            with locks.lock("a", ttl=TTL, wait=0) as held:
-                fenced_update(session, held, "counters", where={"id": 1})
-            return held.token
 
-        locks, thread = self.locks, ThreadPoolExecutor(1)
-        with self.connect() as second:
-            token = thread.submit(request, self.database).result()
-            later = thread.submit(request, second)
-            until(lambda: self.locks._process().queues)
-            self.assertTrue(self.other.check("a", token))
-            self.database.commit()
-            self.assertGreater(later.result(30), token)
+class Objects(WithLocks, unittest.TestCase):
+    """What a guard does with the objects of a session."""
+
+    def setUp(self):
+        super().setUp()
+        admin("CREATE TABLE orders (id text PRIMARY KEY, n int, items json, seen timestamptz, last_fencing_token int8)")
+        admin("INSERT INTO orders SELECT i, 0, '[]' FROM generate_series(1, 600) i")
+        self.addCleanup(admin, "DROP TABLE orders")
+        self.session = sqlalchemy.orm.Session(ENGINE, future=True, autoflush=False)
+        self.addCleanup(self.session.close)
+
+    def update(self, held, values=None, **options):
+        fenced_update(self.session, held, "orders", values, where={"id": "1"}, **options)
+
+    def committed(self, column):
+        self.session.commit()
+        return admin(f"SELECT {column} FROM orders WHERE id = '1'")
+
+    def test_no_guard_erases_a_change_in_place(self):
+        with self.locks.lock("a") as held:
+            order = self.session.get(Order, "1")
+            order.items.append("own")
+            self.update(held)
+            present(self.session, held)
+            self.update(held, add={"n": 1})
+            flag_modified(order, "items")
+            self.assertEqual(self.committed("items"), ["own"])
+
+    def test_own_changes_are_not_taken_for_those_of_another_holder(self):
+        for claims in (True, False):
+            self.session.expunge_all()
+            early = claims and self.session.get(Order, "1")
+            with self.locks.lock("a") as held:
+                if early:
+                    self.update(held)
+                order = self.session.get(Order, "1")
+                order.seen = datetime.datetime.now()  # noqa: DTZ005 (the database adds the zone)
+                self.session.flush()
+                order.n += 1
+                order.items.append("own")
+                for _ in range(2):
+                    self.update(held, {"n": order.n, "items": json.dumps(order.items), "seen": order.seen})
+                self.session.commit()
+        self.assertEqual((self.committed("n"), self.committed("items")), (2, ["own", "own"]))
+
+    def test_an_old_value_that_can_change_in_place_is_refused_until_it_is_loaded_again(self):
+        order = self.session.get(Order, "1")
+        admin("""UPDATE orders SET items = '["other"]'""")
+        with self.locks.lock("a") as held:
+            self.update(held)
+            self.assertRaisesRegex(StaleToken, "old value of items", self.update, held, {"items": "[]"})
+            order.items = [*order.items, "own"]
+            self.assertRaisesRegex(StaleToken, "old value of items", self.session.flush)
+            self.session.refresh(order)
+            order.items = [*order.items, "own"]
+            self.assertEqual(self.committed("items"), ["other", "own"])
+
+    def test_an_update_reads_only_its_own_row_and_only_once(self):
+        orders, statements = self.session.query(Order).all(), []
+        admin("UPDATE orders SET n = 7 WHERE id <> '1'")
+        sqlalchemy.event.listen(self.session.connection(), "before_cursor_execute", lambda *it: statements.append(it[2]))
+        with self.locks.lock("a") as held:
+            for n in range(3):
+                self.update(held, {"n": n})
+        self.assertEqual({it.n for it in orders}, {0})
+        self.assertEqual(sum("orders.n" in it for it in statements), 1)
 
 
 class Django(Until, Commits, unittest.TestCase):
@@ -516,6 +596,17 @@ class Psycopg2(Commits, unittest.TestCase):
 
     def autocommit(self):
         self.database.autocommit = True
+
+    def test_a_name_of_the_program_does_not_end_the_wait_for_the_commit(self):
+        with self.locks.lock("a", ttl=TTL) as held:
+            self.write(held)
+        self.database.cursor().execute("SET LOCAL application_name = 'audit'")
+        with self.locks.lock("b", ttl=TTL) as held:
+            self.write(held, row=2)
+        self.assertEqual((self.locks.try_lock("a"), self.locks.try_lock("b")), (None, None))
+        self.database.commit()
+        self.database.cursor().execute("SELECT 1")
+        self.locks.lock_all(["a", "b"], wait=0).release()
 
     def test_both_values_work_in_autocommit_mode_if_there_is_a_transaction(self):
         self.autocommit()

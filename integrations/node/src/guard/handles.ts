@@ -32,7 +32,7 @@ const KNOWN_HANDLES =
 
 /** @internal */
 export const RECIPE =
-  'For Prisma, Sequelize, Kysely or postgres.js, adapt the recipe under "Prisma" in docs/developers/node.md';
+  'For Prisma, Sequelize, Kysely or postgres.js, adapt the recipe under "Prisma" in docs/developers/guard-reference.md';
 
 /** @internal Throws `InvalidArgument` for an unknown handle, at the latest when its connection is borrowed. */
 export function adapt(handle: unknown, role = "the database"): Adapter {
@@ -71,6 +71,9 @@ function adaptOwn(handle: Partial<Transaction>): Adapter | undefined {
   if (!["postgresql", "mysql"].includes(handle.dialect) || typeof handle.onEnd !== "function") {
     throw new InvalidArgument('a `Transaction` needs the dialect "postgresql" or "mysql", `execute` and `onEnd`');
   }
+  if (typeof handle.beforeCommit !== "function") {
+    throw new InvalidArgument(`a \`Transaction\` needs \`beforeCommit\`, so that a lost lock stops the commit. ${RECIPE}`);
+  }
   const own = handle as Transaction;
   return {
     kind: "connection",
@@ -82,7 +85,7 @@ function adaptOwn(handle: Partial<Transaction>): Adapter | undefined {
         execute: (sql, values) => own.execute(sql, values),
         isInTransaction: async () => true,
         onEnd: (callback) => own.onEnd(callback),
-        beforeCommit: (check) => own.beforeCommit?.(check),
+        beforeCommit: (check) => own.beforeCommit(check),
       }),
   };
 }

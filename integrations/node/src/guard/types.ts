@@ -12,8 +12,8 @@ export interface Transaction {
   execute(sql: string, values: unknown[]): Promise<{ rows: Record<string, unknown>[]; rowCount: number }>;
   /** Calls a function once, after the commit or the rollback, and at once if that is over. */
   onEnd(callback: () => void): void;
-  /** Calls a function just before the commit, and rolls back if it throws. Without it, a lost lock stops no commit. */
-  beforeCommit?(check: () => void): void;
+  /** Calls a function just before the commit, and rolls back if it throws. */
+  beforeCommit(check: () => void): void;
 }
 
 /** An object whose `query` is that of `pg`: a `Pool`, a `Client`, or a wrapper of one. */
@@ -46,7 +46,7 @@ export type Connection<D> = D extends { totalCount: number; query: infer Query }
         : D;
 
 /** @internal One connection, which can be outside of a transaction. */
-export interface Link extends Omit<Transaction, "onEnd"> {
+export interface Link extends Omit<Transaction, "onEnd" | "beforeCommit">, Partial<Pick<Transaction, "beforeCommit">> {
   /** The object of the driver, which is the same for all handles of the connection. */
   readonly connection: object;
   isInTransaction(): Promise<boolean>;

@@ -20,6 +20,10 @@ export interface FencedUpdate {
 
 const MAX_TRIES = 3; // the row can be added or changed between the update and the query that explains its failure
 const MAX_INT = 2n ** 31n - 1n;
+const [RECORD_CHANGED, UNKNOWN_VARIABLE] = [1020, 1193]; // errors of MariaDB
+// A locking read then fails if the transaction has a snapshot, and that lacks the row's last change. A plain read could
+// tell the same, but would open a snapshot itself. For MySQL, this is a comment.
+const CHECK_SNAPSHOT = "/*M! SET STATEMENT innodb_snapshot_isolation=ON FOR */ ";
 const LIMIT_WAIT =
   "(SELECT set_config('lock_timeout', COALESCE(NULLIF(current_setting('lock_timeout'), '0'), '20s'), true))" +
   " IS NOT NULL";
@@ -92,7 +96,7 @@ class RowUpdate {
     const { token } = this.fence;
     // MySQL locks the row first. A subquery in the update would take a shared lock, and two writers would deadlock.
     let before = this.#isMysql ? await this.#lockRow() : undefined;
-    if (before !== undefined && Object.keys(this.update.set).length > 0) await this.#checkSnapshot(before);
+    if (before && before < token && Object.keys(this.update.set).length > 0) await this.#checkSnapshot();
     for (let tries = 0; tries < MAX_TRIES; tries++) {
       // MySQL can count only the rows that have changed, and a row that has this token already can stay the same.
       const canBeUnchanged = this.#isMysql && before === token;
@@ -138,8 +142,14 @@ class RowUpdate {
   }
 
   /** The new values can come from a snapshot that lacks the write of an earlier holder. */
-  async #checkSnapshot(newest: bigint): Promise<void> {
-    if ((await this.#read(this.update.where, false)).some((it) => it >= newest)) return;
+  async #checkSnapshot(): Promise<void> {
+    try {
+      return void (await this.#read(this.update.where, CHECK_SNAPSHOT));
+    } catch (error) {
+      const { errno } = Object(error) as { errno?: number };
+      if (errno === UNKNOWN_VARIABLE) return; // an old MariaDB cannot check
+      if (errno !== RECORD_CHANGED) throw error;
+    }
     const problem = `the write to ${this.table} was refused, because the row has changed since the snapshot of this`;
     const remedy = "Roll back and try again, and claim the row before you read it";
     throw new StaleToken(`${problem} transaction. ${remedy}`, "STALE", false, this.fence.token);
@@ -172,10 +182,10 @@ class RowUpdate {
   }
 
   /** In MySQL, a plain read would see an old snapshot, or fix the snapshot for the later reads of the application. */
-  async #read(where: FencedUpdate["where"], locks = this.#isMysql): Promise<bigint[]> {
+  async #read(where: FencedUpdate["where"], prefix = ""): Promise<bigint[]> {
     const values: unknown[] = [];
     const sql = `SELECT ${this.#storedText} FROM ${this.#target} WHERE ${this.#condition(values, where)} LIMIT 2`;
-    return (await this.link.execute(locks ? `${sql} FOR UPDATE` : sql, values)).rows.map(tokenOf);
+    return (await this.link.execute(this.#isMysql ? `${prefix}${sql} FOR UPDATE` : sql, values)).rows.map(tokenOf);
   }
 
   #severalRows(effect: string, mayHaveHappened: boolean): UsageError {

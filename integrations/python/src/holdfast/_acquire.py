@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 import os
 import socket
+import threading
 from collections import OrderedDict
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext
@@ -16,7 +17,7 @@ from typing import TypedDict, Union
 from . import _timing as timing
 from ._errors import HoldfastError, InvalidArgument, NotAcquired, Unavailable, add_note
 from ._holds import Hold
-from ._kept import Ask, KeptLocks
+from ._kept import Ask, KeptLocks, check_wait
 from ._leases import NO_LIMITS, Lease, Leases, Limits, Request, new_id
 from ._nodes import Answer, Json, Nodes
 from ._open_waits import OpenWaits
@@ -31,7 +32,6 @@ _MAX_WAITS_PER_LOCK = 16  # in the queue of the cluster; further ones queue in t
 _MAX_OVERTAKING_PER_LOCK = 100
 _MAX_CANCELLATIONS = 32
 _MAX_TTL_SECONDS = 400 * 86_400
-_COMMIT_PAUSE = 0.005
 
 
 class _CommonOptions(TypedDict, total=False):
@@ -174,10 +174,9 @@ class Acquire:
         self._process = process
         caller = caller or (current_caller() if transaction else known_caller())
         self._max_wait = math.inf if wait is None else seconds("wait", wait, 0)
-        self._ask = Ask(self.request, caller, transaction, is_renewed, self._max_wait)
+        self._ask = Ask(self.request, caller, transaction, is_renewed, self._max_wait, threading.current_thread())
         self._started = started or now()
         self._end = self._started + self._max_wait
-        self._is_behind_commit = False
         self._max_hold = math.inf if max_hold is None else seconds("max_hold", max_hold, 0.001)
         self._progress = math.inf if progress_within is None else seconds("progress_within", progress_within, 0.001)
         self._turn, self._cancelled = Signal(), Signal()
@@ -221,7 +220,6 @@ class Acquire:
         if self.hold:
             yield
             return
-        self._is_behind_commit = process.kept.has_any(self.request.names)
         with process.lock:
             queue = process.queues.setdefault(key, OrderedDict())
             queue[self] = None
@@ -271,16 +269,7 @@ class Acquire:
         """Returns the longest pause before the next step, and the signal that ends it early."""
         if self._turn.is_set:
             return self._pause_ends_with, self._pause
-        return self._turn, self._pause if self._is_behind_commit else min(self._left(), timing.MAX_LOCAL_PAUSE)
-
-    def _awaits_commit(self) -> bool:
-        """The program has released a kept lock, so a call with a limit is not refused for it, and its wait is later."""
-        if not self._is_behind_commit:
-            return False
-        self._is_behind_commit = self._process.kept.is_kept(self._ask) and self._max_wait < math.inf
-        if not self._is_behind_commit:
-            self._end = now() + self._max_wait
-        return self._is_behind_commit
+        return self._turn, min(self._left(), timing.MAX_LOCAL_PAUSE)
 
     def _joins_transaction(self) -> bool:
         """Another call of the same transaction can have got the lock while this one was waiting."""
@@ -318,10 +307,8 @@ class Acquire:
         self._check_wanted()
         if self._joins_transaction():
             return
-        self._process.kept.check_wait(self.request, self._started)
-        if self._awaits_commit():
-            self._pause, self._end = _COMMIT_PAUSE, now() + _COMMIT_PAUSE + self._max_wait
-            return
+        self._process.kept.release_due(self._ask)
+        check_wait(self._ask, self._started)
         if self._left() and not self._turn.is_set:
             self._overtake_for_transaction()
             return

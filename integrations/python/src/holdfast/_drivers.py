@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import sys
 from typing import Any
 
+_PG_IN_STATEMENT = 1
 _PG_IN_TRANSACTION = 2
 PG_IN_FAILED_TRANSACTION = 3
 _MYSQL_IN_TRANSACTION = 1
@@ -24,12 +26,19 @@ def describe(database: object) -> str:
     return f"a {type(database).__module__}.{type(database).__name__}"
 
 
-def has_transaction(connection: Any) -> bool | None:
-    """Returns None for a driver that does not tell."""
+def next_orm_query() -> int:
+    """SQLAlchemy numbers its queries, and each object has the number of the one that has loaded it as its `runid`."""
+    return int(getattr(sys.modules.get("sqlalchemy.orm.loading"), "_new_runid", int)())
+
+
+def has_transaction(connection: Any, or_statement: bool = False) -> bool | None:
+    """Returns None for a driver that does not tell. While a statement runs, psycopg gives `or_statement`."""
     packages = packages_of(connection)
     try:
         if "psycopg" in packages or "psycopg2" in packages:
-            return bool(connection.info.transaction_status in (_PG_IN_TRANSACTION, PG_IN_FAILED_TRANSACTION))
+            status = connection.info.transaction_status
+            is_open = status in (_PG_IN_TRANSACTION, PG_IN_FAILED_TRANSACTION)
+            return or_statement if status == _PG_IN_STATEMENT else is_open
         if "asyncpg" in packages:
             return bool(connection.is_in_transaction())
         if "pymysql" in packages or "aiomysql" in packages:

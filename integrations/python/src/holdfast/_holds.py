@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sys
+import threading
 from collections.abc import Callable, Hashable, Iterator
 from contextlib import contextmanager
 
@@ -22,10 +23,13 @@ class Writer(Use):
     def __init__(self, lease: Lease, limits: Limits) -> None:
         super().__init__(lease, limits)
         self.writes: list[Transaction] = []
+        self.threads: set[threading.Thread] = set()
+        """The threads that have worked in these transactions."""
         self.has_prevented_commit = False
 
     def add_write(self, transaction: Transaction) -> None:
         with self.lease.lock:
+            self.threads.add(threading.current_thread())
             if transaction not in self.writes:
                 self.writes = [*(it for it in self.writes if it.is_open()), transaction]
                 transaction.require(self)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+import threading
 import weakref
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -34,6 +35,7 @@ class Ask(NamedTuple):
     """From the option `until`."""
     is_renewed: bool
     max_wait: float
+    thread: threading.Thread
 
 
 class _TransactionHold(Hold):
@@ -93,16 +95,27 @@ class _Kept(Writer):
 
     def __init__(self, hold: Hold) -> None:
         super().__init__(hold.lease, hold.limits)
-        self.since = now()
+        self.since, self.threads = now(), set(hold.threads)
 
     def belongs_to(self, ask: Ask) -> bool:
         """Tells whether a call is certainly a part of the transactions. Must run in the calling thread or task."""
         writes = [it for it in self.writes if it.is_open()]
         return all(it.is_same(ask.transaction) if ask.transaction else it.is_callers() for it in writes)
 
+    def may_wait_for(self, ask: Ask, started: float) -> bool:
+        """Tells whether its transactions may be waiting for a call. They do not wait for an election."""
+        if not set(self.lease.request.names).isdisjoint(ask.request.names):
+            return True
+        if self.since > started or ask.request.terms["value"]:
+            return False
+        return any(map(ask.transaction.is_same, self.writes)) if ask.transaction else ask.thread in self.threads
+
     def settle(self) -> None:
         if not self.is_live() or not any(it.is_open() for it in self.writes):
             self.leave()
+
+
+_kept: set[weakref.ref[_Kept]] = set()  # of all clients, because a transaction can use several
 
 
 class KeptLocks:
@@ -111,7 +124,6 @@ class KeptLocks:
     def __init__(self, leases: Leases) -> None:
         self._leases = leases
         self._by_name: dict[str, set[Lease]] = {}
-        self._kept: weakref.WeakSet[_Kept] = weakref.WeakSet()
         # A library can end a transaction without an event, as Django does at a rollback, so this thread looks.
         self._poller = Poller("holdfast-commit", _FIRST_POLL, _MAX_POLL)
 
@@ -131,8 +143,7 @@ class KeptLocks:
         if writes:
             kept = _Kept(hold)
             lease.add(kept)
-            with self._leases.lock:
-                self._kept.add(kept)
+            _kept.add(weakref.ref(kept, _kept.discard))
             for it in writes:
                 kept.add_write(it)
             self.watch(lease)
@@ -253,31 +264,26 @@ class KeptLocks:
             )
         return True
 
-    def is_kept(self, ask: Ask) -> bool:
-        """Tells whether a wanted lock only waits for the commit of a fenced write. Releases those that are due."""
-        found = False
+    def release_due(self, ask: Ask) -> None:
+        """Releases the wanted locks whose transaction has just ended, so that a call is not refused for them."""
         for lease in self._overlapping(ask):
             if lease.settle():
                 lease.release()
-            else:
-                found |= all(isinstance(it, _Kept) for it in list(lease.uses))
-        return found
 
-    def check_wait(self, request: Request, started: float) -> None:
-        """Fails a long wait for which the transaction of a kept lock can be waiting, which no client can see."""
-        long_ago = now() - MAX_WAIT_BESIDE_KEPT
-        if started > long_ago:
-            return
-        with self._leases.lock:
-            old = [it for it in self._kept if it.since <= long_ago and not it.cause]
-        for it in old:
-            if it.since <= started or not set(it.lease.request.names).isdisjoint(request.names):
-                raise NotAcquired(
-                    f"{request.title} was not granted: the call has waited for {MAX_WAIT_BESIDE_KEPT} s while this client"
-                    f" keeps {it.lease.request.title} for the open transaction of a guarded write, which may wait for"
-                    " the call. Commit inside the lock, or pass `until` to each call of that transaction",
-                    "DEADLOCK",
-                )
+
+def check_wait(ask: Ask, started: float) -> None:
+    """Fails a long wait for which the transaction of a kept lock can be waiting, which no client can see."""
+    long_ago = now() - MAX_WAIT_BESIDE_KEPT
+    for it in [reference() for reference in _kept.copy()] if started <= long_ago else ():
+        is_old = it and it.since <= long_ago and not it.cause and not it.lease.leases.route.is_inherited
+        if it and is_old and it.may_wait_for(ask, started):
+            raise NotAcquired(
+                f"{ask.request.title} was not granted: the call has waited for {MAX_WAIT_BESIDE_KEPT} s while this"
+                f" process keeps {it.lease.request.title} for the open transaction of a guarded write, which may wait"
+                " for the call. Commit inside the lock, or use one client and pass `until` to each call of that"
+                " transaction",
+                "DEADLOCK",
+            )
 
 
 def warn_unless_released(hold: Hold) -> None:

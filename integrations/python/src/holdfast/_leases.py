@@ -18,6 +18,7 @@ from functools import partial, reduce
 from typing import NamedTuple
 
 from . import _timing as timing
+from ._drivers import next_orm_query
 from ._errors import HoldfastError, LockLost, Unavailable
 from ._nodes import Answer, Json, Nodes, Route
 from ._threads import Poller, Pool, Signal
@@ -155,6 +156,8 @@ class Lease(Ending):
         self.group: RenewalGroup | None = None
         self.limits = NO_LIMITS
         """The strictest limits of its uses."""
+        self.orm_query = next_orm_query()
+        """Tells which objects SQLAlchemy has loaded before the grant."""
         self._cluster_id = grant.cluster_id
         self._is_settling = False
         self._releasing = threading.Lock()

@@ -21,9 +21,9 @@ from .._transactions import (
     session_transaction,
 )
 from .._workers import Worker, current_worker
+from . import _objects
 from ._commits import refuse_commit, refuse_guess, refuse_savepoint
 from ._driver_transactions import note_write
-from ._objects import refresh
 from ._rules import Dialect, Fence, Query, Result, Steps, Update
 
 
@@ -70,7 +70,12 @@ class Handle:
         with suppress(StopIteration):
             query = next(steps)
             while True:
-                query = steps.send(self.execute(query))
+                try:
+                    result = self.execute(query)
+                except Exception as error:  # noqa: BLE001 (the steps raise it, unless they expect it)
+                    query = steps.throw(error)
+                else:
+                    query = steps.send(result)
 
     def execute(self, query: Query) -> Result:
         with closing(self.database.cursor()) as cursor:
@@ -300,16 +305,25 @@ class _SqlAlchemySession(_SqlAlchemyConnection):
         return self.database.connection()
 
     def update(self, update: Update) -> None:
-        if update.values or self.database.dirty:  # a statement can flush the changes first
-            refresh(self.database, str(update.table), update.where, update.values)
-        super().update(update)
-        refresh(self.database, update.table, update.where)
+        session, hold = self.database, update.fence.hold
+        if not hold:
+            return super().update(update)
+        update.fence.check()
+        steps, grant = update.steps(self._note_write(hold), self._is_in_transaction()), hold.lease.orm_query
+        states = _objects.selected(session, update, grant)
+        _objects.check(session, states, grant, update.values)
+        self.run(steps)
+        if update.is_claim:
+            _objects.refresh(session, states, grant)
 
     def present(self, fence: Fence, resources: list[str], once: bool) -> None:
-        if self.database.dirty:
-            refresh(self.database)
+        if not fence.hold:
+            return super().present(fence, resources, once)
+        session, grant = self.database, fence.hold.lease.orm_query
+        states = [it for it in session.identity_map.all_states() if not (it.expired or _objects.is_compared(it, grant))]
+        _objects.check(session, [it for it in states if it.modified], grant)
         super().present(fence, resources, once)
-        refresh(self.database)
+        _objects.refresh(session, [it for it in states if it.persistent], grant)
 
     @contextmanager
     def transaction(self, commit: bool | None = None) -> Iterator[None]:

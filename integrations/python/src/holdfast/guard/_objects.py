@@ -1,57 +1,137 @@
-"""Keeps the objects that a session of SQLAlchemy has loaded as current as the rows that a guard has locked."""
+"""Protects a guard from the objects that a session of SQLAlchemy has loaded before the lock.
+
+A difference between an object and its row can also come from the program: from a JSON value that it has changed in
+place, or from a time that the database has rounded. So it causes a refusal only for an object that is older than the
+grant, and a value that can be changed in place is never replaced.
+"""
 
 from __future__ import annotations
 
 import sys
-from collections.abc import Collection, Mapping
+from collections.abc import Collection
+from datetime import date, time, timedelta
+from enum import Enum
+from numbers import Number
 from typing import Any
+from uuid import UUID
 
-from ._rules import old_read
+from .._drivers import next_orm_query
+from .._errors import StaleToken
+from ._rules import Update, old_read
 
 _ROWS_PER_QUERY = 500
+_IMMUTABLE = type(None), str, bytes, Number, date, time, timedelta, UUID, Enum
+# Keys in the `info` of an object: when a guard has compared it with its row, and the old values that it has left.
+_COMPARED, _OLD_VALUES = "holdfast.compared", "holdfast.old"
 
 
-def refresh(
-    session: Any, table: str | None = None, where: Mapping[str, object] | None = None, written: Collection[str] = ()
-) -> None:
-    """Reads the loaded columns of the objects of a table again, or those of all objects.
+def is_compared(state: Any, grant: int) -> bool:
+    return bool(state.info.get(_COMPARED, 0) > grant)
 
-    Raises `StaleToken` if a column had an old value, and the program has changed it or is about to write it.
-    Expiring the objects would be simpler, but asyncio cannot load an attribute later.
-    """
+
+def _is_old(state: Any, grant: int) -> bool:
+    return (state.runid or grant) < grant and not is_compared(state, grant)
+
+
+def selected(session: Any, update: Update, grant: int) -> list[Any]:
+    """Lets the database find the objects of the row. Only a claim looks for those that were loaded under the lock."""
+    sql, quote, found = sys.modules["sqlalchemy"], update.dialect.quote, []
+    schema, _, name = update.table.rpartition(".")
+    states = session.identity_map.all_states()
+    if not update.is_claim:
+        states = [it for it in states if _is_old(it, grant) or it.info.get(_OLD_VALUES)]
+    for mapper in {it.mapper for it in states if not it.expired}:
+        if any(it.name == name and (not schema or it.schema in (None, schema)) for it in mapper.tables):
+            condition = update.condition(quote(name) + ".")
+            query = sql.select(*mapper.primary_key).select_from(mapper).where(sql.text(condition.sql)).limit(2)
+            for row in _read(session, mapper, query, condition.parameters):
+                it = session.identity_map.get(mapper.identity_key_from_primary_key(row))
+                if it is not None and sql.inspect(it).mapper is mapper:
+                    found.append(sql.inspect(it))
+    return found
+
+
+def check(session: Any, states: list[Any], grant: int, written: Collection[str] = ()) -> None:
+    """Runs before the guard's statements, which can flush. `written` has the columns that get new values."""
+    refresh(session, [it for it in states if _is_old(it, grant)], grant, written)
+    for state in states:
+        _check_old_values(state, written)
+
+
+def refresh(session: Any, states: list[Any], grant: int, written: Collection[str] = ()) -> None:
+    """Reads the loaded columns again. Expiring them would be simpler, but asyncio cannot load an attribute later."""
     by_mapper: dict[Any, list[Any]] = {}
-    for state in session.identity_map.all_states():
-        if state.obj() is not None and (table is None or _is_selected(state, table, where or {})):
-            by_mapper.setdefault((state.mapper, state.modified), []).append(state)
-    with session.no_autoflush:
-        for (mapper, _), states in by_mapper.items():
-            for start in range(0, len(states), _ROWS_PER_QUERY):
-                _refresh(session, mapper, states[start : start + _ROWS_PER_QUERY], written)
+    for state in states:
+        by_mapper.setdefault(state.mapper, []).append(state)
+    for mapper, own in by_mapper.items():
+        for start in range(0, len(own), _ROWS_PER_QUERY):
+            _refresh(session, mapper, own[start : start + _ROWS_PER_QUERY], grant, written)
 
 
-def _is_selected(state: Any, table: str, where: Mapping[str, object]) -> bool:
-    """Only the primary key excludes an object of the table, because its other values can be old."""
-    keys = {column.name: it for column, it in zip(state.mapper.primary_key, state.identity)}
-    is_other = any(type(where.get(name)) is type(it) is int and where[name] != it for name, it in keys.items())
-    return not is_other and any(it.name == table.rpartition(".")[2] for it in state.mapper.tables)
-
-
-def _refresh(session: Any, mapper: Any, states: list[Any], written: Collection[str]) -> None:
-    sql, set_loaded = sys.modules["sqlalchemy"], sys.modules["sqlalchemy.orm.attributes"].set_committed_value
-    by_key, keys = {it.identity: it for it in states}, mapper.primary_key
-    loaded = [it for it in mapper.column_attrs if any(it.key in state.dict for state in states)]
+def _refresh(session: Any, mapper: Any, states: list[Any], grant: int, written: Collection[str]) -> None:
+    sql, by_key, keys = sys.modules["sqlalchemy"], {it.identity: it for it in states}, mapper.primary_key
+    columns = [it for it in mapper.column_attrs if isinstance(it.columns[0], sql.Column)]
+    loaded = [it for it in columns if any(it.key in state.dict for state in states)]
     matches = keys[0].in_([it[0] for it in by_key]) if len(keys) == 1 else sql.tuple_(*keys).in_(list(by_key))
     query = sql.select(*keys, *(it.class_attribute.label(None) for it in loaded)).select_from(mapper).where(matches)
-    if states[0].modified and session.get_bind(mapper).dialect.name in ("mysql", "mariadb"):
-        query = query.with_for_update()  # it reads beyond the snapshot, and the flush would lock these rows anyway
-    for row in session.execute(query).all() if loaded else ():
+    for row in _read(session, mapper, query) if loaded else ():
         state = by_key.get(tuple(row[: len(keys)]))
-        if state is None:
+        if state is not None:
+            _compare(session, state, dict(zip(loaded, row[len(keys) :])), _is_old(state, grant), written)
+            state.info[_COMPARED] = next_orm_query()
+
+
+def _is_mysql(session: Any, mapper: Any) -> bool:
+    return session.get_bind(mapper).dialect.name in ("mysql", "mariadb")
+
+
+def _read(session: Any, mapper: Any, query: Any, parameters: Any = None) -> Any:
+    if _is_mysql(session, mapper):
+        query = query.with_for_update()  # a plain read would see an old snapshot, or open one
+    with session.no_autoflush:
+        return session.execute(query, parameters or {}).all()
+
+
+def _compare(session: Any, state: Any, row: dict[Any, object], is_old: bool, written: Collection[str]) -> None:
+    for attribute, value in row.items():
+        history, column = state.attrs[attribute.key].history, attribute.columns[0]
+        known = history.deleted or history.unchanged
+        if not known or column.type.compare_values(known[0], value):
             continue
-        for attribute, value in zip(loaded, row[len(keys) :]):
-            history, column = state.attrs[attribute.key].history, attribute.columns[0]
-            known = history.deleted or history.unchanged
-            if known and not column.type.compare_values(known[0], value):
-                if history.has_changes() or getattr(column, "name", None) in written:
-                    raise old_read(mapper.local_table.name, f"the session has loaded an old value of {attribute.key}")
-                set_loaded(state.obj(), attribute.key, value)
+        if is_old and (history.has_changes() or column.name in written):
+            raise _old_value(state, attribute.key)
+        if isinstance(known[0], _IMMUTABLE):
+            if not history.has_changes():
+                _load(session, state, attribute.key, value)
+        elif is_old:
+            state.info.setdefault(_OLD_VALUES, {})[attribute.key] = known[0]
+            event = sys.modules["sqlalchemy"].event
+            if not event.contains(session, "before_flush", _before_flush):
+                event.listen(session, "before_flush", _before_flush)
+
+
+def _load(session: Any, state: Any, key: str, value: object) -> None:
+    it = state.obj()
+    if it is not None and isinstance(value, _IMMUTABLE):
+        sys.modules["sqlalchemy.orm.attributes"].set_committed_value(it, key, value)
+    elif it is not None:  # only a real load lets `Mutable` track the value
+        with session.no_autoflush:
+            session.refresh(it, [key], with_for_update=_is_mysql(session, state.mapper) or None)
+
+
+def _before_flush(session: Any, *_: object) -> None:
+    for it in session.dirty:
+        _check_old_values(sys.modules["sqlalchemy"].inspect(it), ())
+
+
+def _check_old_values(state: Any, written: Collection[str]) -> None:
+    for key, value in state.info.get(_OLD_VALUES, {}).items():
+        history = state.attrs[key].history
+        is_written = history.has_changes() or state.mapper.columns[key].name in written
+        if is_written and any(it is value for it in history.sum()):
+            raise _old_value(state, key)
+
+
+def _old_value(state: Any, key: str) -> StaleToken:
+    cause = f"the session has loaded an old value of {key} before the lock"
+    return old_read(state.mapper.local_table.name, cause, "load or refresh the object after the claim")

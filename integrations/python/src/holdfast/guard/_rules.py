@@ -14,6 +14,10 @@ _T = TypeVar("_T")
 
 _MAX_TRIES = 3  # the row can be added or changed between the update and the query that explains its failure
 _MAX_INT = 2**31 - 1
+_RECORD_CHANGED, _UNKNOWN_VARIABLE = 1020, 1193  # errors of MariaDB
+# A locking read then fails if the transaction has a snapshot, and that lacks the row's last change. A plain read could
+# tell the same, but would open a snapshot itself. For MySQL, this is a comment.
+_CHECK_SNAPSHOT = "/*M! SET STATEMENT innodb_snapshot_isolation=ON FOR */ "
 _MARKERS = {"qmark": "?", "format": "%s", "pyformat": "%s", "numeric": ":{}", "named": ":p{}", "dollar": "${}"}
 _POSTGRES = "postg", "psycopg", "pg8000", "asyncpg"
 # It is a part of the update, so that it also counts in autocommit mode. `holdfast.present` sets the same limit.
@@ -46,7 +50,7 @@ class Query(NamedTuple):
 
     @property
     def has_rows(self) -> bool:
-        return self.sql.startswith("SELECT")
+        return self.sql.startswith(("SELECT", _CHECK_SNAPSHOT))
 
 
 class Result(NamedTuple):
@@ -72,18 +76,23 @@ class _Statement:
         """asyncpg would refuse a number for a text column without the cast."""
         return f"CAST({self.bind(token)} AS bigint)" if self._dialect.is_postgres else self.bind(token)
 
-    def condition(self, where: Mapping[str, object]) -> str:
+    def condition(self, where: Mapping[str, object], prefix: str = "") -> str:
         tests = {name: "IS NULL" if it is None else "= " + self.bind(it) for name, it in where.items()}
-        return " AND ".join(f"{self._dialect.quote(name)} {test}" for name, test in tests.items())
+        return " AND ".join(f"{prefix}{self._dialect.quote(name)} {test}" for name, test in tests.items())
 
     def query(self, sql: str) -> Query:
         is_named = self._dialect.style == "named"
         return Query(sql, {f"p{i}": it for i, it in enumerate(self._values, 1)} if is_named else self._values)
 
 
-def old_read(resource: str, cause: str) -> StaleToken:
-    remedy = "Roll back and try again, and claim the row before you read it"
-    return StaleToken(f"the write to {resource} was refused, because {cause}. {remedy}", "STALE")
+def old_read(resource: str, cause: str, remedy: str = "claim the row before you read it") -> StaleToken:
+    advice = f"Roll back and try again, and {remedy}"
+    return StaleToken(f"the write to {resource} was refused, because {cause}. {advice}", "STALE")
+
+
+def _mysql_code(error: Exception) -> object:
+    cause = getattr(error, "orig", error)  # SQLAlchemy wraps the error of the driver
+    return getattr(cause, "errno", None) or next(iter(cause.args), None)
 
 
 class Fence:
@@ -180,6 +189,22 @@ class Update:
     once: bool
     column: str
 
+    def __post_init__(self) -> None:
+        if not isinstance(self.table, str):
+            raise InvalidArgument(f"table is {self.table!r}; it must be the name of a table")
+        if not self.where or self.column.lower() in map(str.lower, [*self.values, *self.add]):
+            raise InvalidArgument(
+                f"`where` must select one row of {self.table}, and only the guard may set {self.column}"
+            )
+
+    @property
+    def is_claim(self) -> bool:
+        return not (self.values or self.add)
+
+    def condition(self, prefix: str) -> Query:
+        sql = _Statement(self.dialect)
+        return sql.query(sql.condition(self.where, prefix))
+
     def _row(self) -> Hashable:
         return self.table, self.column, frozenset((name, str(it)) for name, it in self.where.items())
 
@@ -188,18 +213,12 @@ class Update:
             yield from self._steps()
         except RowMissing:
             # The program can insert the row under the lock. A transaction that only this update has begun may never end.
-            if self.fence.is_held() and (was_in_transaction or not (self.values or self.add)):
+            if self.fence.is_held() and (was_in_transaction or self.is_claim):
                 yield from note_write
             raise
         yield from note_write
 
     def _steps(self) -> Steps:
-        if not isinstance(self.table, str):
-            raise InvalidArgument(f"table is {self.table!r}; it must be the name of a table")
-        if not self.where or self.column.lower() in map(str.lower, [*self.values, *self.add]):
-            raise InvalidArgument(
-                f"`where` must select one row of {self.table}, and only the guard may set {self.column}"
-            )
         self.fence.check()
         row = self._row()
         self.once = self.once and not self.fence.is_first_write(row)
@@ -225,12 +244,23 @@ class Update:
             if self.fence.hold:
                 yield Query("DO 0")  # PyMySQL notices the transaction only after a statement without rows
             raise
-        if self.values and not any(int(it[0] or 0) >= newest for it in (yield self._read(True)).rows):
-            raise old_read(self.table, "the row has changed since the snapshot of this transaction")
+        if self.values and 0 < newest < self.fence.token:
+            yield from self._check_snapshot()
         self.fence.check()
         if (yield from self._write()):
             return True
         return self._judge((yield self._read())) == self.fence.token  # MySQL does not count an unchanged row
+
+    def _check_snapshot(self) -> Steps:
+        """The new values can come from a snapshot that lacks the write of an earlier holder."""
+        read = self._read()
+        try:
+            yield Query(_CHECK_SNAPSHOT + read.sql, read.parameters)
+        except Exception as error:
+            if _mysql_code(error) == _RECORD_CHANGED:
+                raise old_read(self.table, "the row has changed since the snapshot of this transaction") from error
+            if _mysql_code(error) != _UNKNOWN_VARIABLE:  # an old MariaDB cannot check
+                raise
 
     def _write(self) -> Generator[Query, Result, bool]:
         sql, quote, token = _Statement(self.dialect), self.dialect.quote, self.fence.token
@@ -252,8 +282,8 @@ class Update:
             raise UsageError(f"{changed} rows of {self.table} were written, but `where` must select one", "", True)
         return changed == 1
 
-    def _read(self, from_snapshot: bool = False) -> Query:
-        sql, locking = _Statement(self.dialect), " FOR UPDATE" if self.dialect.is_mysql and not from_snapshot else ""
+    def _read(self) -> Query:
+        sql, locking = _Statement(self.dialect), " FOR UPDATE" if self.dialect.is_mysql else ""
         rows = f"{self._target()} WHERE {sql.condition(self.where)}"
         return sql.query(f"SELECT {self.dialect.quote(self.column)} FROM {rows}{locking}")
 
