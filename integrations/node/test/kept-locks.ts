@@ -91,7 +91,8 @@ test("a try beside a kept lock returns at once, and gets the lock right after th
 
 test("a long wait for another lock fails only if it can belong to the transaction of a kept lock", async (context) => {
   const id = await newCounter();
-  await using _ = await other.lock(`${id}/b`, { ttlMs });
+  const held = await other.lock(`${id}/b`, { ttlMs });
+  context.after(() => held.release());
   await inTransaction(async (client) => {
     await locks.withLock(id, { ttlMs }, (held) => add(client, held, id));
     await inTransaction(async (second) => {

@@ -389,11 +389,11 @@ class SqlAlchemy(Until, Commits):
             return caught.exception.reason
 
         self.block()
-        with self.other.lock("b"), contextlib.closing(self.connect()) as second:
-            with mock.patch("holdfast._kept.MAX_WAIT_BESIDE_KEPT", 0):
-                own = [reason(self.locks.lock), reason(self.locks.lock, until=self.database)]
-                others = [reason(self.locks.elect, "me"), reason(self.locks.lock, until=second)]
-                others.append(in_thread(reason, self.locks.lock).result(30))
+        no_delay = mock.patch("holdfast._kept.MAX_WAIT_BESIDE_KEPT", 0)
+        with self.other.lock("b"), contextlib.closing(self.connect()) as second, no_delay:
+            own = [reason(self.locks.lock), reason(self.locks.lock, until=self.database)]
+            others = [reason(self.locks.elect, "me"), reason(self.locks.lock, until=second)]
+            others.append(in_thread(reason, self.locks.lock).result(30))
         self.assertEqual((own, others), (2 * ["DEADLOCK"], 3 * ["TIMED_OUT"]))
 
     def lock_for(self, database):
@@ -541,7 +541,8 @@ class Objects(WithLocks, unittest.TestCase):
     def test_an_update_reads_only_its_own_row_and_only_once(self):
         orders, statements = self.session.query(Order).all(), []
         admin("UPDATE orders SET n = 7 WHERE id <> '1'")
-        sqlalchemy.event.listen(self.session.connection(), "before_cursor_execute", lambda *it: statements.append(it[2]))
+        connection = self.session.connection()
+        sqlalchemy.event.listen(connection, "before_cursor_execute", lambda *it: statements.append(it[2]))
         with self.locks.lock("a") as held:
             for n in range(3):
                 self.update(held, {"n": n})

@@ -72,7 +72,7 @@ function adaptOwn(handle: Partial<Transaction>): Adapter | undefined {
     throw new InvalidArgument('a `Transaction` needs the dialect "postgresql" or "mysql", `execute` and `onEnd`');
   }
   if (typeof handle.beforeCommit !== "function") {
-    throw new InvalidArgument(`a \`Transaction\` needs \`beforeCommit\`, so that a lost lock stops the commit. ${RECIPE}`);
+    throw new InvalidArgument(`a \`Transaction\` needs \`beforeCommit\`, so that a loss stops the commit. ${RECIPE}`);
   }
   const own = handle as Transaction;
   return {
