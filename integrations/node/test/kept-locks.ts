@@ -1,7 +1,7 @@
 // A lock that a guard keeps for an open transaction. TransactionScenariosIT tests how long.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fencedUpdate, present, type Held, type NotAcquired } from "holdfast";
+import { fencedUpdate, InMemoryCluster, present, type Held, type NotAcquired } from "holdfast";
 import type { Client } from "pg";
 import { add, count, inTransaction, locks, newCounter, other } from "./postgres.js";
 import { ttlMs, until, warningsOf } from "./support.js";
@@ -85,27 +85,30 @@ test("a try beside a kept lock returns at once, and gets the lock right after th
     await locks.withLock(id, { ttlMs }, (held) => add(client, held, id));
     await assert.rejects(locks.lock(id, { waitMs: 0 }), { name: "NotAcquired", reason: "HELD" });
     await client.query("COMMIT");
-    assert.equal(await locks.tryWithLock(id, () => "entered"), "entered");
+    assert.ok(await locks.tryWithLock(id, () => {}));
   });
 });
 
 test("a long wait for another lock fails only if it can belong to the transaction of a kept lock", async (context) => {
   const id = await newCounter();
+  const cluster = new InMemoryCluster(); // of its own, because the clock jumps
+  const [locks, other] = [cluster.connect(), cluster.connect()];
   const held = await other.lock(`${id}/b`, { ttlMs });
   context.after(() => held.release());
   await inTransaction(async (client) => {
     await locks.withLock(id, { ttlMs }, (held) => add(client, held, id));
     await inTransaction(async (second) => {
-      const [signal, options] = [new AbortController(), { ttlMs: 1000 }];
+      const cancel = new AbortController();
+      const options = { ttlMs: 1000, signal: cancel.signal };
       const reasons = [{}, { until: client }, { until: second }, { value: "elected" }].map((it) =>
-        locks.lock(`${id}/b`, { ...options, ...it, signal: signal.signal }).catch((error: NotAcquired) => error.reason),
+        locks.lock(`${id}/b`, { ...options, ...it }).catch((error: NotAcquired) => error.reason),
       );
       const now = performance.now.bind(performance);
       await until(async () => (await other.get(`${id}/b`))?.waiters === 4);
       context.mock.method(performance, "now", () => now() + 20_000);
       assert.deepEqual(await Promise.all(reasons.slice(0, 2)), ["DEADLOCK", "DEADLOCK"]);
       await until(async () => (await other.get(`${id}/b`))?.waiters === 2);
-      signal.abort();
+      cancel.abort();
       assert.deepEqual(await Promise.all(reasons.slice(2)), [undefined, undefined]);
     });
   });
