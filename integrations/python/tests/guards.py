@@ -238,7 +238,7 @@ class MariaDb(Updates, unittest.TestCase):
         if not HAS_NEW_DRIVERS:
             return  # Debian has no MySQL Connector
         cluster, pooling = InMemoryCluster(), importlib.import_module("mysql.connector.pooling")
-        pool = pooling.MySQLConnectionPool(pool_size=1, pool_name="one", **place(MYSQL_URL))
+        pool = pooling.MySQLConnectionPool(pool_size=1, pool_name="one", use_pure=True, **place(MYSQL_URL))
         self.admin("CREATE OR REPLACE TABLE pooled (id int, last_fencing_token bigint) SELECT 1 AS id")
         with self.assertRaises(LockLost), pool.get_connection() as first, cluster.connect().lock("a") as held:
             fenced_update(first, held, "pooled", where={"id": 1})

@@ -53,7 +53,7 @@ test("both guards refuse an older token", async () => {
 
 test("the objects of Prisma itself are refused with the name of the recipe", async () => {
   const check = async (handle: unknown) => {
-    const refusal = /^InvalidArgument.*"Prisma" in docs\/developers\/node\.md/;
+    const refusal = /^InvalidArgument.*"Prisma" in docs\/developers\/guard-reference\.md/;
     await assert.rejects(fencedUpdate(handle as never, TOKEN, "wallets", { where: { id: 1 } }), refusal);
     await assert.rejects(locks.lock("c", { until: handle as never }), refusal);
   };
