@@ -16,7 +16,6 @@ type Client struct {
 	life         context.Context // ends with ErrClosed
 	endLife      context.CancelCauseFunc
 	closing      sync.Once
-	kept         sync.Map    // for each *Held that only lasts for a transaction, the time.Time of its release
 	afterGrant   func(*Held) // only in the double
 }
 

@@ -116,15 +116,14 @@ func (h *Held) ReportProgress() {
 // [ErrLost] if the lock was lost before. If no node answers within Config.Timeout, it logs a warning, and the lock
 // expires. Further calls return the same result.
 //
-// If a guard has written in a *sql.Tx that is still open, Release returns at once, and the client frees the lock when
-// that transaction ends. An open transaction of native pgx is rolled back instead, and the result is an [ErrInvalid].
+// If a guard has written in a transaction that is still open, Release returns at once, and the client frees the lock
+// when that transaction ends.
 func (h *Held) Release() error { return h.ReleaseContext(context.Background()) }
 
 // ReleaseContext is like [Held.Release], but returns at most a second after ctx has ended. The client then continues
 // the release in the background, and [Client.Close] waits for it.
 func (h *Held) ReleaseContext(ctx context.Context) error {
 	h.releasing.Do(func() {
-		h.rollBackUnprotected()
 		if !h.keep() {
 			h.startRelease()
 		}
@@ -143,7 +142,7 @@ func (h *Held) free(done func()) {
 	h.mu.Lock()
 	h.remainingLocked()
 	loss := h.ended
-	h.loss = cmp.Or(loss, h.loss)
+	h.loss = loss
 	h.endLocked(newError(ErrReleased, "RELEASED", "%s was released", r.title))
 	h.mu.Unlock()
 	r.client.tasks.start(func() {
@@ -256,8 +255,8 @@ func (h *Held) loseByClose() {
 }
 
 func (h *Held) loseLocked(loss *Error) {
+	h.preventCommits() // before the program can learn of the loss
 	h.endLocked(loss)
-	h.preventCommits()
 	h.request.client.holds.remove(h)
 }
 

@@ -19,6 +19,7 @@ type options struct {
 	ttl, maxWait, maxHold, progressWithin time.Duration
 	terms                                 wire.Terms
 	label                                 string
+	isCampaign                            bool
 }
 
 const (

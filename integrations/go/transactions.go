@@ -2,6 +2,7 @@ package holdfast
 
 import (
 	"slices"
+	"sync"
 	"time"
 
 	"holdfast/internal/hook"
@@ -10,7 +11,12 @@ import (
 const (
 	maxWaitBesideKept = 20 * time.Second // the other clients have the same limit
 	maxCommitPoll     = 50 * time.Millisecond
+	maxRollBackWait   = 50 * time.Millisecond
 )
+
+// keptLocks has, for each *Held that only lasts for a transaction, the time.Time of its release. It belongs to the
+// process, because a transaction can use several clients.
+var keptLocks sync.Map
 
 // noteTransaction is called after a guarded write.
 func (h *Held) noteTransaction(transaction hook.Transaction) {
@@ -27,35 +33,33 @@ func (h *Held) noteTransaction(transaction hook.Transaction) {
 // hasOpenTransaction also forgets the transactions that have ended.
 func (h *Held) hasOpenTransaction() (found bool) {
 	for transaction := range h.transactions.Range {
-		if it, ok := transaction.(hook.Observable); ok && it.IsOpen() {
+		if transaction.(hook.Transaction).IsOpen() {
 			found = true
-		} else if ok {
+		} else {
 			h.transactions.Delete(transaction)
 		}
 	}
 	return found
 }
 
-// preventCommits does not wait, because a rollback waits for the running statement. database/sql refuses the commit as
-// soon as the rollback has begun.
+// preventCommits waits only briefly, because a rollback waits for the running statement. database/sql refuses the
+// commit as soon as the rollback has begun.
 func (h *Held) preventCommits() {
+	var ends []chan struct{}
 	for transaction := range h.transactions.Range {
-		if it, ok := transaction.(hook.Observable); ok {
-			go it.RollBack()
-		}
+		h.transactions.Delete(transaction)
+		done := make(chan struct{})
+		ends = append(ends, done)
+		go func() {
+			defer close(done)
+			transaction.(hook.Transaction).PreventCommit()
+		}()
 	}
-}
-
-// rollBackUnprotected ends the transactions that the lock cannot outlast. It must run in the goroutine of the program,
-// because those of pgx are not thread safe.
-func (h *Held) rollBackUnprotected() {
-	isLost := h.Err() != nil
-	for transaction := range h.transactions.Range {
-		if _, ok := transaction.(hook.Observable); (isLost || !ok) && transaction.(hook.Transaction).RollBack() {
-			h.mu.Lock()
-			h.loss = newError(ErrInvalid, "USAGE", "the transaction of a guarded write was rolled back, because %s was"+
-				" released before its commit; commit inside the lock", h.request.title)
-			h.mu.Unlock()
+	deadline := time.Now().Add(maxRollBackWait)
+	for _, done := range ends {
+		select {
+		case <-done:
+		case <-time.After(time.Until(deadline)):
 		}
 	}
 }
@@ -72,27 +76,28 @@ func (h *Held) keep() bool {
 	h.endLock(released)
 	h.cancel(released)
 	close(h.released)
-	client.kept.Store(h, time.Now())
+	keptLocks.Store(h, time.Now())
 	client.tasks.start(func() {
 		for pause := time.Millisecond; h.hasOpenTransaction(); pause = min(2*pause, maxCommitPoll) {
 			time.Sleep(pause)
 		}
-		client.kept.Delete(h)
+		keptLocks.Delete(h)
 		h.free(func() {})
 	})
 	return true
 }
 
-// checkWait fails a long wait for which the transaction of a kept lock can be waiting, which no client can see.
+// checkWait fails a long wait for which the transaction of a kept lock can be waiting, which no client can see. A
+// campaign in another election is expected to wait for long.
 func (r *request) checkWait(start time.Time) *Error {
 	if time.Since(start) < maxWaitBesideKept {
 		return nil
 	}
-	for held, value := range r.client.kept.Range {
+	for held, value := range keptLocks.Range {
 		kept, since := held.(*Held).request, value.(time.Time)
 		isWanted := slices.ContainsFunc(kept.names, func(it string) bool { return slices.Contains(r.names, it) })
-		if time.Since(since) >= maxWaitBesideKept && (isWanted || since.Before(start)) {
-			return newError(ErrNotAcquired, "DEADLOCK", "%s was not granted: the call has waited for %.0f s while this client"+
+		if time.Since(since) >= maxWaitBesideKept && (isWanted || since.Before(start) && !r.isCampaign) {
+			return newError(ErrNotAcquired, "DEADLOCK", "%s was not granted: the call has waited for %.0f s while this process"+
 				" keeps %s for the open transaction of a guarded write, which may wait for the call. Commit inside the lock",
 				r.title, maxWaitBesideKept.Seconds(), kept.title)
 		}

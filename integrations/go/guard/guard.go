@@ -4,8 +4,8 @@
 // decide and write, do all this inside the lock: begin a transaction, claim the row, read it, update it, and commit.
 // Roll back after any error. The guards of Holdfast's other clients can protect the same table.
 //
-// If the lock is released before the commit of a *sql.Tx, it lasts until that transaction ends. If it is lost, the
-// client rolls the transaction back.
+// If the lock is released before the commit, it lasts until the transaction ends. If it is lost, the client rolls a
+// *sql.Tx back, and closes the connection of a pgx.Tx.
 //
 // A [Table] keeps the token in a column of each row. [PresentToken] keeps it in a table of its own. Do not use both for
 // one row, because neither sees the tokens of the other.
@@ -20,6 +20,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"strings"
 
 	"holdfast"
 	"holdfast/internal/hook"
@@ -49,6 +50,7 @@ func (e *StaleError) Error() string {
 func (e *StaleError) Unwrap() error { return ErrStale }
 
 // Handle is a *sql.Tx, *sql.Conn or *sql.DB, a type that embeds one, as those of sqlx do, or the result of [Pgx].
+// Any other type is refused if it is in a transaction, because the lock could not see the end of that.
 type Handle interface {
 	ExecContext(ctx context.Context, query string, args ...any) (sql.Result, error)
 	QueryContext(ctx context.Context, query string, args ...any) (*sql.Rows, error)
@@ -78,6 +80,12 @@ func begin(db Handle, fence Fence) error {
 	if fence.Token() < 1 {
 		return invalid("the token is %d; it must be 1 or greater", fence.Token())
 	}
+	if native, ok := db.(pgxHandle); ok && native.unknownTx != nil {
+		if _, isHeld := fence.(*holdfast.Held); isHeld {
+			return invalid("the lock cannot see the end of a %T; pass a transaction of pgx, or a type that"+
+				" embeds one", native.unknownTx)
+		}
+	}
 	return fence.Err()
 }
 
@@ -89,10 +97,59 @@ func note(db Handle, fence Fence, result error) error {
 	}
 	if tx, ok := db.(sqlTx); ok && reflect.ValueOf(tx).Comparable() {
 		hook.NoteTransaction(fence, transaction{tx})
-	} else if native, ok := db.(pgxHandle); ok && native.tx != nil && reflect.ValueOf(native.tx).Comparable() {
-		hook.NoteTransaction(fence, pgxTransaction{native.tx})
+	} else if ok {
+		hook.NoteTransaction(fence, &transaction{tx})
+	} else if native, ok := db.(pgxHandle); ok && native.tx.closed != nil {
+		hook.NoteTransaction(fence, native.tx)
 	}
 	return result
+}
+
+// refuseHiddenTransaction asks the database whether a handle of an unknown type is in a transaction.
+func refuseHiddenTransaction(ctx context.Context, db Handle, fence Fence, table Table) error {
+	switch db.(type) {
+	case sqlTx, sqlConn, sqlDB, pgxHandle:
+		return nil
+	}
+	if _, isHeld := fence.(*holdfast.Held); !isHeld {
+		return nil
+	}
+	// Both marks last only until the end of a transaction.
+	if table.Dialect == PostgreSQL {
+		_, err := queryNumbers(ctx, db, table.Name, "SELECT length(set_config('holdfast.probe', '1', true))")
+		if err != nil {
+			return err
+		}
+		marks, err := queryNumbers(ctx, db, table.Name, "SELECT 1 WHERE current_setting('holdfast.probe', true) <> ''")
+		if err != nil || len(marks) == 0 {
+			return err
+		}
+	} else if _, err := db.ExecContext(ctx, "SAVEPOINT holdfast_probe"); err != nil {
+		return failed(table.Name, err)
+	} else if _, err := db.ExecContext(ctx, "RELEASE SAVEPOINT holdfast_probe"); isMySQLError(err, noSuchSavepoint) {
+		return nil
+	} else if err != nil {
+		return failed(table.Name, err)
+	}
+	return misuse(false, "nothing was written to %s: the %T is in a transaction whose end the lock cannot see; pass"+
+		" the *sql.Tx, or a type that embeds it", table.Name, db)
+}
+
+// Numbers of errors of MySQL and MariaDB.
+const (
+	changedSinceSnapshot = 1020
+	unknownVariable      = 1193
+	noSuchSavepoint      = 1305
+)
+
+// isMySQLError reads the text, because this module imports no driver.
+func isMySQLError(err error, number int) bool {
+	return err != nil && strings.Contains(err.Error(), fmt.Sprint("Error ", number))
+}
+
+// sqlDB is a *sql.DB, or a type that embeds one.
+type sqlDB interface {
+	Stats() sql.DBStats
 }
 
 // sqlTx is a *sql.Tx, or a type that embeds one.
@@ -108,7 +165,7 @@ type sqlConn interface {
 
 type transaction struct{ tx sqlTx }
 
-func (t transaction) RollBack() bool { return t.tx.Rollback() == nil }
+func (t transaction) PreventCommit() { t.tx.Rollback() }
 
 // IsOpen sends nothing. A statement of no database is always refused, but with ErrTxDone only after the transaction.
 func (t transaction) IsOpen() bool {

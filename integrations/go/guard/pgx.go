@@ -4,7 +4,8 @@ import (
 	"context"
 	"database/sql"
 	"errors"
-	"time"
+	"net"
+	"reflect"
 )
 
 // Rows is the part of pgx.Rows that the guards use.
@@ -19,39 +20,95 @@ type Rows interface {
 //
 //	err := accounts.Claim(ctx, guard.Pgx(tx), held, row)
 //
-// Pass the result directly to a guard; its own methods fail. Commit inside the lock: pgx lets no other goroutine see
-// the end of a transaction, so the release of the lock rolls an open one back, and fails.
+// Pass the result directly to a guard; its own methods fail.
 func Pgx[R Rows](db interface {
 	Query(ctx context.Context, sql string, args ...any) (R, error)
 }) Handle {
 	if db == nil {
 		return nil
 	}
-	tx, _ := db.(pgxTx)
-	return pgxHandle{tx: tx, query: func(ctx context.Context, query string, values ...any) (Rows, error) {
+	handle := pgxHandle{query: func(ctx context.Context, query string, values ...any) (Rows, error) {
 		return db.Query(ctx, query, values...)
 	}}
+	if tx, ok := db.(pgxTx); ok {
+		if closed, socket := closedField(reflect.ValueOf(tx), maxWrappers), socketOf(tx); closed != nil && socket != nil {
+			handle.tx = pgxTransaction{closed, socket}
+		} else {
+			handle.unknownTx = tx
+		}
+	}
+	return handle
 }
 
 type pgxHandle struct {
-	query func(ctx context.Context, query string, values ...any) (Rows, error)
-	tx    pgxTx // nil for a connection or a pool
+	query     func(ctx context.Context, query string, values ...any) (Rows, error)
+	tx        pgxTransaction // zero for a connection or a pool
+	unknownTx pgxTx
 }
 
 type pgxTx interface {
 	Rollback(context.Context) error
 }
 
-type pgxTransaction struct{ tx pgxTx }
-
-// RollBack sends nothing after the end of the transaction.
-func (t pgxTransaction) RollBack() bool {
-	ctx, cancel := context.WithTimeout(context.Background(), maxRollBackTime)
-	defer cancel()
-	return t.tx.Rollback(ctx) == nil
+// pgxTransaction is the outermost transaction of a pgx.Tx. No method of pgx may be called by another goroutine, and
+// after the commit, the status of a pooled connection is that of its next user. So this type reads a field of pgx.
+type pgxTransaction struct {
+	closed *bool
+	socket net.Conn
 }
 
-const maxRollBackTime = 10 * time.Second // after it, pgx closes the connection
+// IsOpen reads, without synchronization, one byte that pgx sets once, after the commit or rollback.
+//
+//go:norace
+//go:noinline
+func (t pgxTransaction) IsOpen() bool { return !*t.closed }
+
+func (t pgxTransaction) PreventCommit() {
+	if t.IsOpen() {
+		t.socket.Close()
+	}
+}
+
+const maxWrappers = 16
+
+// closedField follows the transactions of pools, savepoints and wrappers to the one that they contain. It returns nil
+// if that is not the transaction of pgx.
+func closedField(tx reflect.Value, wrappers int) *bool {
+	for tx.Kind() == reflect.Pointer || tx.Kind() == reflect.Interface {
+		tx = tx.Elem()
+	}
+	if tx.Kind() != reflect.Struct || wrappers == 0 {
+		return nil
+	}
+	for i := range tx.NumField() {
+		if field := tx.Field(i); field.Type().Implements(reflect.TypeFor[pgxTx]()) {
+			return closedField(field, wrappers-1)
+		}
+	}
+	closed := tx.FieldByName("closed")
+	if tx.Type().Name() != "dbTx" || closed.Kind() != reflect.Bool || !closed.CanAddr() {
+		return nil
+	}
+	return (*bool)(closed.Addr().UnsafePointer())
+}
+
+// socketOf returns tx.Conn().PgConn().Conn(), or nil.
+func socketOf(tx pgxTx) net.Conn {
+	call := func(method reflect.Value) reflect.Value {
+		if !method.IsValid() || method.Type().NumIn() != 0 || method.Type().NumOut() != 1 {
+			return reflect.ValueOf(struct{}{})
+		}
+		return method.Call(nil)[0]
+	}
+	conn := call(reflect.ValueOf(tx).MethodByName("Conn"))
+	if conn.IsZero() {
+		return nil
+	}
+	if low, ok := call(conn.MethodByName("PgConn")).Interface().(interface{ Conn() net.Conn }); ok {
+		return low.Conn()
+	}
+	return nil
+}
 
 var errOnlyForGuards = errors.New("the result of guard.Pgx must be passed directly to a guard")
 

@@ -45,10 +45,10 @@ func (u *update) updateStatement() *statement {
 	return s
 }
 
-func (u *update) selectStatement(where Where, locks bool) *statement {
+func (u *update) selectStatement(where Where) *statement {
 	s := &statement{Table: u.Table}
 	s.text = fmt.Sprintf("SELECT %s FROM %s WHERE %s LIMIT 2", s.storedTokenAsText(), s.target(), s.condition(where))
-	if locks {
+	if s.Dialect == MySQL {
 		// A plain read would see an old snapshot, or fix the snapshot for the later reads of the program.
 		s.text += " FOR UPDATE"
 	}

@@ -80,6 +80,9 @@ func (u *update) run(ctx context.Context) (err error) {
 	if err := begin(u.db, u.fence); err != nil {
 		return err
 	}
+	if err := refuseHiddenTransaction(ctx, u.db, u.fence, u.Table); err != nil {
+		return err
+	}
 	defer func() { err = note(u.db, u.fence, err) }()
 	token := u.fence.Token()
 	// MySQL locks the row first. A subquery in the update would take a shared lock, and two writers would deadlock.
@@ -200,15 +203,19 @@ func (u *update) checkRow(ctx context.Context) (int64, error) {
 	return tokens[0], nil
 }
 
-// checkSnapshot refuses new values that can come from a snapshot without the write of an earlier holder.
+// checkSnapshot refuses new values that can come from a snapshot without the write of an earlier holder. A plain
+// SELECT would itself fix the snapshot. MySQL reads the prefix as a comment, and older MariaDB lacks the variable.
 func (u *update) checkSnapshot(ctx context.Context, newest int64) error {
 	isValue := func(it any) bool { _, isAddition := it.(addition); return !isAddition }
-	if !slices.ContainsFunc(slices.Collect(maps.Values(u.set)), isValue) {
+	if newest == 0 || newest == u.fence.Token() || !slices.ContainsFunc(slices.Collect(maps.Values(u.set)), isValue) {
 		return nil
 	}
-	s := u.selectStatement(u.where, false)
-	seen, err := queryNumbers(ctx, u.db, u.Name, s.text, s.values...)
-	if err != nil || len(seen) > 0 && seen[0] >= newest {
+	s := u.selectStatement(u.where)
+	_, err := queryNumbers(ctx, u.db, u.Name, "/*M! SET STATEMENT innodb_snapshot_isolation=ON FOR */ "+s.text, s.values...)
+	if isMySQLError(err, unknownVariable) {
+		return nil
+	}
+	if !isMySQLError(err, changedSinceSnapshot) {
 		return err
 	}
 	return &holdfast.Error{Err: ErrStale, Reason: "STALE", Message: "the write to " + u.Name + " was refused, because the row" +
@@ -216,6 +223,6 @@ func (u *update) checkSnapshot(ctx context.Context, newest int64) error {
 }
 
 func (u *update) read(ctx context.Context, where Where) ([]int64, error) {
-	s := u.selectStatement(where, u.Dialect == MySQL)
+	s := u.selectStatement(where)
 	return queryNumbers(ctx, u.db, u.Name, s.text, s.values...)
 }

@@ -3,11 +3,14 @@ package tests
 import (
 	"database/sql"
 	"errors"
+	"fmt"
 	"os"
+	"strings"
 	"testing"
 
 	"holdfast"
 	"holdfast/guard"
+	"holdfast/holdfasttest"
 	"tests/database"
 )
 
@@ -85,4 +88,42 @@ func TestGuardsPresentOnlyToATransaction(t *testing.T) {
 	expect(t, guard.PresentToken(ctx, conn, guard.BareToken(8), "go/present"), nil, "")
 	must(conn.ExecContext(ctx, "COMMIT"))
 	expect(t, guard.PresentToken(ctx, conn, guard.BareToken(7), "go/present"), guard.ErrStale, "the newest one is 8")
+}
+
+func TestGuardsRefuseAnUnknownHandleOnlyInATransaction(t *testing.T) {
+	type traced struct{ guard.Handle }
+	onBothDatabases(t, "bigint", func(t *testing.T, conn *sql.Conn, table guard.Table) {
+		ctx, locks, row := t.Context(), holdfasttest.NewCluster().NewClient(), guard.Where{"id": 1}
+		defer locks.Close()
+		held := must(locks.Lock(ctx, "traced"))
+		expect(t, table.Claim(ctx, traced{conn}, held, row), nil, "")
+		tx := must(conn.BeginTx(ctx, nil))
+		defer tx.Rollback()
+		expect(t, table.Claim(ctx, traced{tx}, held, row), holdfast.ErrInvalid, "pass the *sql.Tx")
+	})
+}
+
+func TestGuardsOpenNoSnapshotOfMariaDBAndRefuseAnOldOne(t *testing.T) {
+	db, dialect := open(t, "MYSQL_URL")
+	ctx, table := t.Context(), guard.Table{Dialect: dialect, Name: "go_snapshots"}
+	must(db.Exec("CREATE TABLE go_snapshots (id int PRIMARY KEY, balance int, last_fencing_token bigint)"))
+	defer db.Exec("DROP TABLE go_snapshots")
+	must(db.Exec("INSERT INTO go_snapshots VALUES (1, 100, 1), (2, 100, 1), (3, 100, 1)"))
+	set := func(db guard.Handle, token int64, id, balance int) error {
+		return table.Update(ctx, db, guard.BareToken(token), guard.Where{"id": id}, guard.Set{"balance": balance})
+	}
+	tx := must(db.Begin())
+	defer tx.Rollback()
+
+	expect(t, set(tx, 2, 1, 70), nil, "")
+	expect(t, set(db, 3, 2, 70), nil, "")
+	var balance int
+	if err := tx.QueryRow("SELECT balance FROM go_snapshots WHERE id = 2").Scan(&balance); balance != 70 {
+		t.Fatal(balance, err)
+	}
+
+	expect(t, set(db, 4, 3, 70), nil, "")
+	if err := set(tx, 5, 3, 70); !errors.Is(err, guard.ErrStale) && !strings.Contains(fmt.Sprint(err), "Error 1020") {
+		t.Fatal(err)
+	}
 }

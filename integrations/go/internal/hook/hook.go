@@ -22,14 +22,9 @@ type Cluster interface {
 // NoteTransaction tells a *holdfast.Held that a guard has used it in a transaction. It ignores other values of held.
 var NoteTransaction func(held any, transaction Transaction)
 
-// Transaction is a database transaction. Values for the same transaction are equal.
+// Transaction is a database transaction that any goroutine can ask and end. Values for the same transaction are equal.
 type Transaction interface {
-	// RollBack returns false if the transaction had ended.
-	RollBack() bool
-}
-
-// Observable is a transaction that any goroutine can ask, and roll back.
-type Observable interface {
-	Transaction
 	IsOpen() bool
+	// PreventCommit does nothing after the end of the transaction. It can block, but takes effect before that.
+	PreventCommit()
 }

@@ -6,7 +6,9 @@ import (
 	"errors"
 	"os"
 	"testing"
+	"time"
 
+	"github.com/jackc/pgx/v4"
 	"github.com/jackc/pgx/v4/pgxpool"
 	"github.com/jmoiron/sqlx"
 	_ "github.com/lib/pq"
@@ -93,29 +95,52 @@ func TestALockLastsUntilTheCommitOfSqlx(t *testing.T) {
 	expect(t, must(locks.Lock(t.Context(), "early")).Release(), nil)
 }
 
-func TestAReleaseBeforeTheCommitOfPgxRollsBackAndFails(t *testing.T) {
-	locks, db := holdfasttest.NewCluster().NewClient(), open(t, "early_pgx")
+func TestALockLastsUntilTheCommitOfPgxAlsoAfterASavepoint(t *testing.T) {
+	locks, ctx := holdfasttest.NewCluster().NewClient(), t.Context()
 	defer locks.Close()
-	pool := must(pgxpool.Connect(t.Context(), os.Getenv("DATABASE_URL")))
+	open(t, "early_pgx")
+	pool := must(pgxpool.Connect(ctx, os.Getenv("DATABASE_URL")))
 	defer pool.Close()
 	table := guard.Table{Dialect: guard.PostgreSQL, Name: "early_pgx"}
+	tx := must(pool.Begin(ctx))
+	defer tx.Rollback(ctx)
 
-	for _, want := range []error{nil, holdfast.ErrInvalid} {
-		tx := must(pool.Begin(t.Context()))
-		expect(t, locks.WithLock(t.Context(), "early", func(ctx context.Context, held *holdfast.Held) error {
-			err := table.Update(ctx, guard.Pgx(tx), held, guard.Where{"id": 1}, guard.Set{"balance": guard.Add(-30)})
-			if err != nil || want != nil {
-				return err
-			}
-			return tx.Commit(ctx)
-		}), want)
-		if tx.Commit(t.Context()) == nil {
-			t.Fatal("the transaction was still open")
+	expect(t, locks.WithLock(ctx, "early", func(ctx context.Context, held *holdfast.Held) error {
+		return tx.BeginFunc(ctx, func(inner pgx.Tx) error {
+			return table.Claim(ctx, guard.Pgx(inner), held, guard.Where{"id": 1})
+		})
+	}), nil)
+
+	_, err := locks.Lock(ctx, "early", holdfast.NoWait())
+	expect(t, err, holdfast.ErrNotAcquired)
+	expect(t, tx.Commit(ctx), nil)
+	expect(t, must(locks.Lock(ctx, "early", holdfast.MaxWait(time.Minute))).Release(), nil)
+}
+
+func TestALossEndsOnlyTheTransactionOfPgxInWhichItsGuardHasWritten(t *testing.T) {
+	ctx, db := t.Context(), open(t, "lost_pgx")
+	pool := must(pgxpool.Connect(ctx, os.Getenv("DATABASE_URL")+"&pool_max_conns=1"))
+	defer pool.Close()
+	table := guard.Table{Dialect: guard.PostgreSQL, Name: "lost_pgx"}
+
+	for _, commitsFirst := range []bool{true, false} {
+		locks := holdfasttest.NewCluster().NewClient()
+		held, tx := must(locks.Lock(ctx, "lost")), must(pool.Begin(ctx))
+		must(tx.Exec(ctx, "UPDATE lost_pgx SET last_fencing_token = NULL"))
+		expect(t, table.Update(ctx, guard.Pgx(tx), held, guard.Where{"id": 1}, guard.Set{"balance": guard.Add(-30)}), nil)
+		if commitsFirst {
+			expect(t, tx.Commit(ctx), nil)
+			tx = must(pool.Begin(ctx)) // on the same connection
+		}
+		locks.Close()
+		expect(t, held.Err(), holdfast.ErrLost)
+		if err := tx.Commit(ctx); (err == nil) != commitsFirst {
+			t.Fatal(commitsFirst, err)
 		}
 	}
 
 	var balance int
-	if err := db.Get(&balance, "SELECT balance FROM early_pgx"); err != nil || balance != 70 {
+	if err := db.Get(&balance, "SELECT balance FROM lost_pgx"); err != nil || balance != 70 {
 		t.Fatal(balance, err)
 	}
 }
