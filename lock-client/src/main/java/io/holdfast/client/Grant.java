@@ -27,6 +27,7 @@ public final class Grant implements FencingHold {
 
     Grant(Holder hold, LocalHold local, List<LocalHold> set, LocalLease lease) {
         this(hold, local, set, lease, new UncommittedWrites());
+        writes.protectWith(this::requireProtection);
     }
 
     /**
@@ -42,6 +43,7 @@ public final class Grant implements FencingHold {
         this.local = local;
         this.set = set;
         this.lease = local.leaseOfGrant(lease);
+        local.noteWrites(writes);
     }
 
     /** {@return the same grants for another block of the application, which can close them independently} */
@@ -65,6 +67,13 @@ public final class Grant implements FencingHold {
     /** {@return whether the client may rely on the lock, even if the application has closed it} */
     boolean isValid() {
         return local.isHeld(lease);
+    }
+
+    /** Throws an exception unless the hold lasts. The application can have renewed it, and got another grant. */
+    void requireProtection() {
+        if (!local.isHeldByNewestGrant()) {
+            check();
+        }
     }
 
     UncommittedWrites writes() {

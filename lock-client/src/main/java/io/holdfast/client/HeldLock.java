@@ -177,6 +177,9 @@ public final class HeldLock implements AutoCloseable, FencingHold {
         if (keepAlive != lock.keepAlive) {
             keepAlive.close();
         }
+        if (!mayKeep) {
+            grants.get(0).writes().preventUnprotectedCommits();
+        }
         if (!mayKeep || !transactions.keep(lock, grants.get(0).writes())) {
             lock.leave(throwsLoss);
         }

@@ -287,7 +287,7 @@ public final class HoldfastClient implements AutoCloseable {
                 .mapToObj(i -> new Grant(
                         granted.holds().get(i), granted.local().get(i), granted.local(), granted.lease(), writes))
                 .toList();
-        writes.protectWith(() -> grants.forEach(Grant::check));
+        writes.protectWith(() -> grants.forEach(Grant::requireProtection));
         return grants;
     }
 
@@ -303,9 +303,7 @@ public final class HoldfastClient implements AutoCloseable {
      */
     public ReleaseResult release(Grant grant) throws InterruptedException {
         if (grant.isHeld() && grant.writes().isOpen()) {
-            throw new IllegalStateException(
-                    grant.name() + " was not released, because the transaction of a guarded write"
-                            + " is still open. Commit or roll back first");
+            throw Holds.releaseBeforeCommit(grant.name());
         }
         grant.end(); // before the request is sent: from then on, another client can get the lock
         return release(grant.name(), grant.owner(), OptionalLong.of(grant.token()));
@@ -318,6 +316,7 @@ public final class HoldfastClient implements AutoCloseable {
      * @param owner who holds it
      * @param token if present, the lock is released only if it has this token
      * @return released, or that it was not held
+     * @throws IllegalStateException as {@link #release(Grant)}
      * @throws HoldfastException if no leader answers in time, or the request is invalid
      * @throws InterruptedException if the thread is interrupted
      */

@@ -219,15 +219,17 @@ public final class KeepAlive implements AutoCloseable {
                 reportEnd();
                 return;
             }
-            HoldfastException.LeaseLost lost = lossOf(end);
-            synchronized (ending) {
-                // Under the monitor, so that a thread is never interrupted after it has closed this object.
-                if (terms.interruptsHolder() && !isClosed) {
-                    terms.holder().ifPresent(Thread::interrupt);
-                }
+            if (grant.writes().hasUnreported()) {
+                reports.start(() -> {
+                    try {
+                        grant.writes().preventUnprotectedCommits();
+                    } finally {
+                        announce(end);
+                    }
+                });
+            } else {
+                announce(end);
             }
-            tell(() -> listener.lost(grant, keeper.describe(end)));
-            lostSignal.report(lost);
             Runnable record = () -> {
                 reportEnd();
                 observer.lost(grant.name(), end.reason());
@@ -238,6 +240,18 @@ public final class KeepAlive implements AutoCloseable {
             } else {
                 reports.record(record);
             }
+        }
+
+        private void announce(HoldEnd end) {
+            HoldfastException.LeaseLost lost = lossOf(end);
+            synchronized (ending) {
+                // Under the monitor, so that a thread is never interrupted after it has closed this object.
+                if (terms.interruptsHolder() && !isClosed) {
+                    terms.holder().ifPresent(Thread::interrupt);
+                }
+            }
+            tell(() -> listener.lost(grant, keeper.describe(end)));
+            lostSignal.report(lost);
         }
 
         private void tell(Runnable call) {

@@ -42,11 +42,6 @@ final class RenewedLock {
     /** Lets a loss prevent the commit of the guarded writes of one user. */
     void protect(UncommittedWrites writes) {
         writes.protectWith(this::requireProtection);
-        var unused = keepAlive.lostFuture().thenRun(() -> {
-            if (!isOnlyUnrenewed()) {
-                writes.preventCommits();
-            }
-        });
     }
 
     Grant first() {

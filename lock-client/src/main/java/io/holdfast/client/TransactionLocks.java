@@ -1,5 +1,6 @@
 package io.holdfast.client;
 
+import io.holdfast.client.internal.acquire.Uninterruptibly;
 import io.holdfast.client.LockSetRequest.Want;
 import io.holdfast.client.internal.lease.Watchdog;
 import io.holdfast.client.spi.ClientClock;
@@ -42,10 +43,14 @@ final class TransactionLocks {
     /** Limits the memory and the log lines of a program that waits for many locks. */
     private static final int MOST_WARNINGS = 1_000;
 
+    /** The kept locks of all clients, because a transaction can use several. */
+    private static final Map<Key, Set<Kept>> KEPT = new ConcurrentHashMap<>();
+
+    private static final Set<Thread> CAMPAIGNING = ConcurrentHashMap.newKeySet();
+
     private final ClientClock clock;
     private final Map<Thread, Locker> lockers = new ConcurrentHashMap<>();
     private final Map<Key, Explicit> explicit = new ConcurrentHashMap<>();
-    private final Map<Key, Kept> kept = new ConcurrentHashMap<>();
     private final AtomicBoolean hasWarnedOfSpring = new AtomicBoolean();
     private final Set<String> warnedWaits = ConcurrentHashMap.newKeySet();
     private volatile long minuteStartNanos;
@@ -118,8 +123,9 @@ final class TransactionLocks {
 
     /** Runs a request for locks. Each request of the client passes here, so that the long waits are known. */
     <T> T ask(List<Want> wants, Asking<T> asking) throws InterruptedException {
+        UncommittedWrites.noticeEnds();
         for (Kept it : keptOf(wants)) {
-            it.refuseOrRelease(wants);
+            it.refuseOrRelease(wants, this);
         }
         Locker locker = lockers.get(Thread.currentThread());
         long start = clock.nanoTime();
@@ -134,14 +140,21 @@ final class TransactionLocks {
             return;
         }
         Set<String> names = wants.stream().map(Want::name).collect(Collectors.toSet());
-        kept.forEach((key, it) -> {
-            if (waited.compareTo(MAX_WAIT_BESIDE_KEPT) >= 0
-                    && since(it.sinceNanos).compareTo(MAX_WAIT_BESIDE_KEPT) >= 0
-                    && (names.contains(key.name) || it.sinceNanos - startNanos <= 0)) {
-                throw it.refusal(
-                        wants, "the call has waited for " + MAX_WAIT_BESIDE_KEPT.toSeconds() + " s while this client");
-            }
-        });
+        if (waited.compareTo(MAX_WAIT_BESIDE_KEPT) >= 0) {
+            KEPT.forEach((key, all) -> {
+                for (Kept it : all) {
+                    Duration age = it.age();
+                    boolean canWaitForCall = names.contains(key.name)
+                            || (age.compareTo(waited) >= 0 && !isIndependentOf(key.thread, locker));
+                    if (canWaitForCall && age.compareTo(MAX_WAIT_BESIDE_KEPT) >= 0 && it.lock.isValid()) {
+                        throw it.refusal(
+                                wants,
+                                "the call has waited for " + MAX_WAIT_BESIDE_KEPT.toSeconds()
+                                        + " s while this process");
+                    }
+                }
+            });
+        }
         if (locker != null) {
             warnOfTransactionsWait(wants, locker);
         }
@@ -149,6 +162,22 @@ final class TransactionLocks {
                 .flatMap(it -> it.names.stream())
                 .filter(names::contains)
                 .forEach(this::warnOfWaitFor);
+    }
+
+    /** {@return whether the current call is a campaign, or names a transaction that is not one of the given thread} */
+    private static boolean isIndependentOf(Thread keeper, @Nullable Locker locker) {
+        Thread caller = Thread.currentThread();
+        return CAMPAIGNING.contains(caller) || (locker != null && locker.isTaking && !keeper.equals(caller));
+    }
+
+    /** Runs a request for the lock of an election, which is expected to wait for long. */
+    static <T> T campaign(Uninterruptibly.Call<T> request) throws InterruptedException {
+        CAMPAIGNING.add(Thread.currentThread());
+        try {
+            return request.run();
+        } finally {
+            CAMPAIGNING.remove(Thread.currentThread());
+        }
     }
 
     // ---- explicit locks
@@ -241,7 +270,7 @@ final class TransactionLocks {
         // An inner transaction would not see what this one has written under the lock.
         private final Optional<ReportingTransaction> transaction = SpringTransactions.current();
         private final AtomicBoolean isOver = new AtomicBoolean();
-        final long sinceNanos = clock.nanoTime();
+        private final long sinceNanos = clock.nanoTime();
 
         Kept(RenewedLock lock, UncommittedWrites writes) {
             this.lock = lock;
@@ -251,23 +280,38 @@ final class TransactionLocks {
 
         void start() {
             lock.keepAlive.stopInterrupts();
-            keys.forEach(key -> kept.putIfAbsent(key, this));
+            for (Key key : keys) {
+                KEPT.compute(key, (same, all) -> {
+                    Set<Kept> more = all == null ? ConcurrentHashMap.newKeySet() : all;
+                    more.add(this);
+                    return more;
+                });
+            }
             writes.afterTransactions(this::release);
         }
 
-        boolean isFor(List<Want> wants) {
-            return covers(lock, wants)
+        Duration age() {
+            return since(sinceNanos);
+        }
+
+        boolean isFor(List<Want> wants, TransactionLocks client) {
+            return client == TransactionLocks.this
+                    && covers(lock, wants)
                     && writes.areReported()
                     && transaction.equals(SpringTransactions.current())
                     && lock.isValid();
         }
 
-        /** The thread that has kept the lock would wait for itself, unless its transaction has just ended. */
-        void refuseOrRelease(List<Want> wants) {
-            if (writes.isOpen() && lock.isValid()) {
+        /**
+         * The thread that has kept the lock would wait for itself, unless its transaction has just ended. Another client
+         * can belong to another cluster, so its call may wait.
+         */
+        void refuseOrRelease(List<Want> wants, TransactionLocks client) {
+            if (!writes.isOpen() || !lock.isValid()) {
+                release();
+            } else if (client == TransactionLocks.this) {
                 throw refusal(wants, "this thread");
             }
-            release();
         }
 
         HoldfastException.NotAcquired refusal(List<Want> wants, String subject) {
@@ -279,16 +323,30 @@ final class TransactionLocks {
                     Acquisition.Reason.DEADLOCK);
         }
 
-        private void release() {
-            if (end()) {
-                lock.leave(false);
+        /** Also waits for a release that another thread has begun. */
+        private synchronized void release() {
+            try {
+                if (isOver.compareAndSet(false, true)) {
+                    lock.leave(false);
+                }
+            } finally {
+                forget();
             }
         }
 
         /** {@return whether the caller is now responsible for the lock} */
         boolean end() {
-            keys.forEach(key -> kept.remove(key, this));
+            forget();
             return isOver.compareAndSet(false, true);
+        }
+
+        private void forget() {
+            for (Key key : keys) {
+                KEPT.computeIfPresent(key, (same, all) -> {
+                    all.remove(this);
+                    return all.isEmpty() ? null : all;
+                });
+            }
         }
     }
 
@@ -307,13 +365,12 @@ final class TransactionLocks {
     }
 
     /** An asynchronous call finds none, because its work can have another transaction. */
-    private List<Kept> keptOf(List<Want> wants) {
-        if (kept.isEmpty()) {
+    private static List<Kept> keptOf(List<Want> wants) {
+        if (KEPT.isEmpty()) {
             return List.of();
         }
         return wants.stream()
-                .map(it -> kept.get(new Key(it.name(), Thread.currentThread())))
-                .filter(Objects::nonNull)
+                .flatMap(it -> KEPT.getOrDefault(new Key(it.name(), Thread.currentThread()), Set.of()).stream())
                 .toList();
     }
 
@@ -324,7 +381,7 @@ final class TransactionLocks {
      */
     Optional<HeldLock> takeBack(List<Want> wants, Function<List<Grant>, HeldLock> renew) {
         for (Kept it : keptOf(wants)) {
-            if (it.isFor(wants) && it.end()) {
+            if (it.isFor(wants, this) && it.end()) {
                 HeldLock next = renew.apply(Grant.forNextBlock(it.lock.grants, it.writes));
                 it.lock.keepAlive.close();
                 return Optional.of(next);

@@ -1,7 +1,6 @@
 package io.holdfast.guard;
 
 import io.holdfast.guard.internal.ReportingTransaction;
-import io.holdfast.guard.internal.SpringTransactions;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -46,10 +45,12 @@ final class FencedTransaction {
             }
             return begin(work);
         }
+        SpringConnections.Relation toSpring = SpringConnections.relationOf(connection);
+        boolean canBeInBlock = begunOn(connection).isPresent() || toSpring != SpringConnections.Relation.FOREIGN;
         boolean isInBlock =
-                begunOn(connection).isPresent() || SpringTransactions.current().isPresent();
+                begunOn(connection).isPresent() || (canBeInBlock && toSpring != SpringConnections.Relation.UNKNOWN);
         if (commit.equals(Optional.of(Commit.BY_GUARD))) {
-            if (isInBlock) {
+            if (canBeInBlock) {
                 throw new IllegalStateException("Commit.BY_GUARD would commit a part of the transaction of Spring or of"
                         + " another fenced transaction. Use Commit.BY_CALLER");
             }

@@ -1,5 +1,11 @@
 package io.holdfast.guard;
 
+import java.util.Optional;
+import java.util.Map;
+import java.util.List;
+import java.util.HashMap;
+import java.util.ArrayList;
+import io.holdfast.guard.internal.HibernateSession;
 import com.google.errorprone.annotations.CheckReturnValue;
 import io.holdfast.guard.internal.SpringTransactions;
 import java.sql.Connection;
@@ -40,6 +46,15 @@ public final class FencedUpdate {
 
     /** Assignments such as {@code stock = stock - ?}, whose result does not depend on what the application has read. */
     private static final Pattern ONLY_ADDITIONS = Pattern.compile("(\\s*(\\S+)\\s*=\\s*\\2\\s*[-+][^,]*(,|$))*");
+
+    /**
+     * Lets a locking read fail if its row has changed since the snapshot. A plain read would itself fix the snapshot.
+     * MySQL reads this as a comment.
+     */
+    private static final String CHECK_SNAPSHOT = "/*M! SET STATEMENT innodb_snapshot_isolation=ON FOR */ ";
+
+    private static final int CHANGED_SINCE_SNAPSHOT = 1020;
+    private static final int UNKNOWN_VARIABLE = 1193;
 
     private final String table;
     private final String assignments;
@@ -117,6 +132,7 @@ public final class FencedUpdate {
      *     missing if there is no such row. After a refusal, end the transaction, because it can have locked the row
      * @throws IllegalArgumentException if parameters are missing or too many
      * @throws IllegalStateException if the condition selects several rows, or the column is too small for the token
+     * @throws StaleTokenException if MariaDB has rolled the transaction back, because its snapshot of the row is old
      * @throws SQLException as the database says
      */
     @CheckReturnValue
@@ -130,9 +146,14 @@ public final class FencedUpdate {
         boolean needsLockWithoutRow = assignments.isEmpty()
                 || SqlDialect.of(connection).hasBegun(connection)
                 || SpringTransactions.current().isPresent();
-        WriteResult result = permitted.new Execution(connection, hold, parameters).run();
+        Execution execution = permitted.new Execution(connection, hold, parameters);
+        List<HibernateSession.Entity> loaded = assignments.isEmpty() ? execution.loadedEntities() : List.of();
+        WriteResult result = execution.run();
         if (result.isAccepted() || (result instanceof WriteResult.Missing && needsLockWithoutRow)) {
             var unused = UncommittedWrites.record(hold, connection);
+        }
+        if (result.isAccepted()) {
+            loaded.forEach(HibernateSession.Entity::refresh);
         }
         return result;
     }
@@ -157,6 +178,9 @@ public final class FencedUpdate {
      * Stores the token in the row before the row is read. From then on, the row refuses earlier holders, so its values
      * stay the same until this holder or a later one writes. Without a claim, an earlier holder can still write between
      * the read and the write of a later one.
+     *
+     * <p>In a transaction of Spring, an entity that Hibernate has loaded from the row is refreshed. If the application
+     * has changed it before the first claim, the claim throws an {@link IllegalStateException}.
      *
      * <p>The write that follows needs {@link WritesPerGrant#MANY}, the default. A claim is not necessary if
      * {@link #where} repeats all values that were read, as in {@code ticket_id = ? AND status = 'AVAILABLE'}.
@@ -189,6 +213,8 @@ public final class FencedUpdate {
     public WriteResult claim(Connection connection, long token, @Nullable Object... parameters) throws SQLException {
         return claim(connection, FencingHold.unchecked(token), parameters);
     }
+
+    private record Row(long newest, List<Object> key) {}
 
     /** One call of {@code execute}. */
     private final class Execution {
@@ -227,8 +253,8 @@ public final class FencedUpdate {
                 if (!writes.accepts(newest.getAsLong(), token)) {
                     return new WriteResult.Stale(resource(parameters), token, newest);
                 }
-                if (tries == 1 && hasOldSnapshot(newest.getAsLong())) {
-                    return new WriteResult.Stale(resource(parameters), token, OptionalLong.empty());
+                if (tries == 1) {
+                    refuseOldSnapshot(newest.getAsLong());
                 }
                 if (tries == MOST_TRIES) {
                     // With useAffectedRows, MySQL does not count a row that has the new values already. Otherwise the
@@ -244,11 +270,69 @@ public final class FencedUpdate {
             }
         }
 
-        /** {@return whether the new values can come from a snapshot that lacks the write of an earlier holder} */
-        private boolean hasOldSnapshot(long newest) throws SQLException {
-            return dialect == SqlDialect.MYSQL
-                    && !ONLY_ADDITIONS.matcher(assignments).matches()
-                    && newest(false).orElse(-1) < newest;
+        /** Refuses new values that can come from a snapshot without the write of an earlier holder. */
+        private void refuseOldSnapshot(long newest) throws SQLException {
+            if (dialect != SqlDialect.MYSQL
+                    || newest == 0
+                    || newest == token
+                    || ONLY_ADDITIONS.matcher(assignments).matches()) {
+                return;
+            }
+            try (PreparedStatement statement =
+                    connection.prepareStatement(CHECK_SNAPSHOT + select(condition) + " FOR UPDATE")) {
+                bindCondition(statement, 1);
+                statement.execute();
+            } catch (SQLException e) {
+                if (e.getErrorCode() == CHANGED_SINCE_SNAPSHOT) {
+                    // No mere result, because MariaDB has also rolled back the earlier statements.
+                    throw new StaleTokenException(
+                            new WriteResult.Stale(resource(parameters), token, OptionalLong.empty()));
+                }
+                if (e.getErrorCode() != UNKNOWN_VARIABLE) {
+                    throw e;
+                }
+            }
+        }
+
+        /** {@return the entities of the row that Hibernate has loaded, and must read again after the claim} */
+        List<HibernateSession.Entity> loadedEntities() throws SQLException {
+            Map<List<String>, Optional<Row>> rows = new HashMap<>();
+            List<HibernateSession.Entity> unchanged = new ArrayList<>();
+            for (HibernateSession.Entity entity : SpringConnections.sessionOf(connection)
+                    .map(it -> it.entitiesOf(table))
+                    .orElse(List.of())) {
+                List<String> keyColumns = entity.keyColumns();
+                if (!rows.containsKey(keyColumns)) {
+                    rows.put(keyColumns, read(keyColumns));
+                }
+                Optional<Row> row = rows.getOrDefault(keyColumns, Optional.empty())
+                        .filter(it -> entity.canHaveKey(it.key()));
+                if (row.isPresent() && !entity.isChanged()) {
+                    unchanged.add(entity);
+                } else if (row.isPresent() && row.get().newest() < token) {
+                    throw new IllegalStateException(resource(parameters) + " was not claimed: its entity was changed"
+                            + " before the claim, perhaps from old values. Roll back, and claim the row first");
+                }
+            }
+            return unchanged;
+        }
+
+        private Optional<Row> read(List<String> keyColumns) throws SQLException {
+            String sql = "SELECT " + column + ", " + String.join(", ", keyColumns) + " FROM " + table + " WHERE "
+                    + condition + (dialect == SqlDialect.MYSQL ? " FOR UPDATE" : "");
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                bindCondition(statement, 1);
+                try (ResultSet rows = statement.executeQuery()) {
+                    if (!rows.next()) {
+                        return Optional.empty();
+                    }
+                    List<Object> key = new ArrayList<>();
+                    for (int i = 0; i < keyColumns.size(); i++) {
+                        key.add(rows.getObject(i + 2));
+                    }
+                    return Optional.of(new Row(rows.getLong(1), key));
+                }
+            }
         }
 
         private boolean update() throws SQLException {

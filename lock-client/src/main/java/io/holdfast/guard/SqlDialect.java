@@ -7,7 +7,8 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.locks.Lock;
+import java.util.stream.Stream;
 
 /** The databases that the guards treat differently, and what each can tell about the transaction of a connection. */
 enum SqlDialect {
@@ -19,6 +20,9 @@ enum SqlDialect {
 
     private static final String MARK = "holdfast:";
     private static final String POSTGRES_DRIVER = "org.postgresql.core.BaseConnection";
+    private static final String MARIADB_DRIVER = "org.mariadb.jdbc.Connection";
+    private static final String MYSQL_DRIVER = "com.mysql.cj.jdbc.JdbcConnection";
+    private static final int MAX_NAME_LENGTH = 63; // PostgreSQL cuts a longer application_name
     private static final int MYSQL_IN_TRANSACTION = 1;
 
     static SqlDialect of(Connection connection) throws SQLException {
@@ -48,10 +52,10 @@ enum SqlDialect {
         Optional<String> id = transactionId(connection);
         if (this == POSTGRESQL && id.filter(it -> it.startsWith(MARK)).isEmpty()) {
             // The server tells the driver of each change of this setting, and resets it when the transaction ends.
-            String mark = MARK + Long.toHexString(ThreadLocalRandom.current().nextLong());
+            // With the start time, a transaction gets the same mark again after the application has changed the name.
             try (Statement statement = connection.createStatement()) {
-                statement.execute("SELECT set_config('application_name', '" + mark
-                        + " ' || current_setting('application_name'), true)");
+                statement.execute("SELECT set_config('application_name', '" + MARK
+                        + "' || to_hex((extract(epoch FROM now()) * 1000000)::bigint) || ' ' || current_setting('application_name'), true)");
             }
             return transactionId(connection);
         }
@@ -79,6 +83,26 @@ enum SqlDialect {
         return counts.isEmpty() ? Optional.empty() : Optional.of(counts.toString());
     }
 
+    /** {@return whether a later {@link #transactionId} can be that of a marked transaction} */
+    boolean isSameTransaction(String marked, String later) {
+        if (this != POSTGRESQL) {
+            return marked.equals(later);
+        }
+        String mark = marked.substring(0, marked.indexOf(' ') + 1);
+        if (later.startsWith(MARK)) {
+            return later.startsWith(mark);
+        }
+        // The end restores the earlier name. The application can set any other one inside the transaction.
+        return marked.length() < MAX_NAME_LENGTH ? !marked.equals(mark + later) : !(mark + later).startsWith(marked);
+    }
+
+    /** {@return the driver's own connection behind the wrappers of pools and of Spring; empty for an unknown driver} */
+    static Optional<Object> unwrap(Connection connection) {
+        return Stream.of(POSTGRES_DRIVER, MARIADB_DRIVER, MYSQL_DRIVER)
+                .flatMap(driver -> askDriver(connection, driver).stream())
+                .findFirst();
+    }
+
     /**
      * {@return whether a transaction has begun; false for an unknown driver}. Asks the driver, because JDBC has no such
      * method and a query can begin a transaction.
@@ -89,7 +113,7 @@ enum SqlDialect {
                 askDriver(connection, POSTGRES_DRIVER, "getTransactionState")
                         .map(it -> !it.toString().equals("IDLE"));
             case MYSQL ->
-                askDriver(connection, "org.mariadb.jdbc.Connection", "getContext", "getServerStatus")
+                askDriver(connection, MARIADB_DRIVER, "getContext", "getServerStatus")
                         .map(it -> ((Integer) it & MYSQL_IN_TRANSACTION) != 0)
                         .or(() -> askMysqlDriver(connection));
             case SQLITE, OTHER -> Optional.empty();
@@ -97,9 +121,25 @@ enum SqlDialect {
         return answer.orElse(false);
     }
 
+    /** This driver clears its status while a statement runs. Version 9 has a lock for that, and version 8 a monitor. */
     private static Optional<Boolean> askMysqlDriver(Connection connection) {
-        String driver = "com.mysql.cj.jdbc.JdbcConnection";
-        return askDriver(connection, driver, "getSession", "getServerSession", "inTransactionOnServer")
+        if (askDriver(connection, MYSQL_DRIVER, "getConnectionLock").orElse(connection) instanceof Lock lock) {
+            if (!lock.tryLock()) {
+                return Optional.of(true);
+            }
+            try {
+                return readMysqlStatus(connection);
+            } finally {
+                lock.unlock();
+            }
+        }
+        synchronized (askDriver(connection, MYSQL_DRIVER, "getConnectionMutex").orElseGet(Object::new)) {
+            return readMysqlStatus(connection);
+        }
+    }
+
+    private static Optional<Boolean> readMysqlStatus(Connection connection) {
+        return askDriver(connection, MYSQL_DRIVER, "getSession", "getServerSession", "inTransactionOnServer")
                 .map(Boolean.class::cast);
     }
 

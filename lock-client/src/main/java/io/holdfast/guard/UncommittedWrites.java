@@ -87,18 +87,21 @@ public final class UncommittedWrites {
             return List.of(own.get());
         }
         List<OpenTransaction> found = new ArrayList<>();
-        SpringTransactions.current().ifPresent(found::add);
+        SpringConnections.Relation relation = SpringConnections.relationOf(connection);
+        if (relation != SpringConnections.Relation.FOREIGN) {
+            SpringTransactions.current().ifPresent(found::add);
+        }
         // Spring reports only the end of its innermost transaction, which can be that of another data source.
-        if (found.isEmpty() || SpringTransactions.usesSeveralDataSources()) {
+        if (relation != SpringConnections.Relation.ONLY) {
             dialect.mark(connection)
-                    .ifPresent(id -> found.add(new JdbcTransaction(connection, dialect, id, Thread.currentThread())));
+                    .ifPresent(id -> found.add(JdbcTransaction.of(connection, dialect, id)));
         }
         return found;
     }
 
     private synchronized Runnable add(OpenTransaction transaction) {
         // A lock can be held for millions of transactions, so only the open ones are stored.
-        writes.removeIf(it -> it.hasEndedBefore(transaction));
+        writes.removeIf(OpenTransaction::hasEnded);
         if (writes.contains(transaction)) {
             return () -> {};
         }
@@ -145,8 +148,22 @@ public final class UncommittedWrites {
         chain.run();
     }
 
-    /** Ends the transactions that would not check the lock before their commit. Does not block. */
-    public void preventCommits() {
-        all().forEach(OpenTransaction::preventCommit);
+    /** {@return whether {@link #preventUnprotectedCommits} can have anything to do}. Does not block. */
+    public boolean hasUnreported() {
+        return all().stream().anyMatch(it -> it instanceof JdbcTransaction && !it.hasEnded());
+    }
+
+    /** If the lock is lost, ends the transactions that would not check it before their commit. Can block briefly. */
+    public void preventUnprotectedCommits() {
+        for (OpenTransaction it : all()) {
+            if (it instanceof JdbcTransaction unreported) {
+                unreported.preventUnprotectedCommit();
+            }
+        }
+    }
+
+    /** Asks the databases whether the transactions in which the current thread has written have ended. */
+    public static void noticeEnds() {
+        JdbcTransaction.noticeEnds();
     }
 }

@@ -1,5 +1,14 @@
 package io.holdfast.acceptance.guards;
 
+import java.util.function.IntConsumer;
+import io.holdfast.client.Owner;
+import org.hibernate.Session;
+import java.sql.Statement;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.CompletableFuture;
+import java.util.OptionalLong;
+import java.util.Optional;
+import io.holdfast.guard.StaleTokenException;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -530,6 +539,208 @@ class JavaGuardsIT {
             connection.commit();
             assertThat(Debits.readBalance(connection)).isEqualTo(70);
             client.locks().hold(LockRequest.of(NAME).withMaxWait(ofSeconds(30))).close();
+        }
+    }
+
+    private static Connection withoutAutoCommit(Server server) throws SQLException {
+        Connection connection = server == Server.POSTGRESQL
+                ? DriverManager.getConnection(postgres.address())
+                : DriverManager.getConnection(mariaUrl());
+        connection.setAutoCommit(false);
+        return connection;
+    }
+
+    private static void awaitEnd(Connection connection) {
+        Awaitility.await().until(connection::isClosed);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void plain_jdbc_refuses_the_commit_before_the_program_learns_of_the_loss(Server server) throws Exception {
+        try (Connection connection = withoutAutoCommit(server)) {
+            HeldLock lock = client.locks().hold(LockRequest.of(NAME), RenewalTerms.PLAIN.withMaxHold(ofSeconds(1)));
+            ADD.execute(connection, lock).orElseThrow();
+            CompletableFuture<Void> commit = lock.lostFuture()
+                    .thenRun(() -> assertThatThrownBy(connection::commit).isInstanceOf(SQLException.class));
+
+            holdfast.clock().advance(ofSeconds(2));
+
+            commit.get(30, TimeUnit.SECONDS);
+        }
+        assertThat(value(server, "balance")).isEqualTo(70);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void plain_jdbc_can_commit_under_a_grant_only_while_the_program_renews_it(Server server) throws Exception {
+        Grant grant = ((Acquisition.Granted) client.acquire(LockRequest.of(NAME).withTtl(ofSeconds(10)))).grant();
+        String owner = ((Owner.OneShot) grant.owner()).id();
+        try (Connection connection = withoutAutoCommit(server)) {
+            ADD.execute(connection, grant).orElseThrow();
+            holdfast.clock().advance(ofSeconds(6));
+            var unused = client.renew(NAME, owner, OptionalLong.of(grant.token()), Optional.empty());
+            holdfast.clock().advance(ofSeconds(6));
+            grant.uncommittedWrites().orElseThrow().preventUnprotectedCommits();
+            assertThat(connection.isClosed()).isFalse();
+            assertThatIllegalStateException()
+                    .isThrownBy(() -> client.release(NAME, grant.owner(), OptionalLong.empty()));
+            assertThatIllegalStateException()
+                    .isThrownBy(() -> client.releaseAll(List.of(NAME), grant.owner(), OptionalLong.empty()));
+
+            holdfast.clock().advance(ofSeconds(6));
+
+            awaitEnd(connection);
+        }
+    }
+
+    @Test
+    void a_kept_lock_of_a_closed_client_prevents_the_commit_when_it_expires() throws Exception {
+        try (Connection connection = withoutAutoCommit(Server.POSTGRESQL)) {
+            try (HoldfastClient own = holdfast.newClient();
+                    HeldLock lock = own.locks().hold(LockRequest.of(NAME))) {
+                ADD.execute(connection, lock).orElseThrow();
+            }
+
+            holdfast.clock().advance(ofSeconds(15));
+
+            awaitEnd(connection);
+        }
+    }
+
+    @Test
+    void a_lock_is_kept_although_the_program_changes_the_application_name() throws Exception {
+        try (Connection connection = withoutAutoCommit(Server.POSTGRESQL)) {
+            try (HeldLock lock = hold(NAME)) {
+                ADD.execute(connection, lock).orElseThrow();
+                connection.setClientInfo("ApplicationName", "step-2");
+            }
+            try (HeldLock lock = hold("next")) {
+                ADD.execute(connection, lock).orElseThrow();
+            }
+
+            assertThatThrownBy(() -> hold(NAME)).hasMessageContaining("this thread keeps " + NAME);
+            connection.commit();
+            hold(NAME).close();
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void the_next_call_of_a_thread_frees_the_locks_of_its_committed_transaction(Server server) throws Exception {
+        try (Connection connection = withoutAutoCommit(server)) {
+            for (String name : List.of(NAME, "next")) {
+                try (HeldLock lock = hold(name)) {
+                    ADD.execute(connection, lock).orElseThrow();
+                }
+            }
+            try (Statement statement = connection.createStatement()) {
+                statement.execute(server == Server.MARIADB ? "COMMIT AND CHAIN" : "COMMIT; BEGIN");
+            }
+
+            holdfast.newClient().locks().hold(LockRequest.of(NAME)).close();
+
+            Awaitility.await().until(() -> !isLocked("next"));
+            assertThat(Debits.readBalance(connection)).isEqualTo(72);
+        }
+    }
+
+    @Test
+    void a_long_wait_beside_a_kept_lock_fails_in_each_client_but_not_in_another_election() throws Exception {
+        HoldfastClient second = holdfast.newClient();
+        HeldLock leader = hold("leader");
+        var unusedTransaction = begin();
+        var unusedLock = writeAndClose();
+        CompletableFuture<HeldLock> waiter = second.async()
+                .hold(LockRequest.of(NAME).withMaxWait(LockRequest.FOREVER), RenewalTerms.PLAIN, (grant, why) -> {});
+        CompletableFuture<Void> standby = CompletableFuture.runAsync(
+                () -> assertThatCode(() ->
+                                second.locks().election("leader").campaign("b").close())
+                        .doesNotThrowAnyException(),
+                work -> Thread.ofPlatform().daemon().start(work));
+        for (String name : List.of(NAME, "leader")) {
+            Awaitility.await().until(() -> client.get(name, false).orElseThrow().waiterCount() == 1);
+        }
+
+        for (int i = 0; i < 20; i++) {
+            holdfast.clock().advance(ofSeconds(2));
+        }
+
+        assertThatThrownBy(() -> waiter.get(30, TimeUnit.SECONDS)).hasMessageContaining("this process keeps " + NAME);
+        leader.close();
+        standby.get(30, TimeUnit.SECONDS);
+    }
+
+    @Test
+    void a_connection_that_the_program_opens_beside_that_of_spring_is_not_taken_for_it() throws Exception {
+        var unusedTransaction = begin();
+        try (Connection connection = withoutAutoCommit(Server.POSTGRESQL)) {
+            HeldLock lock = client.locks().hold(LockRequest.of(NAME), RenewalTerms.PLAIN.withMaxHold(ofSeconds(1)));
+            assertThatIllegalStateException()
+                    .isThrownBy(() -> PostgresFence.runInTransaction(connection, NAME, lock, it -> {}))
+                    .withMessageContaining("who commits");
+            PostgresFence.runInTransaction(
+                    connection, NAME, lock, Commit.BY_GUARD, it -> ADD.execute(it, lock).orElseThrow());
+            ADD.execute(connection, lock).orElseThrow();
+
+            holdfast.clock().advance(ofSeconds(2));
+
+            awaitEnd(connection);
+        }
+        assertThat(value(Server.POSTGRESQL, "balance")).isEqualTo(71);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_claim_refreshes_the_entity_of_its_row_and_erases_no_change(Server server) throws Exception {
+        jdbc(server).execute("INSERT INTO accounts VALUES (2, 70, NULL)");
+        FencedUpdate row = FencedUpdate.of("accounts").where("id = ?");
+        try (EntityManagerFactory factory = hibernate(server);
+                HeldLock lock = hold(NAME)) {
+            EntityManager entities = SharedEntityManagerCreator.createSharedEntityManager(factory);
+            TransactionTemplate transactions = new TransactionTemplate(new JpaTransactionManager(factory));
+            IntConsumer claim = id -> entities.unwrap(Session.class)
+                    .doWork(it -> row.claim(it, lock, id).orElseThrow());
+
+            assertThatIllegalStateException()
+                    .isThrownBy(() -> transactions.executeWithoutResult(status -> {
+                        entities.find(Account.class, 1).balance -= 30;
+                        claim.accept(1);
+                    }))
+                    .withMessageContaining("changed before the claim");
+            transactions.executeWithoutResult(status -> {
+                List<Account> both = List.of(entities.find(Account.class, 1), entities.find(Account.class, 2));
+                entities.unwrap(Session.class).doWork(it -> {
+                    try (Statement statement = it.createStatement()) {
+                        statement.execute("UPDATE accounts SET balance = 100"); // which Hibernate does not see
+                    }
+                });
+                for (Account account : both) {
+                    claim.accept(account.id);
+                    account.balance -= 30;
+                    claim.accept(account.id);
+                    account.balance -= 30;
+                }
+            });
+        }
+        assertThat(jdbc(server).queryForList("SELECT balance FROM accounts", Long.class))
+                .containsExactly(40L, 40L);
+    }
+
+    @Test
+    void the_guard_opens_no_snapshot_of_mariadb_and_refuses_an_old_one() throws SQLException {
+        JdbcTemplate other = jdbc(Server.MARIADB);
+        other.execute("INSERT INTO accounts VALUES (2, 70, 1), (3, 70, 1)");
+        FencedUpdate set = FencedUpdate.of("accounts").set("balance = 40").where("id = ?");
+        try (Connection connection = withoutAutoCommit(Server.MARIADB)) {
+            set.execute(connection, 5, 2).orElseThrow();
+            other.execute("UPDATE accounts SET balance = 10 WHERE id = 1");
+            assertThat(Debits.readBalance(connection)).isEqualTo(10);
+
+            other.execute("UPDATE accounts SET balance = 10, last_fencing_token = 2 WHERE id = 3");
+            // Since version 11.6.2, the first locking read fails already.
+            assertThatThrownBy(() -> set.execute(connection, 5, 3).orElseThrow())
+                    .isInstanceOfAny(StaleTokenException.class, SQLException.class)
+                    .hasMessageContaining("has changed since");
         }
     }
 

@@ -16,7 +16,7 @@ public final class ReportingTransaction implements OpenTransaction {
     }
 
     @Override
-    public boolean hasEndedBefore(OpenTransaction later) {
+    public boolean hasEnded() {
         return !isOpen();
     }
 

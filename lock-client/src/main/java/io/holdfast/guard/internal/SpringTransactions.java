@@ -1,12 +1,13 @@
 package io.holdfast.guard.internal;
 
+import java.util.stream.Stream;
+import java.sql.Connection;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the Spring transaction of the current thread. Uses reflection, so that the guards need only the JDK. */
@@ -51,14 +52,29 @@ public final class SpringTransactions {
         return SPRING.filter(it -> !(boolean) read(it.isReadOnly)).flatMap(SpringTransactions::findOrRegister);
     }
 
-    /** {@return whether the transactions of the current thread have connections of more than one data source} */
-    public static boolean usesSeveralDataSources() {
-        return SPRING.filter(it -> it.countDataSources() > 1).isPresent();
+    /** {@return the connections that the transaction managers of the current thread show; one can occur twice} */
+    public static List<Connection> connections() {
+        // Spring also binds, but does not commit, a connection of a data source that has no transaction.
+        Stream<Connection> ofJdbc = resources("org.springframework.jdbc.datasource.ConnectionHolder")
+                .filter(it -> Reflection.test(it, "isTransactionActive")
+                        || !Reflection.test(it, "isSynchronizedWithTransaction"))
+                .filter(it -> Reflection.test(it, "hasConnection"))
+                .map(it -> (Connection) Reflection.get(it, "getConnection"));
+        return Stream.concat(ofJdbc, sessions().stream().map(HibernateSession::connection))
+                .toList();
     }
 
-    private long countDataSources() {
-        return ((Map<?, ?>) read(getResourceMap))
-                .keySet().stream().filter(DataSource.class::isInstance).count();
+    /** {@return the sessions of Hibernate in the transactions of the current thread} */
+    public static List<HibernateSession> sessions() {
+        return resources("org.springframework.orm.jpa.EntityManagerHolder")
+                .flatMap(it -> HibernateSession.of(Reflection.get(it, "getEntityManager")).stream())
+                .toList();
+    }
+
+    private static Stream<?> resources(String type) {
+        return SPRING.stream()
+                .flatMap(it -> List.copyOf(((Map<?, ?>) read(it.getResourceMap)).values()).stream())
+                .filter(it -> Reflection.is(it, type));
     }
 
     private static Object read(Method getter) {
