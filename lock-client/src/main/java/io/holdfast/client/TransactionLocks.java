@@ -1,7 +1,7 @@
 package io.holdfast.client;
 
-import io.holdfast.client.internal.acquire.Uninterruptibly;
 import io.holdfast.client.LockSetRequest.Want;
+import io.holdfast.client.internal.acquire.Uninterruptibly;
 import io.holdfast.client.internal.lease.Watchdog;
 import io.holdfast.client.spi.ClientClock;
 import io.holdfast.guard.UncommittedWrites;
@@ -303,8 +303,8 @@ final class TransactionLocks {
         }
 
         /**
-         * The thread that has kept the lock would wait for itself, unless its transaction has just ended. Another client
-         * can belong to another cluster, so its call may wait.
+         * The thread that has kept the lock would wait for itself, unless its transaction has just ended. Another
+         * client can belong to another cluster, so its call may wait.
          */
         void refuseOrRelease(List<Want> wants, TransactionLocks client) {
             if (!writes.isOpen() || !lock.isValid()) {

@@ -1,18 +1,18 @@
 package io.holdfast.guard;
 
-import java.util.Optional;
-import java.util.Map;
-import java.util.List;
-import java.util.HashMap;
-import java.util.ArrayList;
-import io.holdfast.guard.internal.HibernateSession;
 import com.google.errorprone.annotations.CheckReturnValue;
+import io.holdfast.guard.internal.HibernateSession;
 import io.holdfast.guard.internal.SpringTransactions;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -305,8 +305,8 @@ public final class FencedUpdate {
                 if (!rows.containsKey(keyColumns)) {
                     rows.put(keyColumns, read(keyColumns));
                 }
-                Optional<Row> row = rows.getOrDefault(keyColumns, Optional.empty())
-                        .filter(it -> entity.canHaveKey(it.key()));
+                Optional<Row> row =
+                        rows.getOrDefault(keyColumns, Optional.empty()).filter(it -> entity.canHaveKey(it.key()));
                 if (row.isPresent() && !entity.isChanged()) {
                     unchanged.add(entity);
                 } else if (row.isPresent() && row.get().newest() < token) {

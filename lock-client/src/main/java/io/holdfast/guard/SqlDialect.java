@@ -54,8 +54,9 @@ enum SqlDialect {
             // The server tells the driver of each change of this setting, and resets it when the transaction ends.
             // With the start time, a transaction gets the same mark again after the application has changed the name.
             try (Statement statement = connection.createStatement()) {
-                statement.execute("SELECT set_config('application_name', '" + MARK
-                        + "' || to_hex((extract(epoch FROM now()) * 1000000)::bigint) || ' ' || current_setting('application_name'), true)");
+                statement.execute(
+                        "SELECT set_config('application_name', '" + MARK
+                                + "' || to_hex((extract(epoch FROM now()) * 1000000)::bigint) || ' ' || current_setting('application_name'), true)");
             }
             return transactionId(connection);
         }

@@ -93,8 +93,7 @@ public final class UncommittedWrites {
         }
         // Spring reports only the end of its innermost transaction, which can be that of another data source.
         if (relation != SpringConnections.Relation.ONLY) {
-            dialect.mark(connection)
-                    .ifPresent(id -> found.add(JdbcTransaction.of(connection, dialect, id)));
+            dialect.mark(connection).ifPresent(id -> found.add(JdbcTransaction.of(connection, dialect, id)));
         }
         return found;
     }

@@ -1,14 +1,5 @@
 package io.holdfast.acceptance.guards;
 
-import java.util.function.IntConsumer;
-import io.holdfast.client.Owner;
-import org.hibernate.Session;
-import java.sql.Statement;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.CompletableFuture;
-import java.util.OptionalLong;
-import java.util.Optional;
-import io.holdfast.guard.StaleTokenException;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -30,11 +21,13 @@ import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.client.HoldfastLock;
 import io.holdfast.client.LockRequest;
+import io.holdfast.client.Owner;
 import io.holdfast.client.RenewalTerms;
 import io.holdfast.guard.Commit;
 import io.holdfast.guard.FencedUpdate;
 import io.holdfast.guard.FencingHold;
 import io.holdfast.guard.PostgresFence;
+import io.holdfast.guard.StaleTokenException;
 import io.holdfast.guard.WriteResult;
 import io.holdfast.jepsen.resource.TestDatabase;
 import io.holdfast.spring.FencedLock;
@@ -49,15 +42,22 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntConsumer;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import javax.sql.DataSource;
 import org.awaitility.Awaitility;
+import org.hibernate.Session;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -679,7 +679,11 @@ class JavaGuardsIT {
                     .isThrownBy(() -> PostgresFence.runInTransaction(connection, NAME, lock, it -> {}))
                     .withMessageContaining("who commits");
             PostgresFence.runInTransaction(
-                    connection, NAME, lock, Commit.BY_GUARD, it -> ADD.execute(it, lock).orElseThrow());
+                    connection,
+                    NAME,
+                    lock,
+                    Commit.BY_GUARD,
+                    it -> ADD.execute(it, lock).orElseThrow());
             ADD.execute(connection, lock).orElseThrow();
 
             holdfast.clock().advance(ofSeconds(2));

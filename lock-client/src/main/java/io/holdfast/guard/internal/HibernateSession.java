@@ -47,8 +47,10 @@ public final class HibernateSession {
         Object context = get(session, "getPersistenceContextInternal");
         for (Map.Entry<?, ?> it : (Map.Entry<?, ?>[]) get(context, "reentrantSafeEntityEntries")) {
             Object persister = get(it.getValue(), "getPersister");
-            if (hasTable.computeIfAbsent(persister, key -> Arrays.stream((Object[]) get(key, "getPropertySpaces"))
-                    .anyMatch(name -> isSameTable(name.toString(), table)))) {
+            if (hasTable.computeIfAbsent(
+                    persister,
+                    key -> Arrays.stream((Object[]) get(key, "getPropertySpaces"))
+                            .anyMatch(name -> isSameTable(name.toString(), table)))) {
                 found.add(new Entity(it.getKey(), it.getValue(), persister));
             }
         }
@@ -109,7 +111,9 @@ public final class HibernateSession {
                             != null;
         }
 
-        /** Reads the entity again. That can cascade, so the changes of collections and other entities are written first. */
+        /**
+         * Reads the entity again. That can cascade, so the changes of collections and other entities are written first.
+         */
         public void refresh() {
             call(session, "flush");
             call(session, "refresh", entity);

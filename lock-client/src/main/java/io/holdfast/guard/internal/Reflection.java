@@ -69,14 +69,17 @@ final class Reflection {
 
     private static Method find(Object target, String name, int parameters) {
         return METHODS.get(target.getClass())
-                .computeIfAbsent(name + parameters, key -> Stream.concat(
-                                Arrays.stream(target.getClass().getMethods()),
-                                superclasses(target).flatMap(it -> Arrays.stream(it.getDeclaredMethods())))
-                        .filter(it -> it.getName().equals(name) && it.getParameterCount() == parameters)
-                        .filter(Method::trySetAccessible)
-                        .findFirst()
-                        .orElseThrow(() -> new IllegalStateException("the guards do not support this version of "
-                                + target.getClass() + ", which lacks " + name + "; roll back")));
+                .computeIfAbsent(
+                        name + parameters,
+                        key -> Stream.concat(
+                                        Arrays.stream(target.getClass().getMethods()),
+                                        superclasses(target).flatMap(it -> Arrays.stream(it.getDeclaredMethods())))
+                                .filter(it -> it.getName().equals(name) && it.getParameterCount() == parameters)
+                                .filter(Method::trySetAccessible)
+                                .findFirst()
+                                .orElseThrow(
+                                        () -> new IllegalStateException("the guards do not support this version of "
+                                                + target.getClass() + ", which lacks " + name + "; roll back")));
     }
 
     private static Stream<Class<?>> superclasses(Object object) {

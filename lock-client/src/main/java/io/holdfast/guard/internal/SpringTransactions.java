@@ -1,13 +1,13 @@
 package io.holdfast.guard.internal;
 
-import java.util.stream.Stream;
-import java.sql.Connection;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
+import java.sql.Connection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the Spring transaction of the current thread. Uses reflection, so that the guards need only the JDK. */

@@ -1,9 +1,9 @@
 package io.holdfast.client.internal.lease;
 
-import io.holdfast.guard.UncommittedWrites;
 import io.holdfast.client.Loss;
 import io.holdfast.client.Notice;
 import io.holdfast.client.Owner;
+import io.holdfast.guard.UncommittedWrites;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
