@@ -42,7 +42,7 @@ public final class HibernateSession {
 
     /** {@return the loaded entities that are stored in a table}, whose name is given as in SQL */
     public List<Entity> entitiesOf(String table) {
-        Map<Object, Boolean> hasTable = new IdentityHashMap<>();
+        IdentityHashMap<Object, Boolean> hasTable = new IdentityHashMap<>();
         List<Entity> found = new ArrayList<>();
         Object context = get(session, "getPersistenceContextInternal");
         for (Map.Entry<?, ?> it : (Map.Entry<?, ?>[]) get(context, "reentrantSafeEntityEntries")) {
