@@ -39,6 +39,7 @@ final class MariaDb implements AutoCloseable {
     private Process start(String program, String... options) throws IOException {
         List<String> words = new ArrayList<>(List.of(program, "--no-defaults", "--datadir=" + folder.resolve("data")));
         words.add("--user=" + System.getProperty("user.name"));
+        words.add("--tmpdir=" + folder); // a starting server deletes the temporary tables of others in a shared one
         words.addAll(List.of(options));
         return new ProcessBuilder(words)
                 .redirectErrorStream(true)
