@@ -8,6 +8,11 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
 class SystemClockTest {
+    static {
+        // Initializing ClientClock initializes SystemClock. The other order can deadlock with a parallel test.
+        var unused = ClientClock.SYSTEM;
+    }
+
     private long monotonic = 7_000;
     private long wall = 1_800_000_000_000L;
     private long uptime = 9_000;
