@@ -157,7 +157,8 @@ class WithdrawnAccessIT {
 
         start(3);
 
-        assertThat(at(3, team, "acquire", "orders/1").code()).isEqualTo(DENIED);
+        // The command can reach the leader before the report of n3 does.
+        eventually(() -> assertThat(at(3, team, "acquire", "orders/1").code()).isEqualTo(DENIED));
         succeeds(at(3, newer, "acquire", "jobs/1"));
         succeeds(at(3, other, "auth", "whoami"));
     }
