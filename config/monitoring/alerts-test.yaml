@@ -281,6 +281,25 @@ tests:
       - <<: *firing
         exp_samples:
           - { labels: '{alertname="HoldfastLongHold", cluster="a", severity="warning"}', value: 1 }
+  - name: a job of a has failed and one is overdue; only a node of b that is behind believes the same
+    interval: 1m
+    input_series:
+      - { series: 'up{job="holdfast", cluster="a", instance="a1"}', values: 1x30 }
+      - { series: 'up{job="holdfast", cluster="b", instance="b1"}', values: 1x30 }
+      - { series: 'holdfast_leading{job="holdfast", cluster="a", instance="a1"}', values: 1x30 }
+      - { series: 'holdfast_leading{job="holdfast", cluster="b", instance="b1"}', values: 1x30 }
+      - { series: 'holdfast_leading{job="holdfast", cluster="b", instance="b2"}', values: 0x30 }
+      - { series: 'holdfast_jobs_failed{job="holdfast", cluster="a", instance="a1"}', values: 0x20 1x10 }
+      - { series: 'holdfast_jobs_overdue{job="holdfast", cluster="a", instance="a1"}', values: 0x20 2x10 }
+      - { series: 'holdfast_jobs_failed{job="holdfast", cluster="b", instance="b1"}', values: 1x10 0x20 }
+      - { series: 'holdfast_jobs_overdue{job="holdfast", cluster="b", instance="b1"}', values: 0x30 }
+      - { series: 'holdfast_jobs_failed{job="holdfast", cluster="b", instance="b2"}', values: 1x30 }
+      - { series: 'holdfast_jobs_overdue{job="holdfast", cluster="b", instance="b2"}', values: 1x30 }
+    promql_expr_test:
+      - <<: *firing
+        exp_samples:
+          - { labels: '{alertname="HoldfastJobFailed", cluster="a", severity="warning"}', value: 1 }
+          - { labels: '{alertname="HoldfastJobOverdue", cluster="a", severity="warning"}', value: 1 }
   - name: the last backup of a is 30 hours old; the node of b has restarted since its backup of 10 hours ago
     interval: 4m
     input_series:

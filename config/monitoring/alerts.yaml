@@ -103,6 +103,15 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations: { summary: "A client has renewed a lock for 6 hours, and may hang: holdfast doctor shows it" }
+      # The leader has the newest state. During an election, the last five minutes keep the alert from ending.
+      - alert: HoldfastJobFailed
+        expr: max by (cluster) (max_over_time((holdfast_jobs_failed{job="holdfast"} * holdfast_leading{job="holdfast"})[5m:1m])) > 0
+        labels: { severity: warning }
+        annotations: { summary: "The latest run of a job has failed: holdfast jobs shows it" }
+      - alert: HoldfastJobOverdue
+        expr: max by (cluster) (max_over_time((holdfast_jobs_overdue{job="holdfast"} * holdfast_leading{job="holdfast"})[5m:1m])) > 0
+        labels: { severity: warning }
+        annotations: { summary: "A job has not succeeded as often as it must: holdfast jobs shows it" }
       # A node forgets its last backup when it restarts, so Prometheus remembers it. A new cluster gets two hours.
       - alert: HoldfastBackupOld
         expr: >-

@@ -6,6 +6,7 @@ import { clients } from './clients.js'
 import { cluster, follow, health } from './cluster.js'
 import { elections } from './elections.js'
 import { events } from './events.js'
+import { jobs } from './jobs.js'
 import { lock } from './lock.js'
 import { locks } from './locks.js'
 import { nodes } from './nodes.js'
@@ -14,8 +15,8 @@ import { principals } from './principals.js'
 import { sessions } from './sessions.js'
 import { announce, duration, field, h, lockLink, time, update } from './ui.js'
 
-const VIEWS = { '': overview, locks, lock, sessions, clients, elections, events, nodes, principals }
-const TITLES = { '': 'Overview', locks: 'Locks', lock: 'Lock', sessions: 'Sessions', clients: 'Clients', elections: 'Elections', events: 'Events', nodes: 'Nodes', principals: 'Principals' }
+const VIEWS = { '': overview, locks, lock, jobs, sessions, clients, elections, events, nodes, principals }
+const TITLES = { '': 'Overview', locks: 'Locks', lock: 'Lock', jobs: 'Jobs', sessions: 'Sessions', clients: 'Clients', elections: 'Elections', events: 'Events', nodes: 'Nodes', principals: 'Principals' }
 const main = document.getElementById('main')
 const search = document.getElementById('search').elements.lock
 let stop = () => {}

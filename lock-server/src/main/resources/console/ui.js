@@ -1,7 +1,7 @@
 // Elements, formats and dialogs that the views share. Texts of users only ever become text nodes.
 
 const SVG = 'http://www.w3.org/2000/svg'
-const SVG_TAGS = new Set(['svg', 'polyline', 'rect', 'line', 'circle', 'path'])
+const SVG_TAGS = new Set(['svg', 'polyline', 'rect', 'line', 'circle', 'path', 'title'])
 
 /** Creates an element. Names that begin with `on` are event handlers; other values are attributes, `true` is an empty one. */
 export function h(tag, attributes, ...children) {

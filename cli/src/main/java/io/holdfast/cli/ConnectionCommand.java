@@ -17,6 +17,8 @@ import picocli.CommandLine.Spec;
         hidden = true,
         footer = {
             "",
+            "Exit codes: 0 yes, 1 no, 2 bad input, 3 no leader, 4 lease lost, 5 not allowed.",
+            "",
             "JSON output has one object per line, with 64-bit numbers as strings. Errors are JSON objects on stderr.",
             "",
             "Examples:",

@@ -17,6 +17,7 @@ import io.holdfast.cli.doctor.DoctorCommand;
 import io.holdfast.cli.inspect.ClientsCommand;
 import io.holdfast.cli.inspect.GetCommand;
 import io.holdfast.cli.inspect.HistoryCommand;
+import io.holdfast.cli.inspect.JobsCommand;
 import io.holdfast.cli.inspect.ListCommand;
 import io.holdfast.cli.inspect.ObserveCommand;
 import io.holdfast.cli.inspect.TopCommand;
@@ -55,8 +56,7 @@ import picocli.CommandLine.ScopeType;
         mixinStandardHelpOptions = true,
         versionProvider = HoldfastCommand.Version.class,
         scope = ScopeType.INHERIT,
-        synopsisSubcommandLabel = "COMMAND",
-        footer = "Exit codes: 0 yes, 1 no, 2 bad input, 3 no leader, 4 lease lost, 5 not allowed.")
+        synopsisSubcommandLabel = "COMMAND")
 final class HoldfastCommand {
     /** The subcommands, in the order in which the help shows them. */
     private static final List<Map.Entry<String, Supplier<Object>>> SUBCOMMANDS = List.of(
@@ -71,6 +71,7 @@ final class HoldfastCommand {
             Map.entry("release", ReleaseCommand::new),
             Map.entry("renew", RenewCommand::new),
             Map.entry("run", RunCommand::new),
+            Map.entry("jobs", JobsCommand::new),
             Map.entry("lock-all", LockAllCommand::new),
             Map.entry("convert", ConvertCommand::new),
             Map.entry("check", CheckCommand::new),

@@ -461,6 +461,11 @@ public final class HoldfastClient implements AutoCloseable {
         return new Inspection(router);
     }
 
+    /** {@return the record of jobs} */
+    public Jobs jobs() {
+        return new Jobs(router, acquirer);
+    }
+
     /** {@return events of locks and sessions} */
     public Watches watches() {
         return new Watches(router, clock);

@@ -6,6 +6,7 @@ import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.EndReason;
 import io.holdfast.core.model.FinishedRequest;
+import io.holdfast.core.model.HeapSizes;
 import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.Limit;
 import io.holdfast.core.model.ReplayLevels;
@@ -65,6 +66,7 @@ final class Acquires {
         }
         RequestedLock requested = new RequestedLock(acquire.name(), acquire.terms());
         if (lock == null || lock.isOpenTo(acquire.terms().mode())) {
+            state.jobs().announce(acquire);
             return granted(grants.grantNow(requested, leaseFor(acquire, context), List.of(acquire.request())));
         }
         if (acquire.waitNanos() == 0) {
@@ -82,15 +84,18 @@ final class Acquires {
                 return finish(acquire, context, FinishedRequest.Answer.DEADLOCK, new Outcome.Deadlock(cycle));
             }
         }
+        state.jobs().announce(acquire);
         return queued(grants.enqueue(
                 List.of(requested), leaseFor(acquire, context), List.of(acquire.request()), acquire.waitNanos()));
     }
 
     private Optional<Outcome> refusalOverLimits(Command.Acquire acquire, CommandContext context) {
-        return refusalOfOneMoreLock(
-                        context,
-                        new RequestedLock(acquire.name(), acquire.terms()),
-                        LeaseTable.principalOf(context.session(), acquire.principal()))
+        RequestedLock requested = new RequestedLock(acquire.name(), acquire.terms());
+        if (acquire.job().isPresent()) { // no job fails because of the records of jobs
+            long missing = state.missingBytes(acquire.principal(), HeapSizes.ofRequested(List.of(requested)));
+            state.jobs().makeRoom(acquire.principal(), missing);
+        }
+        return refusalOfOneMoreLock(context, requested, LeaseTable.principalOf(context.session(), acquire.principal()))
                 .or(() -> context.lock() != null ? Optional.empty() : state.refusalOfNewLocks(List.of(acquire.name())));
     }
 
@@ -154,6 +159,8 @@ final class Acquires {
             leases.setTtl(hold.lease, acquire.ttlNanos());
         }
         grants.setRequests(hold, List.of(acquire.request()));
+        state.jobs().announce(acquire);
+        state.jobs().granted(hold.name(), acquire.owner(), hold.token());
         return granted(hold);
     }
 

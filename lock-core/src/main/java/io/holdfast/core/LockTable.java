@@ -9,6 +9,7 @@ import io.holdfast.core.history.HistoryView;
 import io.holdfast.core.image.Changes;
 import io.holdfast.core.image.Image;
 import io.holdfast.core.image.StoreImage;
+import io.holdfast.core.jobs.JobKeyspace;
 import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.keyspace.CommandLevels;
 import io.holdfast.core.keyspace.HostedKeyspace;
@@ -93,7 +94,9 @@ public final class LockTable {
         this(limits, StoreImage.NEW, List.of(), keyspaces);
     }
 
-    private LockTable(Limits limits, StoreImage store, Iterable<Image> images, List<KeyspaceType> types) {
+    private LockTable(Limits limits, StoreImage store, Iterable<Image> images, List<KeyspaceType> others) {
+        List<KeyspaceType> types =
+                Stream.concat(others.stream(), Stream.of(JobKeyspace.TYPE)).toList();
         state = new State(limits, store);
         RequestHistory requestHistory = new RequestHistory(state);
         GrantOperations grants = new GrantOperations(state, requestHistory);
@@ -246,6 +249,11 @@ public final class LockTable {
             throw new IllegalArgumentException("this table has no keyspace " + type.id());
         }
         return keyspace;
+    }
+
+    /** {@return the record of jobs} It must only be used while no entry is applied. */
+    public JobKeyspace jobs() {
+        return state.jobs();
     }
 
     /**

@@ -15,6 +15,7 @@ import io.holdfast.core.image.Image;
 import io.holdfast.core.image.ImageKey;
 import io.holdfast.core.image.SnapshotRecord;
 import io.holdfast.core.image.StoreImage;
+import io.holdfast.core.jobs.JobKeyspace;
 import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.keyspace.LockChange;
 import io.holdfast.core.keyspace.PendingLockChanges;
@@ -201,6 +202,11 @@ final class State {
     /** Refuses about this size of a lock or session if it would exceed a memory limit. Smaller ones can still fit. */
     Optional<Outcome> refusalOfBytes(String principal, long bytes) {
         return bytes <= freeBytes() ? refusalOfShare(principal, Use.LOCK, bytes) : Optional.of(full());
+    }
+
+    /** {@return the bytes that a lock of this size lacks below the memory limits; at most 0 if it fits} */
+    long missingBytes(String principal, long bytes) {
+        return bytes - Math.min(freeBytes(), share(principal).freeForPrincipal(Use.LOCK));
     }
 
     /** Refuses a small addition to an existing session or hold if the reserve above a memory limit is used up too. */
@@ -415,8 +421,13 @@ final class State {
         return deadlines.hasDue(clockNanos);
     }
 
+    JobKeyspace jobs() {
+        return (JobKeyspace) Objects.requireNonNull(keyspaces.get(JobKeyspace.TYPE.id()));
+    }
+
     void emit(Event event) {
         newEvents.add(event);
+        jobs().onEvent(event);
         if (featureLevel >= ReplayLevels.EVENTS) {
             events.add(appliedIndex, clockNanos, event);
         }

@@ -3,9 +3,7 @@ package io.holdfast.acceptance.console;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.holdfast.cli.process.Executables;
 import io.holdfast.client.AccessAdmin;
 import io.holdfast.client.Acquisition;
 import io.holdfast.client.Clients;
@@ -36,7 +34,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -57,8 +54,6 @@ import org.openqa.selenium.OutputType;
 import org.openqa.selenium.WebElement;
 import org.openqa.selenium.WindowType;
 import org.openqa.selenium.chrome.ChromeDriver;
-import org.openqa.selenium.chrome.ChromeDriverService;
-import org.openqa.selenium.chrome.ChromeOptions;
 
 /** The console in a headless browser, on three real nodes. Each view leaves a screenshot in {@code target/console}. */
 @Tag("faults")
@@ -114,35 +109,11 @@ final class ConsoleIT {
 
     @BeforeAll
     static void start() throws Exception {
-        Optional<Path> chromium = Stream.of("chromium", "chromium-browser", "google-chrome")
-                .flatMap(name -> Executables.find(name).stream())
-                .findFirst();
-        Optional<Path> driver = Executables.find("chromedriver");
-        assumeTrue(chromium.isPresent() && driver.isPresent(), "Chromium or chromedriver is not installed");
-
+        browser = Browser.start(folder.resolve("browser"));
         cluster = startCluster(1);
         client = HoldfastClient.connect(cluster.endpoints().split(",", -1));
         createLocks();
 
-        ChromeOptions options = new ChromeOptions();
-        options.setBinary(chromium.get().toFile());
-        options.addArguments(
-                "--headless=new",
-                "--disable-gpu",
-                "--disable-quic",
-                "--no-first-run",
-                "--disable-background-networking",
-                "--disable-component-update",
-                "--disable-sync",
-                "--user-data-dir=" + folder.resolve("browser"));
-        if (System.getProperty("user.name").equals("root")) {
-            options.addArguments("--no-sandbox"); // Chromium does not start as root without it
-        }
-        ChromeDriverService service = new ChromeDriverService.Builder()
-                .usingDriverExecutable(driver.get().toFile())
-                .usingAnyFreePort()
-                .build();
-        browser = new ChromeDriver(service, options);
         browser.manage().window().setSize(WINDOW);
         browser.manage().timeouts().scriptTimeout(PATIENCE.multipliedBy(3));
         Files.createDirectories(SCREENSHOTS);

@@ -69,6 +69,9 @@ final class ClusterDoctor {
                 certificates(status),
                 locks));
         findings.addAll(programs);
+        if (status.leader().isPresent()) {
+            JobsCheck.check(client, options).ifPresent(findings::add);
+        }
         Priorities.check(status).ifPresent(findings::add);
         slowNodes(status).ifPresent(findings::add);
         tokens(status).ifPresent(findings::add);

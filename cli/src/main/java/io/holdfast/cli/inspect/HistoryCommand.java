@@ -6,14 +6,18 @@ import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.cli.output.Durations;
 import io.holdfast.cli.output.EventText;
 import io.holdfast.cli.output.ExitCode;
+import io.holdfast.cli.output.JobText;
 import io.holdfast.cli.output.JsonObject;
 import io.holdfast.cli.output.LocalTimes;
 import io.holdfast.cli.output.LockJson;
 import io.holdfast.cli.output.LockText;
-import io.holdfast.cli.output.Printer;
+import io.holdfast.cli.output.ShellWords;
 import io.holdfast.client.History;
 import io.holdfast.client.HoldfastClient;
+import io.holdfast.client.HoldfastException;
 import io.holdfast.client.Inspection;
+import io.holdfast.client.JobInfo;
+import io.holdfast.client.LockEvent;
 import io.holdfast.client.PastHolders;
 import io.holdfast.client.PastHolders.PastHold;
 import io.holdfast.protocol.InvisibleCharacters;
@@ -23,7 +27,9 @@ import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeParseException;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -47,6 +53,8 @@ import picocli.CommandLine.TypeConversionException;
         })
 public final class HistoryCommand extends ClientCommand {
     private static final long TOKENS_PER_ENTRY = 65_536;
+    private static final Set<LockEvent.Kind> ENDS =
+            Set.of(LockEvent.Kind.RELEASED, LockEvent.Kind.EXPIRED, LockEvent.Kind.REVOKED);
 
     @Parameters(index = "0", paramLabel = "NAME", converter = NameConverter.class, description = "The lock.")
     private String name = "";
@@ -72,18 +80,43 @@ public final class HistoryCommand extends ClientCommand {
                 exact -> client.get(exact, false).isPresent()
                         || !client.inspect().history(exact, 1).events().isEmpty());
         if (at == null) {
-            return showEvents(client.inspect().history(name, last));
+            return showEvents(client.inspect().history(name, last), runsOfJob(client));
         }
         return at.matches("\\d{1,18}")
                 ? show(client.inspect().heldAt(name, Long.parseLong(at)), "after log index " + at)
                 : showAtTime(client.inspect(), at);
     }
 
-    private ExitCode showEvents(History history) {
-        history.events().forEach(event -> print(EventText.json(event), EventText.line(event)));
-        if (history.events().isEmpty() && !isJson()) {
-            Printer.note("no event of " + InvisibleCharacters.showName(name)
-                    + " is stored; the cluster stores events from log index " + history.firstIndex() + " on");
+    private List<JobInfo.Run> runsOfJob(HoldfastClient client) throws InterruptedException {
+        try {
+            return client.jobs().get(name).map(JobInfo::runs).orElse(List.of());
+        } catch (HoldfastException.FeatureLevelTooLow e) {
+            return List.of();
+        }
+    }
+
+    /** Shows the events. The end of a hold also has the result of its run, if the lock is that of a job. */
+    private ExitCode showEvents(History history, List<JobInfo.Run> runs) {
+        if (history.events().isEmpty()) {
+            String none = "no event of " + InvisibleCharacters.showName(name)
+                    + " is stored; the cluster stores events from log index " + history.firstIndex() + " on";
+            if (!runs.isEmpty()) {
+                throw new CommandFailure(
+                        ExitCode.NO,
+                        "TOO_OLD",
+                        "name",
+                        none + ". Its runs are shown by: " + ShellWords.program() + " jobs " + ShellWords.quoted(name));
+            }
+            explain(none);
+        }
+        for (LockEvent event : history.events()) {
+            Optional<JobInfo.Run> run = runs.stream()
+                    .filter(it -> it.token() == event.token() && ENDS.contains(event.kind()))
+                    .findFirst();
+            print(
+                    EventText.json(event).putIfPresent("run", run.map(JobText::json)),
+                    EventText.line(event)
+                            + run.map(it -> ", " + JobText.summary(it)).orElse(""));
         }
         return ExitCode.YES;
     }

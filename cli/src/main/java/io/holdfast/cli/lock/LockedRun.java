@@ -1,5 +1,6 @@
 package io.holdfast.cli.lock;
 
+import io.holdfast.cli.lock.RunRecord.End;
 import io.holdfast.cli.options.Arguments;
 import io.holdfast.cli.options.ClientOptions;
 import io.holdfast.cli.options.LeaseOptions;
@@ -17,6 +18,7 @@ import io.holdfast.client.Acquisition;
 import io.holdfast.client.Grant;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
+import io.holdfast.client.JobResult;
 import io.holdfast.client.KeepAlive;
 import io.holdfast.client.LeaseListener;
 import io.holdfast.client.LockRequest;
@@ -30,7 +32,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -39,6 +40,12 @@ import org.jspecify.annotations.Nullable;
 final class LockedRun {
     /** The longest time by which an unconfirmed release delays the end of this process. */
     private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(3);
+
+    /** The same for a report without a lock. Usually the cluster has just answered, or cannot be reached at all. */
+    private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(2);
+
+    private static final int AFTER_SIGNAL = 128;
+    private static final int MAX_SIGNAL = 64;
 
     private static final String HIDDEN = "_HF_";
 
@@ -52,7 +59,7 @@ final class LockedRun {
      * @param grace the time between SIGTERM and SIGKILL
      * @param linger how long the processes that the command leaves behind may continue
      * @param period present if the command runs only once in each period
-     * @param recordsFailure whether a failure becomes the value of the hold, so that the history shows it
+     * @param record tells the cluster about this start
      * @param isQuiet whether to leave out warnings, and the report of a skipped start
      */
     record Rules(
@@ -61,7 +68,7 @@ final class LockedRun {
             Optional<Duration> maxTime,
             Supervisor.Linger linger,
             Optional<OncePerPeriod> period,
-            boolean recordsFailure,
+            RunRecord record,
             boolean isQuiet) {
 
         /** {@return the rules for a command that runs for as long as it has the lock} */
@@ -72,7 +79,7 @@ final class LockedRun {
                     Optional.empty(),
                     linger,
                     Optional.empty(),
-                    false,
+                    RunRecord.NONE,
                     false);
         }
     }
@@ -128,6 +135,9 @@ final class LockedRun {
         Optional<Executables.Problem> problem = Executables.problem(command.get(0));
         if (problem.isPresent()) {
             Printer.note("holdfast: " + problem.get().message());
+            try (HoldfastClient client = cluster.client()) {
+                recordWithoutLock(client, JobResult.EXIT_CODE, problem.get().exitCode());
+            }
             return problem.get().exitCode();
         }
         try (HoldfastClient client = cluster.client();
@@ -154,12 +164,10 @@ final class LockedRun {
         CommandSignals signals = new CommandSignals(supervisor);
         WaitingLine waiting = new WaitingLine(request.name());
         try {
-            Acquisition acquisition = signals.interrupting(() -> rules.period().isPresent()
-                    ? rules.period().get().acquire(client, waiting)
-                    : client.acquire(request, waiting::show));
-            return switch (acquisition) {
+            return switch (acquire(client, signals, waiting)) {
                 case Acquisition.Granted it -> run(client, it.grant(), supervisor, signals);
                 case Acquisition.NotGranted no -> {
+                    recordWithoutLock(client, JobResult.NO_LOCK, 0);
                     Acquisition.NotGranted known = ifLocked.isQuiet() ? no : waiting.withHolder(client, no);
                     yield ifLocked.report(() -> "not obtained: " + LockText.whyNotGranted(request.name(), known));
                 }
@@ -173,24 +181,40 @@ final class LockedRun {
         }
     }
 
+    private Acquisition acquire(HoldfastClient client, CommandSignals signals, WaitingLine waiting)
+            throws InterruptedException, OncePerPeriod.Skipped {
+        try {
+            return signals.interrupting(() -> rules.period().isPresent()
+                    ? rules.period().get().acquire(client, rules.record(), waiting)
+                    : rules.record().acquire(client, request, waiting));
+        } catch (OncePerPeriod.Skipped e) {
+            recordWithoutLock(client, JobResult.SKIPPED, 0);
+            throw e;
+        }
+    }
+
+    private void recordWithoutLock(HoldfastClient client, JobResult result, int code) throws InterruptedException {
+        var unused = TimedRequests.send(REPORT_TIMEOUT, () -> rules.record().endedWithoutLock(client, result, code));
+    }
+
     private int run(HoldfastClient client, Grant grant, Supervisor supervisor, CommandSignals signals)
             throws InterruptedException, IOException, OncePerPeriod.Skipped {
-        Optional<String> failure = Optional.empty();
         KeepAlive renewing = client.keepAlive(grant, new Listener(supervisor));
-        int exitCode;
+        End end = endWith(ExitCode.INTERNAL.code());
         boolean wasTaken;
         try {
-            exitCode = runUnder(grant, client, supervisor, signals);
-            if (exitCode != 0) {
-                failure = Optional.of("run failed with exit code " + exitCode);
-            }
+            end = runUnder(grant, client, supervisor, signals);
             if (supervisor.hasStarted()) {
-                recordEnd(client, exitCode);
+                recordEnd(client, end.exitCode());
             }
+        } catch (OncePerPeriod.Skipped e) {
+            end = new End(0, JobResult.SKIPPED, 0);
+            throw e;
         } finally {
             renewing.close();
-            wasTaken = !release(client, grant, failure.filter(it -> rules.recordsFailure()));
+            wasTaken = !release(client, grant, end);
         }
+        int exitCode = end.exitCode();
         if (!wasTaken || exitCode == ExitCode.LOST.code()) {
             return exitCode;
         }
@@ -202,8 +226,9 @@ final class LockedRun {
         return ExitCode.LOST.code();
     }
 
-    private int runUnder(Grant grant, HoldfastClient client, Supervisor supervisor, CommandSignals signals)
+    private End runUnder(Grant grant, HoldfastClient client, Supervisor supervisor, CommandSignals signals)
             throws InterruptedException, IOException, OncePerPeriod.Skipped {
+        End lost = new End(ExitCode.LOST.code(), JobResult.LOST_LOCK, 0);
         if (rules.period().isPresent()) {
             boolean isHeld = signals.interrupting(() -> {
                 rules.period().get().begin(client);
@@ -211,7 +236,7 @@ final class LockedRun {
             });
             if (!isHeld && rules.onLost() == Supervisor.OnLost.KILL) {
                 tell("lock lost before the start of the command");
-                return ExitCode.LOST.code();
+                return lost;
             }
         }
         Supervisor.Outcome outcome = supervisor.run(
@@ -225,9 +250,18 @@ final class LockedRun {
                         rules.linger(),
                         rules.isQuiet()));
         if (outcome.lost().isPresent()) {
-            return ExitCode.LOST.code();
+            return lost;
         }
-        return outcome.isOverTime() ? ExitCode.OVER_TIME.code() : outcome.exitCode();
+        return outcome.isOverTime()
+                ? new End(ExitCode.OVER_TIME.code(), JobResult.TIME_LIMIT, 0)
+                : endWith(outcome.exitCode());
+    }
+
+    private static End endWith(int exitCode) {
+        if (exitCode > AFTER_SIGNAL && exitCode <= AFTER_SIGNAL + MAX_SIGNAL) {
+            return new End(exitCode, JobResult.SIGNAL, exitCode - AFTER_SIGNAL);
+        }
+        return new End(exitCode, exitCode == 0 ? JobResult.SUCCESS : JobResult.EXIT_CODE, exitCode);
     }
 
     private void recordEnd(HoldfastClient client, int exitCode) throws InterruptedException {
@@ -266,48 +300,33 @@ final class LockedRun {
     }
 
     /**
-     * Releases the lock, but does not wait long: the lease of a lock that is not released expires.
+     * Records the end of the run and releases the lock, but does not wait long: the lease of a lock that is not
+     * released expires.
      *
      * @return false if the cluster says that the hold had already ended
      */
-    private boolean release(HoldfastClient client, Grant grant, Optional<String> failure) throws InterruptedException {
+    private boolean release(HoldfastClient client, Grant grant, End end) throws InterruptedException {
         if (grant.remaining().isZero()) {
+            End lost = new End(end.exitCode(), JobResult.LOST_LOCK, 0);
+            var unused = TimedRequests.send(REPORT_TIMEOUT, () -> rules.record().ended(client, grant, lost));
             return true;
         }
         AtomicBoolean wasHeld = new AtomicBoolean(true);
-        Thread releasing = new Thread(
-                () -> {
-                    try {
-                        if (failure.isPresent()) {
-                            recordFailure(client, grant, failure.get());
-                        }
-                        // After its lease, the hold can have expired while the request was on its way.
-                        long deadline = grant.deadlineNanos();
-                        boolean isRefused = client.release(grant) instanceof ReleaseResult.NotHeld;
-                        wasHeld.set(!isRefused || System.nanoTime() - deadline >= 0);
-                    } catch (HoldfastException e) {
-                        tell("not released: " + e.getMessage());
-                    } catch (InterruptedException e) {
-                        Thread.currentThread().interrupt(); // the message below says it
-                    }
-                },
-                "holdfast-release");
-        releasing.setDaemon(true);
-        releasing.start();
-        releasing.join(RELEASE_TIMEOUT);
-        if (releasing.isAlive()) {
+        boolean isAnswered = TimedRequests.send(RELEASE_TIMEOUT, () -> {
+            rules.record().ended(client, grant, end);
+            try {
+                // After its lease, the hold can have expired while the request was on its way.
+                long deadline = grant.deadlineNanos();
+                boolean isRefused = client.release(grant) instanceof ReleaseResult.NotHeld;
+                wasHeld.set(!isRefused || System.nanoTime() - deadline >= 0);
+            } catch (HoldfastException e) {
+                tell("not released: " + e.getMessage());
+            }
+        });
+        if (!isAnswered) {
             tell("the release was not confirmed; the lease expires in " + Durations.text(grant.remaining()));
-            releasing.interrupt();
         }
         return wasHeld.get();
-    }
-
-    private static void recordFailure(HoldfastClient client, Grant grant, String failure) throws InterruptedException {
-        try {
-            var unused = client.holds().proclaim(grant.name(), grant.owner(), OptionalLong.of(grant.token()), failure);
-        } catch (HoldfastException e) {
-            return; // a full store must not prevent the release
-        }
     }
 
     private void tell(String message) {

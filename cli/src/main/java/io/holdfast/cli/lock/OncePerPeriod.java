@@ -96,14 +96,15 @@ final class OncePerPeriod {
     }
 
     /** {@return the answer to the request for the lock of the job}. The caller must call {@link #end} in any case. */
-    Acquisition acquire(HoldfastClient client, WaitingLine waiting) throws InterruptedException, Skipped {
+    Acquisition acquire(HoldfastClient client, RunRecord record, WaitingLine waiting)
+            throws InterruptedException, Skipped {
         if (!repeatsFailed) {
             reserve(client);
-            return client.acquire(job, waiting::show);
+            return record.acquire(client, job, waiting);
         }
         // After the period, the marker can have expired.
         Duration wait = job.maxWait().compareTo(period.remaining()) < 0 ? job.maxWait() : period.remaining();
-        Acquisition acquisition = client.acquire(job.withMaxWait(wait), waiting::show);
+        Acquisition acquisition = record.acquire(client, job.withMaxWait(wait), waiting);
         if (acquisition instanceof Acquisition.NotGranted) {
             // The holder can be a run of another period, so only the marker shows that this one is done.
             requireNoMarker(client);

@@ -2,6 +2,7 @@ package io.holdfast.cli.lock;
 
 import io.holdfast.cli.options.ClientOptions;
 import io.holdfast.cli.options.CommandWords;
+import io.holdfast.cli.options.ExpectedTime;
 import io.holdfast.cli.options.LeaseOptions;
 import io.holdfast.cli.options.LingerOption;
 import io.holdfast.cli.options.NameConverter;
@@ -13,6 +14,7 @@ import io.holdfast.cli.output.Printer;
 import io.holdfast.cli.process.Supervisor;
 import io.holdfast.client.LockRequest;
 import io.holdfast.client.Mode;
+import io.holdfast.protocol.InvisibleCharacters;
 import java.time.Duration;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
@@ -31,9 +33,8 @@ import picocli.CommandLine.Parameters;
         description = "Runs a command while it holds a lock.",
         footer = {
             "",
-            "All words from CMD on belong to CMD. It inherits environment, files, terminal and signals, and sees"
-                    + " $HOLDFAST_NAME, $HOLDFAST_TOKEN and $HOLDFAST_OWNER. Its leftovers are stopped after --linger,"
-                    + " unless setsid, su or sudo began them.",
+            "All words from CMD on belong to CMD. It inherits environment, files and signals, and sees"
+                    + " $HOLDFAST_NAME, $HOLDFAST_TOKEN and $HOLDFAST_OWNER.",
             "Exit code: that of CMD (128 + n after signal n, 126/127 not started), -E not obtained, 0 another run has"
                     + " this period (1 if it failed), 2 bad input, 3 no leader, 4 lease lost, 70 internal error,"
                     + " 124 --max-time or --linger over.",
@@ -118,6 +119,13 @@ public final class RunCommand implements Callable<Integer> {
     private boolean repeatsFailed;
 
     @Option(
+            names = "--expect-every",
+            paramLabel = "TIME",
+            converter = ExpectedTime.class,
+            description = "The job is overdue without a success in this time.")
+    private Duration expected = Duration.ZERO;
+
+    @Option(
             names = {"-E", "--conflict-exit-code"},
             paramLabel = "CODE",
             description = "Exit code if the lock is not obtained (default: 1).")
@@ -154,9 +162,15 @@ public final class RunCommand implements Callable<Integer> {
                 Optional.ofNullable(maxTime),
                 leftovers.linger(),
                 oncePerPeriod(request),
-                request.terms().value().isEmpty(),
+                new RunRecord(name, expected, this::warn),
                 isQuiet);
         return new LockedRun(request, command, rules).run(cluster, refusal(ExitCode.NO), refusal(ExitCode.YES));
+    }
+
+    private void warn(String message) {
+        if (!isQuiet) {
+            Printer.note("holdfast: " + InvisibleCharacters.showName(name) + ": " + message);
+        }
     }
 
     private Optional<OncePerPeriod> oncePerPeriod(LockRequest request) {

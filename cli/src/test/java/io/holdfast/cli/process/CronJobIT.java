@@ -91,7 +91,7 @@ final class CronJobIT {
                 .isEqualTo(1);
         assertThat(CommandLineRun.of("history", "once", "--endpoints", node.endpoints())
                         .out())
-                .containsSubsequence("acquired", "value \"run failed with exit code 3\"", "released");
+                .containsSubsequence("acquired", "released", "run failed with exit code 3");
     }
 
     @Test

@@ -6,6 +6,8 @@ import io.holdfast.client.HandOff;
 import io.holdfast.client.History;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
+import io.holdfast.client.JobResult;
+import io.holdfast.client.JobStart;
 import io.holdfast.client.LockEvent;
 import io.holdfast.client.LockRequest;
 import io.holdfast.client.Owner;
@@ -39,6 +41,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>If no node answers, the job is skipped, and the provider logs a warning. If the lock of a running job is revoked,
  * the provider notices that within 3 s and interrupts the thread of the job.
+ *
+ * <p>The cluster records each run. ShedLock does not tell a provider whether a job has thrown an exception, so a run
+ * that ends under its lock is recorded as {@link JobResult#FINISHED}.
  */
 public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HoldfastLockProvider.class);
@@ -96,26 +101,31 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoC
         String name = configuration.getName();
         requireLockAtLeastForFits(configuration);
         LockRequest request = LockRequest.of(name).withTtl(JobLease.ttl(configuration));
+        JobStart start = client.jobs().start(name, "", Duration.ZERO);
         try {
             releaseUnanswered(name);
-            Acquisition result = client.acquire(request);
+            Acquisition result = start.acquire(request, holder -> {});
             if (result instanceof Acquisition.Granted granted) {
                 if (!granted.grant().isHeld()) {
                     // This process was frozen while it waited for the response.
                     LOG.warn("Job {} is skipped, because the grant of its lock arrived too late", name);
+                    record(name, () -> start.ended(granted.grant(), JobResult.NO_LOCK, 0));
                     client.release(granted.grant());
                     return Optional.empty();
                 }
                 Run run = new Run(
+                        start,
                         JobLease.start(client, granted.grant(), configuration.getLockAtMostFor()),
                         unfinished(INNERMOST_RUN.get()));
                 INNERMOST_RUN.set(run);
                 held.incrementAndGet();
                 return Optional.of(new JobLock(configuration, run));
             }
-            if (!(result instanceof Acquisition.NotGranted no && no.reason() == Acquisition.Reason.HELD)) {
+            boolean isHeld = result instanceof Acquisition.NotGranted no && no.reason() == Acquisition.Reason.HELD;
+            if (!isHeld) {
                 LOG.warn("Job {} is skipped, because its lock was not granted: {}", name, result);
             }
+            record(name, () -> start.endedWithoutLock(isHeld ? JobResult.SKIPPED : JobResult.NO_LOCK, 0));
         } catch (HoldfastException.InvalidArgument | HoldfastException.FeatureLevelTooLow e) {
             throw e;
         } catch (HoldfastException e) {
@@ -157,6 +167,22 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoC
         }
     }
 
+    /** A request to the record of jobs. */
+    private interface Report {
+        void send() throws InterruptedException;
+    }
+
+    /** No job fails because of its record. */
+    private static void record(String name, Report report) throws InterruptedException {
+        try {
+            report.send();
+        } catch (HoldfastException.FeatureLevelTooLow e) {
+            LOG.debug("The cluster does not record job {}", name, e);
+        } catch (HoldfastException e) {
+            LOG.warn("A start of job {} is not recorded: {}", name, e.getMessage());
+        }
+    }
+
     private static void requireLockAtLeastForFits(LockConfiguration configuration) {
         if (configuration.getLockAtLeastFor().compareTo(JobLease.LONGEST) > 0) {
             throw new HoldfastException.InvalidArgument(
@@ -186,13 +212,15 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoC
 
     /** A job that a thread runs. */
     private static final class Run {
+        final JobStart start;
         final JobLease lease;
         final @Nullable Run outer;
 
         // Written by the thread that unlocks or extends.
         volatile boolean isFinished;
 
-        Run(JobLease lease, @Nullable Run outer) {
+        Run(JobStart start, JobLease lease, @Nullable Run outer) {
+            this.start = start;
             this.lease = lease;
             this.outer = outer;
         }
@@ -242,6 +270,8 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoC
         /** Releases the lock when {@code lockAtLeastFor} is over. Returns false if it was lost before. */
         private boolean release() throws InterruptedException {
             Grant grant = run.lease.grant();
+            JobResult end = run.lease.hasInterrupted() ? JobResult.LOST_LOCK : JobResult.FINISHED;
+            record(name, () -> run.start.ended(grant, end, 0));
             Duration rest = lockConfiguration.getLockAtLeastFor().minus(run.lease.age());
             if (rest.compareTo(JobLease.SHORTEST) >= 0) {
                 // An owner that nobody uses: its lease expires, even if this process ends now.

@@ -133,6 +133,11 @@ final class JobLease {
         notifyAll();
     }
 
+    /** {@return whether the job was told to stop, because its lock ends} */
+    synchronized boolean hasInterrupted() {
+        return isInterrupted;
+    }
+
     /** Ends the checks and renewals. The job is not interrupted after this. */
     synchronized void stop() {
         isStopped = true;

@@ -13,6 +13,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.holdfast.client.History;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
+import io.holdfast.client.JobInfo;
+import io.holdfast.client.JobResult;
 import io.holdfast.client.LockEvent;
 import io.holdfast.testing.InMemoryHoldfast;
 import java.time.Duration;
@@ -69,6 +71,26 @@ class HoldfastLockProviderTest {
         assertThat(isFree(other)).isFalse();
         lock.unlock();
         assertThat(isFree(other)).isTrue();
+    }
+
+    @Test
+    void the_cluster_records_runs_skipped_starts_and_a_process_that_has_died() throws InterruptedException {
+        SimpleLock shortened = take(provider, ofMinutes(10), ofSeconds(30))
+                .extend(ofMinutes(1), ofSeconds(30))
+                .orElseThrow();
+        long token = HoldfastLockProvider.currentToken();
+        shortened.unlock();
+        assertThat(isFree(other)).isFalse();
+        holdfast.advance(ofSeconds(32));
+        take(provider, ofMinutes(1), ZERO);
+        worker.close();
+        holdfast.advance(ofSeconds(62));
+
+        JobInfo job = holdfast.newClient().jobs().get("job").orElseThrow();
+
+        assertThat(job.runs()).extracting(JobInfo.Run::result).containsExactly(JobResult.VANISHED, JobResult.FINISHED);
+        assertThat(job.lastSuccess().orElseThrow().token()).isEqualTo(token);
+        assertThat(job.skipped()).isEqualTo(1);
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.holdfast.core.command;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.ClientOrigin;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.HoldTerms;
@@ -24,6 +25,9 @@ public sealed interface Command {
      * {@link Outcome.FeatureLevelTooLow}}
      */
     default int featureLevel() {
+        if (plain() instanceof Acquire it && it.job.isPresent()) {
+            return FeatureLevel.JOBS;
+        }
         if (wantedTtlNanos() > Bounds.MAX_TTL_BELOW_LEVEL_9_NANOS) {
             return ReplayLevels.LONG_LEASES;
         }
@@ -192,6 +196,7 @@ public sealed interface Command {
      *     and for a session, which has its own
      * @param transactionId names the transaction of a one-shot owner, which releases none of its locks while it waits
      *     for another one; 0 if there is none
+     * @param job present if the hold of a one-shot owner is a run of a job
      */
     record Acquire(
             LeaseOwner owner,
@@ -203,11 +208,38 @@ public sealed interface Command {
             HoldTerms terms,
             boolean allowDeadlock,
             String principal,
-            long transactionId)
+            long transactionId,
+            Optional<JobTerms> job)
             implements Once {
         /** Refuses values that {@link Bounds} does not allow, and a negative wait. */
         public Acquire {
             RecordChecks.leaseRequest(owner, ttlNanos, waitNanos, label);
+        }
+
+        /** Creates the command without a job. */
+        public Acquire(
+                LeaseOwner owner,
+                LockName name,
+                RequestIdentity request,
+                long ttlNanos,
+                long waitNanos,
+                String label,
+                HoldTerms terms,
+                boolean allowDeadlock,
+                String principal,
+                long transactionId) {
+            this(
+                    owner,
+                    name,
+                    request,
+                    ttlNanos,
+                    waitNanos,
+                    label,
+                    terms,
+                    allowDeadlock,
+                    principal,
+                    transactionId,
+                    Optional.empty());
         }
 
         /** Creates the command without a transaction. */

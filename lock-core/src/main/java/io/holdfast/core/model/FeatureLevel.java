@@ -23,5 +23,8 @@ public final class FeatureLevel {
     /** From this feature level on, the ZooKeeper path {@code /a} and the lock {@code /a} are never in use together. */
     public static final int PATHS_EXCLUDE_NAMES = 13;
 
+    /** From this feature level on, the store records the runs of jobs. */
+    public static final int JOBS = 13;
+
     private FeatureLevel() {}
 }

@@ -19,6 +19,7 @@ import io.holdfast.v1.ClusterServiceGrpc;
 import io.holdfast.v1.ErrorReason;
 import io.holdfast.v1.GiveUpRequest;
 import io.holdfast.v1.InspectServiceGrpc;
+import io.holdfast.v1.JobServiceGrpc;
 import io.holdfast.v1.KeepAliveRequest;
 import io.holdfast.v1.LockServiceGrpc;
 import io.holdfast.v1.OpenSessionRequest;
@@ -74,6 +75,16 @@ public final class MethodPermissions {
         onAll(READ, InspectServiceGrpc.getListSessionKeysMethod());
         onAll(READ, InspectServiceGrpc.getListUnknownRecipesMethod());
         onAll(READ, ClusterServiceGrpc.getListLimitsMethod());
+
+        on(READ, JobServiceGrpc.getGetJobMethod(), it -> it.getName());
+        // Without a prefix, the list has the jobs that the caller may read.
+        onEach(
+                READ,
+                JobServiceGrpc.getListJobsMethod(),
+                it -> it.getPrefix().isEmpty() ? List.of() : List.of(it.getPrefix()));
+        on(ACQUIRE, JobServiceGrpc.getReportJobMethod(), it -> it.getName());
+        on(ACQUIRE, JobServiceGrpc.getExpectJobMethod(), it -> it.getName());
+        on(ACQUIRE, JobServiceGrpc.getForgetJobMethod(), it -> it.getName());
 
         on(WATCH, WatchServiceGrpc.getWatchMethod(), it -> it.hasName() ? it.getName() : it.getPrefix());
 

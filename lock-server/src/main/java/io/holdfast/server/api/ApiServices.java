@@ -3,6 +3,7 @@ package io.holdfast.server.api;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.holdfast.server.api.convert.CommandMapper;
+import io.holdfast.server.api.convert.JobMapper;
 import io.holdfast.server.api.convert.ResponseMapper;
 import io.holdfast.server.net.ClientLimits;
 import io.holdfast.server.proposer.ReplicatedStore;
@@ -38,7 +39,9 @@ public final class ApiServices {
             WatchHub watchers,
             ClientLimits limits) {
         Runnable onTooLarge = limits.counts(ClientLimits.Port.CLIENT).tooLarge()::increment;
-        CommandMapper commands = new CommandMapper(() -> store.featureLevel().leaseTimeNanos());
+        CommandMapper commands = new CommandMapper(
+                () -> store.featureLevel().leaseTimeNanos(),
+                () -> store.featureLevel().value());
         ResponseMapper responses = new ResponseMapper(identity.nodeId(), cluster::clusterId);
         sessions = new SessionEndpoint(store, router, reads, commands, responses, config);
         backups = new BackupSender(identity.nodeId(), operations, BACKUP_TIMEOUT);
@@ -64,6 +67,8 @@ public final class ApiServices {
                                 commands,
                                 responses),
                         new WatchEndpoint(watchers, cluster::restoredIndex),
+                        new JobEndpoint(
+                                router, new JobMapper(() -> store.featureLevel().leaseTimeNanos()), responses),
                         new AccessEndpoint(store, router, reads, responses))
                 .map(service -> StrictRequests.parse(service.bindService(), config.maxRequestBytes(), onTooLarge))
                 .map(service -> ServerInterceptors.intercept(service, new ClusterIdCheck(identity, cluster)))

@@ -19,6 +19,7 @@ import io.holdfast.server.routing.ForwardConnections;
 import io.holdfast.v1.CallServiceGrpc;
 import io.holdfast.v1.ClusterServiceGrpc;
 import io.holdfast.v1.InspectServiceGrpc;
+import io.holdfast.v1.JobServiceGrpc;
 import io.holdfast.v1.LockServiceGrpc;
 import io.holdfast.v1.SessionServiceGrpc;
 import io.holdfast.v1.WatchServiceGrpc;
@@ -59,6 +60,7 @@ public final class GrpcDoor {
             LockServiceGrpc.SERVICE_NAME,
             SessionServiceGrpc.SERVICE_NAME,
             InspectServiceGrpc.SERVICE_NAME,
+            JobServiceGrpc.SERVICE_NAME,
             ClusterServiceGrpc.SERVICE_NAME,
             WatchServiceGrpc.SERVICE_NAME,
             CallServiceGrpc.SERVICE_NAME);

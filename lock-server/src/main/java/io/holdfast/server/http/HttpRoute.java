@@ -6,6 +6,7 @@ import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.holdfast.v1.AccessServiceGrpc;
 import io.holdfast.v1.ClusterServiceGrpc;
 import io.holdfast.v1.InspectServiceGrpc;
+import io.holdfast.v1.JobServiceGrpc;
 import io.holdfast.v1.LockServiceGrpc;
 import io.holdfast.v1.SessionServiceGrpc;
 import io.holdfast.v1.WatchServiceGrpc;
@@ -50,6 +51,11 @@ record HttpRoute(HttpMethod method, String path, MethodDescriptor<?, ?> rpc) {
             get("/v1/waits", InspectServiceGrpc.getListWaitsMethod()),
             get("/v1/clients", InspectServiceGrpc.getListClientsMethod()),
             get("/v1/unknown-recipes", InspectServiceGrpc.getListUnknownRecipesMethod()),
+            get("/v1/jobs", JobServiceGrpc.getListJobsMethod()),
+            get("/v1/job", JobServiceGrpc.getGetJobMethod()),
+            post("/v1/job/report", JobServiceGrpc.getReportJobMethod()),
+            post("/v1/job/expect", JobServiceGrpc.getExpectJobMethod()),
+            post("/v1/job/forget", JobServiceGrpc.getForgetJobMethod()),
             get("/v1/sessions", SessionServiceGrpc.getListSessionsMethod()),
             post("/v1/sessions/renew", SessionServiceGrpc.getRenewSessionsMethod()),
             get("/v1/session", SessionServiceGrpc.getGetSessionMethod()),

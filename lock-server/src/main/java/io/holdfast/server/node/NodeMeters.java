@@ -6,6 +6,7 @@ import io.holdfast.door.FrontDoor;
 import io.holdfast.door.NodeMemory;
 import io.holdfast.server.access.AuditLog;
 import io.holdfast.server.access.DoorSecurity;
+import io.holdfast.server.metrics.JobMeters;
 import io.holdfast.server.metrics.NodeMetrics;
 import io.holdfast.server.metrics.OldestHolds;
 import io.holdfast.server.net.ClientLimits;
@@ -42,6 +43,9 @@ final class NodeMeters {
                     () -> proposer.readStale(table -> table.longestWaitNanos(keyspace))
                             .value());
         }
+        new JobMeters(query ->
+                        proposer.readStale(table -> query.apply(table.jobs())).value())
+                .bindTo(metrics.registry());
         metrics.gauge(
                 "holdfast.feature.level",
                 "The cluster's feature level",

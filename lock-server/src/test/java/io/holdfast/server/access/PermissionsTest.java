@@ -37,6 +37,8 @@ import io.holdfast.v1.GetCallerRequest;
 import io.holdfast.v1.GetLockRequest;
 import io.holdfast.v1.HoldfastProto;
 import io.holdfast.v1.InspectServiceGrpc;
+import io.holdfast.v1.JobServiceGrpc;
+import io.holdfast.v1.JobsProto;
 import io.holdfast.v1.ListLocksRequest;
 import io.holdfast.v1.LockServiceGrpc;
 import io.holdfast.v1.SessionServiceGrpc;
@@ -78,7 +80,7 @@ class PermissionsTest {
         assertThat(manual).isEqualTo(present);
         assertThat(present.keySet())
                 .containsExactlyInAnyOrderElementsOf(
-                        Stream.of(HoldfastProto.getDescriptor(), AccessProto.getDescriptor())
+                        Stream.of(HoldfastProto.getDescriptor(), AccessProto.getDescriptor(), JobsProto.getDescriptor())
                                 .map(FileDescriptor::getServices)
                                 .flatMap(List::stream)
                                 .flatMap(service -> service.getMethods().stream())
@@ -96,6 +98,7 @@ class PermissionsTest {
                 InspectServiceGrpc.getServiceDescriptor(),
                 ClusterServiceGrpc.getServiceDescriptor(),
                 WatchServiceGrpc.getServiceDescriptor(),
+                JobServiceGrpc.getServiceDescriptor(),
                 AccessServiceGrpc.getServiceDescriptor());
         for (ServiceDescriptor service : services) {
             for (MethodDescriptor<?, ?> method : service.getMethods()) {

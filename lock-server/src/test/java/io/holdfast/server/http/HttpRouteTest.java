@@ -7,6 +7,7 @@ import com.google.protobuf.Descriptors.ServiceDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
 import io.holdfast.v1.AccessProto;
 import io.holdfast.v1.HoldfastProto;
+import io.holdfast.v1.JobsProto;
 import io.netty.handler.codec.http.HttpMethod;
 import java.util.List;
 import java.util.stream.Stream;
@@ -18,7 +19,8 @@ class HttpRouteTest {
 
     @Test
     void each_method_of_the_api_has_one_route() {
-        List<String> methods = Stream.of(HoldfastProto.getDescriptor(), AccessProto.getDescriptor())
+        List<String> methods = Stream.of(
+                        HoldfastProto.getDescriptor(), AccessProto.getDescriptor(), JobsProto.getDescriptor())
                 .flatMap(file -> file.getServices().stream())
                 .map(ServiceDescriptor::getMethods)
                 .flatMap(List::stream)

@@ -67,6 +67,11 @@ final class OpenApiDocument {
             /v1/locks/acquire {*'wants': [{'name': 'accounts/1'}, {'name': 'accounts/2'}], *'owner': OWNER}
             /v1/locks/give-up {*'names': ['accounts/1', 'accounts/2'], *'owner': OWNER}
             /v1/locks/release {*'names': ['accounts/1', 'accounts/2'], 'owner': OWNER}
+            /v1/jobs {'prefix': 'reports/', 'onlyProblems': true}
+            /v1/job {*'name': 'nightly-report'}
+            /v1/job/report {*'name': 'nightly-report', 'ownerId': 'worker-7', 'token': '1835008', *'result': 'SUCCESS'}
+            /v1/job/expect {*'name': 'nightly-report', 'expectedEveryMs': '86400000'}
+            /v1/job/forget {*'name': 'nightly-report'}
             /v1/sessions/renew {*'sessionIds': [SESSION]}
             /v1/session {*'sessionId': SESSION}
             /v1/session/open {*'sessionId': SESSION, 'ttlMs': '10000', 'ownerLabel': 'nightly job'}

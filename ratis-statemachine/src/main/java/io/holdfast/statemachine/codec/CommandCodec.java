@@ -13,6 +13,7 @@ import static io.holdfast.statemachine.codec.CommonRecords.terms;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.holdfast.core.command.Command;
+import io.holdfast.core.command.JobTerms;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
@@ -30,6 +31,7 @@ import io.holdfast.log.v1.FromPrincipalRecord;
 import io.holdfast.log.v1.GiveUpAllRecord;
 import io.holdfast.log.v1.GiveUpRecord;
 import io.holdfast.log.v1.HandOffRecord;
+import io.holdfast.log.v1.JobTermsRecord;
 import io.holdfast.log.v1.OnKeyspaceRecord;
 import io.holdfast.log.v1.OpenSessionRecord;
 import io.holdfast.log.v1.OwnerRecord;
@@ -186,6 +188,9 @@ final class CommandCodec {
                 .setAllowDeadlock(acquire.allowDeadlock())
                 .setPrincipal(text(acquire.principal()))
                 .setTransactionId(acquire.transactionId());
+        acquire.job()
+                .ifPresent(job -> out.setJob(
+                        JobTermsRecord.newBuilder().setHost(job.host()).setExpectedMillis(job.expectedMillis())));
         // The first version wrote no terms. Plain terms are therefore left out.
         return acquire.terms().equals(HoldTerms.PLAIN) ? out : out.setTerms(terms(acquire.terms()));
     }
@@ -201,7 +206,12 @@ final class CommandCodec {
                 acquire.hasTerms() ? terms(acquire.getTerms()) : HoldTerms.PLAIN,
                 acquire.getAllowDeadlock(),
                 acquire.getPrincipal(),
-                acquire.getTransactionId());
+                acquire.getTransactionId(),
+                acquire.hasJob() ? Optional.of(job(known(acquire.getJob()))) : Optional.empty());
+    }
+
+    private static JobTerms job(JobTermsRecord job) {
+        return new JobTerms(job.getHost(), job.getExpectedMillis());
     }
 
     private static GiveUpRecord.Builder giveUp(Command.GiveUp giveUp) {

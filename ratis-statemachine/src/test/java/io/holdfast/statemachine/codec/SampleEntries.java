@@ -1,6 +1,7 @@
 package io.holdfast.statemachine.codec;
 
 import io.holdfast.core.command.Command;
+import io.holdfast.core.command.JobTerms;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FencingToken;
@@ -67,6 +68,10 @@ final class SampleEntries {
         Command all = new Command.AcquireAll(OWNER, locks, IDENTIFIED, 10 * SECOND, 0, "", false, "", 7);
         entries.put("12-acquire-in-transaction", new Entry(-2, 17 * SECOND, List.of(one)));
         entries.put("12-acquire-all-in-transaction", new Entry(-2, 17 * SECOND, List.of(all)));
+        Optional<JobTerms> job = Optional.of(new JobTerms("cron@web", 86_400_000));
+        Command run =
+                new Command.Acquire(OWNER, NAME, IDENTIFIED, 10 * SECOND, 0, "", HoldTerms.PLAIN, false, "", 0, job);
+        entries.put("13-acquire-for-job", new Entry(-2, 17 * SECOND, List.of(run)));
         return entries;
     }
 

@@ -15,7 +15,9 @@ import io.holdfast.client.internal.lease.LocalHold;
 import io.holdfast.client.internal.lease.LocalLease;
 import io.holdfast.client.internal.protocol.ResponseReader;
 import io.holdfast.client.spi.ClientClock;
+import io.holdfast.v1.AcquireRequest;
 import io.holdfast.v1.GetLockRequest;
+import io.holdfast.v1.JobTerms;
 import io.holdfast.v1.LockServiceGrpc;
 import java.time.Duration;
 import java.util.List;
@@ -99,11 +101,25 @@ public final class LockAcquirer {
     public Result acquire(
             LockRequest request, long transactionId, Duration search, Consumer<Holder> onWaiting, boolean isManaged)
             throws InterruptedException {
+        AcquireRequest more =
+                AcquireRequest.newBuilder().setTransactionId(transactionId).build();
+        return acquire(request, more, search, onWaiting, isManaged);
+    }
+
+    /** Acquires the lock of a job, whose run begins with the grant. The caller renews and releases it. */
+    public Result acquireForJob(LockRequest request, JobTerms job, Duration search, Consumer<Holder> onWaiting)
+            throws InterruptedException {
+        return acquire(request, AcquireRequest.newBuilder().setJob(job).build(), search, onWaiting, false);
+    }
+
+    private Result acquire(
+            LockRequest request, AcquireRequest more, Duration search, Consumer<Holder> onWaiting, boolean isManaged)
+            throws InterruptedException {
         List<String> names = List.of(request.name());
         WaitReport report = WaitReport.begin(names, router.cluster()::failures);
         boolean givesUpLater = isManaged && request.requestId().isEmpty();
         return observed(names, request.requestId(), search, report, tag -> {
-            AcquireCalls one = new OneLockCalls(router, request, transactionId, tag);
+            AcquireCalls one = new OneLockCalls(router, request, more, tag);
             return new Attempt(one, request.owner(), names, request.ttl(), request.maxWait(), search, report)
                     .run(onWaiting, givesUpLater);
         });

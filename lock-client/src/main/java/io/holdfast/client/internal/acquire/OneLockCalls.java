@@ -23,16 +23,16 @@ final class OneLockCalls implements AcquireCalls {
     private final Router router;
     private final AcquireRequest request;
 
-    OneLockCalls(Router router, LockRequest wanted, long transactionId, RequestTag tag) {
+    /** The message {@code more} has the fields that a {@link LockRequest} does not have. */
+    OneLockCalls(Router router, LockRequest wanted, AcquireRequest more, RequestTag tag) {
         this.router = router;
-        this.request = AcquireRequest.newBuilder()
+        this.request = more.toBuilder()
                 .setOwner(RequestFields.owner(wanted.owner()))
                 .setTag(tag)
                 .setTtlMs(LockAcquirer.ttlMillis(wanted.owner(), wanted.ttl()))
                 .setWaitMs(LockAcquirer.waitMillis(wanted.maxWait()))
                 .setOwnerLabel(ProcessLabel.or(wanted.label()))
                 .setAllowDeadlock(wanted.allowsDeadlock())
-                .setTransactionId(transactionId)
                 .setName(RequestFields.text("name", wanted.name()))
                 .setTerms(RequestFields.terms(wanted.terms()))
                 .build();

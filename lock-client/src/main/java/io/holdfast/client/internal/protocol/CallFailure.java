@@ -9,6 +9,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.v1.ErrorReason;
+import io.holdfast.v1.JobServiceGrpc;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
 import java.security.cert.CertificateException;
@@ -31,6 +32,8 @@ public record CallFailure(
     /** How gRPC describes a port that uses another protocol. */
     private static final Pattern OTHER_PROTOCOL =
             Pattern.compile("End of stream|frame handler|SETTINGS|SSL message|HTTP/2");
+
+    private static final String NO_JOBS = "the record of jobs needs feature level 13; upgrade all nodes";
 
     private CallFailure(ErrorReason reason, String field, String message, boolean isIndefinite) {
         this(reason, field, message, isIndefinite, false, 0);
@@ -92,6 +95,10 @@ public record CallFailure(
             case UNAUTHENTICATED, PERMISSION_DENIED -> new CallFailure(ErrorReason.ACCESS_DENIED, "", message, false);
             case INVALID_ARGUMENT -> new CallFailure(ErrorReason.INVALID_FIELD, "request", message, false);
             case RESOURCE_EXHAUSTED -> new CallFailure(ErrorReason.REQUEST_TOO_LARGE, "request", message, false);
+            case UNIMPLEMENTED ->
+                message.contains(JobServiceGrpc.SERVICE_NAME)
+                        ? new CallFailure(ErrorReason.FEATURE_LEVEL_TOO_LOW, "", NO_JOBS, false)
+                        : new CallFailure(ErrorReason.INTERNAL_ERROR, "", message, true);
             default -> new CallFailure(ErrorReason.INTERNAL_ERROR, "", message, true);
         };
     }

@@ -46,6 +46,7 @@ class NamespaceTest {
             "fullest_namespace",
             "fullest_principal",
             "handle",
+            "host",
             "id",
             "if_leader_id",
             "leader_id",

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.ClientOrigin;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.HoldTerms;
@@ -39,6 +40,7 @@ import io.holdfast.v1.Terms;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -57,13 +59,16 @@ public final class CommandMapper {
     private static final long NANOS_PER_MILLI = 1_000_000;
 
     private final LongSupplier leaseTimeNanos;
+    private final IntSupplier featureLevel;
 
     /**
      * Creates a mapper.
      *
      * @param leaseTimeNanos the present lease time, for requests that do not say when they were issued
+     * @param featureLevel the present level of the store
      */
-    public CommandMapper(LongSupplier leaseTimeNanos) {
+    public CommandMapper(LongSupplier leaseTimeNanos, IntSupplier featureLevel) {
+        this.featureLevel = featureLevel;
         this.leaseTimeNanos = leaseTimeNanos;
     }
 
@@ -79,6 +84,10 @@ public final class CommandMapper {
                 request.getOwnerLabel(),
                 request.getBlockMs());
         fields.terms("terms.", request.getTerms());
+        if (request.hasJob()) {
+            JobMapper.check(fields, request.getJob());
+            fields.require(!request.getOwner().hasSessionId(), "owner", "a session", "a one-shot owner for a job");
+        }
         fields.done();
         return new Command.Acquire(
                 owner(request.getOwner()),
@@ -90,7 +99,11 @@ public final class CommandMapper {
                 terms(request.getTerms()),
                 request.getAllowDeadlock(),
                 principal(request.getOwner(), from),
-                transactionId(request.getTransactionId(), request.getOwner(), request.getAllowDeadlock()));
+                transactionId(request.getTransactionId(), request.getOwner(), request.getAllowDeadlock()),
+                // No job fails because of its record.
+                request.hasJob() && featureLevel.getAsInt() >= FeatureLevel.JOBS
+                        ? Optional.of(JobMapper.terms(request.getJob()))
+                        : Optional.empty());
     }
 
     public Command.AcquireAll acquireAll(AcquireAllRequest request, RequestProperties from) {
@@ -407,7 +420,7 @@ public final class CommandMapper {
         return tag.hasNumber() ? new RequestIdentity.Numbered(tag.getNumber(), tag.getSeenUpTo()) : identified(tag);
     }
 
-    private RequestIdentity.Identified identified(RequestTag tag) {
+    static RequestIdentity.Identified identified(RequestTag tag) {
         return new RequestIdentity.Identified(
                 new RequestId(longAt(tag.getId(), 0), longAt(tag.getId(), Long.BYTES)),
                 tag.getIssuedAt() == 0 ? RequestIdentity.Identified.UNDATED : tag.getIssuedAt());

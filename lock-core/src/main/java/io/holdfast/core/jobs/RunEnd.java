@@ -1,0 +1,30 @@
+package io.holdfast.core.jobs;
+
+/** How a start of a job has ended. The log and snapshots contain these names, and the API has the same ones. */
+public enum RunEnd {
+    /** The run has not ended yet. */
+    RUNNING,
+    /** The job has succeeded under its lock. */
+    SUCCESS,
+    /** The job has ended under its lock, and its scheduler does not tell the result. */
+    FINISHED,
+    /** The job has ended with another exit code than 0. */
+    EXIT_CODE,
+    /** A signal has ended the job. */
+    SIGNAL,
+    /** The job was stopped at its time limit. */
+    TIME_LIMIT,
+    /** The hold has ended before the job. */
+    LOST_LOCK,
+    /** The lease has expired, and the host has not reported since. */
+    VANISHED,
+    /** The job has not run, because another start had done the work. Only counted. */
+    SKIPPED,
+    /** The job has not run, because it did not get its lock. Only counted. */
+    NO_LOCK;
+
+    /** {@return whether the run has ended, and no failure is known} */
+    public boolean isGood() {
+        return this == SUCCESS || this == FINISHED;
+    }
+}
