@@ -70,7 +70,7 @@ final class JobStore {
                         .values();
     }
 
-    /** Stores a record, with fewer runs if there is no room for all. {@return whether it is stored} */
+    /** Stores a record, with fewer runs if there is no room for all. Returns whether it is stored. */
     boolean put(JobRecord wanted) {
         Optional<JobRecord> before = job(wanted.name());
         String principal = wanted.principal();
@@ -109,7 +109,7 @@ final class JobStore {
         return Math.min(locks.freeBytes(), locks.share(principal).keyspaceBytes(StoreShare.Use.FOR_LOCK));
     }
 
-    /** Deletes records of a principal that nobody watches. {@return whether that has freed the bytes} */
+    /** Deletes records of a principal that nobody watches. Returns whether that has freed the bytes. */
     boolean evictOwn(String principal, long bytes) {
         long goal = evictions.bytesOf(principal) - bytes;
         for (int i = 0; i < MAX_EVICTIONS && goal >= 0 && evictions.bytesOf(principal) > goal; i++) {
