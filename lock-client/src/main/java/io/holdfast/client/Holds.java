@@ -256,8 +256,8 @@ public final class Holds {
 
     /**
      * Does the same as {@link #revoke}, and also ends the ZooKeeper session or the etcd lease of the holder.
-     * {@linkplain Inspection#sessionKeys All its nodes or keys} are deleted after the grace period, and its renewals
-     * fail at once. Needs the permission to revoke all locks.
+     * {@linkplain Inspection#sessionKeys All its nodes or keys} are deleted at the latest after the grace period, and
+     * its renewals fail at once. Needs the permission to revoke all locks.
      *
      * @param name the lock
      * @param token the token of the hold

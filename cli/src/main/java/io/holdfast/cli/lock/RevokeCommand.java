@@ -142,6 +142,13 @@ public final class RevokeCommand extends ClientCommand {
         return switch (result) {
             case Revocation.Revoking it -> {
                 Duration left = it.holder().notice().map(Notice::remaining).orElse(Duration.ZERO);
+                String label = it.holder().ownerLabel();
+                boolean cannotRenew = label.equals(REDIS_LABEL) || (endsSession && label.equals(ETCD_LABEL));
+                if (cannotRenew
+                        && it.holder().canExpire()
+                        && it.holder().remaining().compareTo(left) < 0) {
+                    left = it.holder().remaining();
+                }
                 yield print(
                         json(token, "REVOKING").put("holder", LockJson.holder(it.holder())),
                         InvisibleCharacters.showName(name) + " is revoked; " + LockText.name(it.holder()) + " has "

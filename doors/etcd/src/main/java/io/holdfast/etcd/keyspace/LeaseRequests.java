@@ -92,14 +92,15 @@ final class LeaseRequests {
         return EmptyResponse.getDefaultInstance();
     }
 
-    /** {@return a lease that ends at a time} In the logs of lower levels, it can be renewed until then. */
+    /**
+     * {@return a lease that ends at a time at the latest} In the logs of lower levels, it can be renewed until then.
+     */
     static LeaseRecord revokedAt(LeaseRecord lease, long nanos, int featureLevel) {
         long end = lease.hasRevokedAtNanos() ? Math.min(nanos, lease.getRevokedAtNanos()) : nanos;
-        boolean isEnding = featureLevel >= FeatureLevel.REFUSED_RENEWALS;
         return lease.toBuilder()
                 .setRevokedAtNanos(end)
-                .setIsEnding(isEnding)
-                .setDeadlineNanos(isEnding ? end : Math.min(end, lease.getDeadlineNanos()))
+                .setIsEnding(featureLevel >= FeatureLevel.REFUSED_RENEWALS)
+                .setDeadlineNanos(Math.min(end, lease.getDeadlineNanos()))
                 .build();
     }
 

@@ -87,22 +87,23 @@ class RevokedSessionsTest {
         assertThat(table.table.lockCount()).isZero();
     }
 
-    @Test
-    void an_etcd_holder_cannot_renew_or_move_its_key_and_the_next_one_waits_for_the_grace_period() {
+    @ParameterizedTest
+    @CsvSource({"3, 3", "30, 10"})
+    void an_etcd_holder_cannot_renew_or_move_its_key_and_the_next_one_waits_while_it_relies_on_it(int grace, int end) {
         EtcdClients clients = new EtcdClients(table);
         clients.enqueue("leader", 1, "host-a");
         clients.enqueue("leader", 2, "host-b");
         FencingToken token = table.holders("leader").getFirst().token();
 
-        table.run(revocation(token, 15, true));
+        table.run(revocation(token, grace, true));
         table.run(revocation(token, 60, true));
         table.restore(0);
 
         assertThat(clients.renew(1)).isZero();
         assertThat(clients.put("leader/1", 3).getError()).contains("an operator has revoked the lease");
-        table.pass(8 * SECOND);
+        table.pass(SECOND);
         assertThat(clients.renew(2)).isPositive();
-        table.pass(7 * SECOND - 1);
+        table.pass((end - 1) * SECOND - 1);
         assertThat(table.holders("leader").getFirst().token()).isEqualTo(token);
         table.pass(1);
         assertThat(table.holders("leader").getFirst().owner()).hasToString("etcd:2");
