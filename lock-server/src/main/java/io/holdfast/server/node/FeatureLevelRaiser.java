@@ -2,17 +2,22 @@ package io.holdfast.server.node;
 
 import static io.holdfast.core.model.FeatureLevel.OLDEST_SERVED;
 
+import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.model.Limit;
+import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.server.health.Trouble;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.routing.Cluster;
+import io.holdfast.server.routing.HeapRule;
 import io.holdfast.server.routing.NodeSupport;
 import io.holdfast.statemachine.ratis.wire.PeerCheck;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -31,7 +36,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>If all heaps carry more than the default memory limit, the cluster starts with the limit that fits the smallest
  * one. The first limit also leaves room above what is stored, so a cluster keeps granting locks when an upgrade
- * introduces the limit.
+ * introduces the limit. If a majority later has heaps that cannot hold the limit, the leader lowers it.
  */
 final class FeatureLevelRaiser {
     private static final Logger LOG = LoggerFactory.getLogger(FeatureLevelRaiser.class);
@@ -40,6 +45,11 @@ final class FeatureLevelRaiser {
 
     /** Members that start together open their client ports within this time, so their levels and heaps count. */
     static final Duration WAIT_FOR_SILENT = Duration.ofSeconds(3);
+
+    static final Duration HEAP_CHECK_PERIOD = Duration.ofSeconds(10);
+
+    /** A heap that holds no store by the rule still gets this limit, so that its cluster can grant locks. */
+    private static final int LOWEST_STORE_MIB = 16;
 
     private final String nodeId;
     private final NodeSupport own;
@@ -53,6 +63,7 @@ final class FeatureLevelRaiser {
     private long nextNanos;
     private boolean wasLeading;
     private long leadsSinceNanos;
+    private long heapsCheckedNanos;
 
     /** Why the last attempt has not reached the oldest level that is served. */
     private volatile Optional<String> obstacle = Optional.empty();
@@ -103,6 +114,7 @@ final class FeatureLevelRaiser {
         boolean isLeading = cluster.isLeading();
         if (!isLeading || !wasLeading) {
             leadsSinceNanos = now;
+            heapsCheckedNanos = now;
         }
         wasLeading = isLeading;
         int level = store.featureLevel().value();
@@ -110,7 +122,14 @@ final class FeatureLevelRaiser {
         boolean asks = level >= OLDEST_SERVED
                 ? isLeading && isDue && level < own.level()
                 : isLeading || (isDue && store.staleMillis().isPresent());
-        if (asks && attempt.isDone()) {
+        if (now - heapsCheckedNanos >= HEAP_CHECK_PERIOD.toNanos() && isServed() && attempt.isDone()) {
+            heapsCheckedNanos = now;
+            int limit = store.readStale(LockTable::storeMib).value();
+            if (limit > Math.min(Limit.STORE_MIB.usual(), HeapRule.largestStore(own.heapMib()))) {
+                List<Cluster.Member> members = cluster.view().members();
+                attempt = ask(members).thenAccept(answers -> fitLimit(answers.values(), members.size()));
+            }
+        } else if (asks && attempt.isDone()) {
             nextNanos = now + PAUSE_NANOS;
             attempt = attempt(level, isLeading, now - leadsSinceNanos >= WAIT_FOR_SILENT.toNanos());
         }
@@ -128,6 +147,28 @@ final class FeatureLevelRaiser {
                     ? raise(next, memory.firstLimit(all.heapMib()))
                     : CompletableFuture.completedFuture(false);
         });
+    }
+
+    /** Lowers a limit at which a majority would run out of memory. A single small node must not restrict the others. */
+    private void fitLimit(Collection<NodeSupport> answers, int members) {
+        ReplicatedStore.Answer<StoreMemory> memory = store.readStale(StoreMemory::of);
+        int before = memory.value().limitMib();
+        List<Long> tooSmall = answers.stream()
+                .map(NodeSupport::heapMib)
+                .filter(it -> it > 0 && HeapRule.largestStore(it) < before)
+                .sorted()
+                .toList();
+        if (members - tooSmall.size() > members / 2) {
+            return;
+        }
+        int limit = Math.max(LOWEST_STORE_MIB, memory.value().firstLimit(tooSmall.getLast()));
+        if (limit < before) {
+            UUID id = UUID.randomUUID();
+            RequestIdentity.Identified request = new RequestIdentity.Identified(
+                    id.getMostSignificantBits(), id.getLeastSignificantBits(), memory.leaseTimeNanos());
+            LOG.info("Lowering store-mib from {} to {}, because nodes have heaps of {} MiB", before, limit, tooSmall);
+            var unused = store.submit(new Command.SetLimit(Limit.STORE_MIB, limit, request));
+        }
     }
 
     /** {@return what the members that answer can do, by their id} */

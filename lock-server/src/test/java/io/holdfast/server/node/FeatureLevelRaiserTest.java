@@ -166,6 +166,31 @@ class FeatureLevelRaiserTest {
     }
 
     @Test
+    void a_limit_that_the_heaps_of_a_majority_cannot_hold_is_lowered() {
+        Map<Cluster.Member, Long> heaps = new HashMap<>(Map.of(N2, 512L, N3, 512L));
+        FeatureLevelRaiser small = new FeatureLevelRaiser(
+                "n1",
+                new NodeSupport(OLDEST_SERVED, 256),
+                new Seen(),
+                store,
+                it -> CompletableFuture.completedFuture(new NodeSupport(NEXT, heaps.getOrDefault(it, 0L))),
+                () -> nanos);
+        small.poll();
+        nanos += FeatureLevelRaiser.HEAP_CHECK_PERIOD.toNanos();
+        small.poll();
+        assertThat(store.submitted).as("with one small heap").isEmpty();
+
+        heaps.put(N3, 320L);
+        nanos += FeatureLevelRaiser.HEAP_CHECK_PERIOD.toNanos();
+        small.poll();
+
+        assertThat(store.submitted)
+                .singleElement()
+                .isInstanceOfSatisfying(
+                        Command.SetLimit.class, it -> assertThat(it.most()).isEqualTo(64));
+    }
+
+    @Test
     void old_data_reaches_the_served_level_without_a_silent_member_but_no_higher_one() {
         store.level = 1;
         isSilent(N3);
@@ -264,7 +289,9 @@ class FeatureLevelRaiserTest {
             if (refuses) {
                 return CompletableFuture.failedFuture(new IllegalStateException("not now"));
             }
-            level = ((Command.RaiseFeatureLevel) command).level();
+            if (command instanceof Command.RaiseFeatureLevel raise) {
+                level = raise.level();
+            }
             return CompletableFuture.completedFuture(new Answer<>(new Outcome.FeatureLevel(level), 1, 0));
         }
 
