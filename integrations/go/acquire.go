@@ -51,7 +51,7 @@ func (a *acquisition) run(ctx context.Context) (*answer, *Error) {
 		if err == nil && ctx.Err() != nil {
 			err = cancelled(ctx)
 		} else if err == nil && grant == nil {
-			err = a.checkWait(a.start)
+			err = a.checkWait(ctx, a.start)
 		}
 		if err != nil {
 			if a.body.Tag != nil && (a.isQueued || err.MayHaveHappened) {

@@ -1,6 +1,8 @@
 package holdfast
 
 import (
+	"context"
+	"net/url"
 	"slices"
 	"sync"
 	"time"
@@ -89,18 +91,26 @@ func (h *Held) keep() bool {
 
 // checkWait fails a long wait for which the transaction of a kept lock can be waiting, which no client can see. A
 // campaign in another election is expected to wait for long.
-func (r *request) checkWait(start time.Time) *Error {
+func (r *request) checkWait(ctx context.Context, start time.Time) *Error {
 	if time.Since(start) < maxWaitBesideKept {
 		return nil
 	}
 	for held, value := range keptLocks.Range {
 		kept, since := held.(*Held).request, value.(time.Time)
-		isWanted := slices.ContainsFunc(kept.names, func(it string) bool { return slices.Contains(r.names, it) })
-		if time.Since(since) >= maxWaitBesideKept && (isWanted || since.Before(start) && !r.isCampaign) {
+		isSame := slices.ContainsFunc(kept.names, func(it string) bool { return slices.Contains(r.names, it) })
+		if time.Since(since) >= maxWaitBesideKept && (isSame || since.Before(start) && !r.isCampaign && kept.isWanted(ctx)) {
 			return newError(ErrNotAcquired, "DEADLOCK", "%s was not granted: the call has waited for %.0f s while this process"+
 				" keeps %s for the open transaction of a guarded write, which may wait for the call. Commit inside the lock",
 				r.title, maxWaitBesideKept.Seconds(), kept.title)
 		}
 	}
 	return nil
+}
+
+// isWanted reports whether a call waits for a kept lock. Otherwise a wait for another one is part of no cycle.
+func (r *request) isWanted(ctx context.Context) bool {
+	return slices.ContainsFunc(r.names, func(name string) bool {
+		result, err := r.client.read(ctx, "lock", url.Values{"name": {name}})
+		return err == nil && result.Lock != nil && result.Lock.WaiterCount > 0
+	})
 }

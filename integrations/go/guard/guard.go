@@ -21,6 +21,7 @@ import (
 	"fmt"
 	"reflect"
 	"strings"
+	"unsafe"
 
 	"holdfast"
 	"holdfast/internal/hook"
@@ -80,10 +81,13 @@ func begin(db Handle, fence Fence) error {
 	if fence.Token() < 1 {
 		return invalid("the token is %d; it must be 1 or greater", fence.Token())
 	}
-	if native, ok := db.(pgxHandle); ok && native.unknownTx != nil {
-		if _, isHeld := fence.(*holdfast.Held); isHeld {
+	if _, isHeld := fence.(*holdfast.Held); isHeld {
+		if native, ok := db.(pgxHandle); ok && native.unknownTx != nil {
 			return invalid("the lock cannot see the end of a %T; pass a transaction of pgx, or a type that"+
 				" embeds one", native.unknownTx)
+		}
+		if _, ok := db.(sqlTx); ok && transactionOf(db).tx == nil {
+			return invalid("the lock cannot see the end of a %T; pass the *sql.Tx, or a type that embeds it", db)
 		}
 	}
 	return fence.Err()
@@ -95,10 +99,8 @@ func note(db Handle, fence Fence, result error) error {
 	if result != nil && !errors.Is(result, ErrNoRow) {
 		return result
 	}
-	if tx, ok := db.(sqlTx); ok && reflect.ValueOf(tx).Comparable() {
-		hook.NoteTransaction(fence, transaction{tx})
-	} else if ok {
-		hook.NoteTransaction(fence, &transaction{tx})
+	if found := transactionOf(db); found.tx != nil {
+		hook.NoteTransaction(fence, found)
 	} else if native, ok := db.(pgxHandle); ok && native.tx.closed != nil {
 		hook.NoteTransaction(fence, native.tx)
 	}
@@ -163,13 +165,46 @@ type sqlConn interface {
 	Raw(func(any) error) error
 }
 
-type transaction struct{ tx sqlTx }
+// transaction reads a field of a *sql.Tx, because its methods report the end as soon as the commit has begun.
+type transaction struct {
+	tx         *sql.Tx
+	connection *unsafe.Pointer
+}
+
+// transactionOf returns the zero value if the handle contains no *sql.Tx.
+func transactionOf(db Handle) transaction {
+	if tx := unwrapped[sqlTx](reflect.ValueOf(db)); tx.CanAddr() && tx.Type() == reflect.TypeFor[sql.Tx]() {
+		if field := tx.FieldByName("dc"); field.Kind() == reflect.Pointer {
+			return transaction{(*sql.Tx)(tx.Addr().UnsafePointer()), (*unsafe.Pointer)(field.Addr().UnsafePointer())}
+		}
+	}
+	return transaction{}
+}
 
 func (t transaction) PreventCommit() { t.tx.Rollback() }
 
-// IsOpen sends nothing. A statement of no database is always refused, but with ErrTxDone only after the transaction.
-func (t transaction) IsOpen() bool {
-	return !errors.Is(t.tx.Stmt(new(sql.Stmt)).Close(), sql.ErrTxDone)
+// IsOpen reads, without synchronization, one pointer that database/sql clears after the commit or rollback.
+//
+//go:norace
+//go:noinline
+func (t transaction) IsOpen() bool { return *t.connection != nil }
+
+const maxWrappers = 16
+
+// unwrapped follows the fields that implement T, as in wrappers, pools and savepoints, and returns the innermost value.
+func unwrapped[T any](value reflect.Value) reflect.Value {
+	for range maxWrappers {
+		for value.Kind() == reflect.Pointer || value.Kind() == reflect.Interface {
+			value = value.Elem()
+		}
+		for i := 0; value.Kind() == reflect.Struct && i < value.NumField(); i++ {
+			if field := value.Field(i); field.Type().Implements(reflect.TypeFor[T]()) {
+				value = field
+				break
+			}
+		}
+	}
+	return value
 }
 
 func invalid(format string, values ...any) error {

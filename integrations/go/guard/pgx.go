@@ -31,7 +31,7 @@ func Pgx[R Rows](db interface {
 		return db.Query(ctx, query, values...)
 	}}
 	if tx, ok := db.(pgxTx); ok {
-		if closed, socket := closedField(reflect.ValueOf(tx), maxWrappers), socketOf(tx); closed != nil && socket != nil {
+		if closed, socket := closedField(tx), socketOf(tx); closed != nil && socket != nil {
 			handle.tx = pgxTransaction{closed, socket}
 		} else {
 			handle.unknownTx = tx
@@ -69,24 +69,14 @@ func (t pgxTransaction) PreventCommit() {
 	}
 }
 
-const maxWrappers = 16
-
-// closedField follows the transactions of pools, savepoints and wrappers to the one that they contain. It returns nil
-// if that is not the transaction of pgx.
-func closedField(tx reflect.Value, wrappers int) *bool {
-	for tx.Kind() == reflect.Pointer || tx.Kind() == reflect.Interface {
-		tx = tx.Elem()
-	}
-	if tx.Kind() != reflect.Struct || wrappers == 0 {
+// closedField returns nil if a value contains no transaction of pgx.
+func closedField(wrapper pgxTx) *bool {
+	tx := unwrapped[pgxTx](reflect.ValueOf(wrapper))
+	if !tx.CanAddr() || tx.Kind() != reflect.Struct || tx.Type().Name() != "dbTx" {
 		return nil
 	}
-	for i := range tx.NumField() {
-		if field := tx.Field(i); field.Type().Implements(reflect.TypeFor[pgxTx]()) {
-			return closedField(field, wrappers-1)
-		}
-	}
 	closed := tx.FieldByName("closed")
-	if tx.Type().Name() != "dbTx" || closed.Kind() != reflect.Bool || !closed.CanAddr() {
+	if closed.Kind() != reflect.Bool {
 		return nil
 	}
 	return (*bool)(closed.Addr().UnsafePointer())

@@ -203,19 +203,25 @@ func (u *update) checkRow(ctx context.Context) (int64, error) {
 	return tokens[0], nil
 }
 
-// checkSnapshot refuses new values that can come from a snapshot without the write of an earlier holder. A plain
-// SELECT would itself fix the snapshot. MySQL reads the prefix as a comment, and older MariaDB lacks the variable.
+// checkSnapshot refuses a write whose values or reason can come from a snapshot without the write of an earlier holder.
+// MySQL reads the prefix as a comment, and older MariaDB lacks the variable. Both show the snapshot only to a plain
+// read. That opens one, so mere additions do without it.
 func (u *update) checkSnapshot(ctx context.Context, newest int64) error {
-	isValue := func(it any) bool { _, isAddition := it.(addition); return !isAddition }
-	if newest == 0 || newest == u.fence.Token() || !slices.ContainsFunc(slices.Collect(maps.Values(u.set)), isValue) {
+	if newest == 0 || newest == u.fence.Token() || len(u.set) == 0 {
 		return nil
 	}
 	s := u.selectStatement(u.where)
-	_, err := queryNumbers(ctx, u.db, u.Name, "/*M! SET STATEMENT innodb_snapshot_isolation=ON FOR */ "+s.text, s.values...)
-	if isMySQLError(err, unknownVariable) {
-		return nil
+	checked, unchecked := s.text, s.text
+	isValue := func(it any) bool { _, isAddition := it.(addition); return !isAddition }
+	if slices.ContainsFunc(slices.Collect(maps.Values(u.set)), isValue) {
+		unchecked = strings.TrimSuffix(s.text, " FOR UPDATE")
+		checked = unchecked + " /*M! FOR UPDATE */"
 	}
-	if !isMySQLError(err, changedSinceSnapshot) {
+	seen, err := queryNumbers(ctx, u.db, u.Name, "/*M! SET STATEMENT innodb_snapshot_isolation=ON FOR */ "+checked, s.values...)
+	if isMySQLError(err, unknownVariable) {
+		seen, err = queryNumbers(ctx, u.db, u.Name, unchecked, s.values...)
+	}
+	if slices.Contains(seen, newest) || err != nil && !isMySQLError(err, changedSinceSnapshot) {
 		return err
 	}
 	return &holdfast.Error{Err: ErrStale, Reason: "STALE", Message: "the write to " + u.Name + " was refused, because the row" +

@@ -1,12 +1,14 @@
 package tests
 
 import (
+	"context"
 	"database/sql"
 	"errors"
 	"fmt"
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"holdfast"
 	"holdfast/guard"
@@ -126,4 +128,63 @@ func TestGuardsOpenNoSnapshotOfMariaDBAndRefuseAnOldOne(t *testing.T) {
 	if err := set(tx, 5, 3, 70); !errors.Is(err, guard.ErrStale) && !strings.Contains(fmt.Sprint(err), "Error 1020") {
 		t.Fatal(err)
 	}
+}
+
+// rewriting removes a text from each query.
+type rewriting struct {
+	*sql.Tx
+	part string
+}
+
+func (r rewriting) QueryContext(ctx context.Context, query string, args ...any) (*sql.Rows, error) {
+	return r.Tx.QueryContext(ctx, strings.ReplaceAll(query, r.part, ""), args...)
+}
+
+func TestGuardsRefuseAnAdditionAfterAnOldSnapshotAndValuesAlsoWithOtherServers(t *testing.T) {
+	db, dialect := open(t, "MYSQL_URL")
+	ctx, table, token := t.Context(), guard.Table{Dialect: dialect, Name: "go_old"}, int64(0)
+	must(db.Exec("CREATE TABLE go_old (id int PRIMARY KEY, n int, last_fencing_token bigint) SELECT 1 AS id, 0 AS n"))
+	defer db.Exec("DROP TABLE go_old")
+	// Without "M!", the server behaves like MySQL, and without "snapshot_" like an older MariaDB.
+	for part, value := range map[string]any{"": guard.Add(1), "M!": 1, "snapshot_": 1} {
+		write := func(db guard.Handle) error {
+			token++
+			return table.Update(ctx, db, guard.BareToken(token), guard.Where{"id": 1}, guard.Set{"n": value})
+		}
+		for _, isOld := range []bool{true, false} {
+			tx := rewriting{must(db.Begin()), part}
+			must(tx.Exec("SELECT n FROM go_old"))
+			if isOld {
+				expect(t, write(db), nil, "")
+			}
+			if err := write(tx); isOld != strings.Contains(fmt.Sprint(err), "has changed since") || !isOld && err != nil {
+				t.Error(part, isOld, err)
+			}
+			tx.Rollback()
+		}
+	}
+}
+
+func TestGuardsKeepALockUntilTheEndOfASlowCommit(t *testing.T) {
+	db, dialect := open(t, "DATABASE_URL")
+	ctx, locks := t.Context(), holdfasttest.NewCluster().NewClient()
+	defer locks.Close()
+	must(db.Exec(`CREATE TABLE go_slow AS SELECT 1 AS id, 0::bigint AS last_fencing_token;
+		CREATE FUNCTION go_slow() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_advisory_xact_lock(7); RETURN NULL; END';
+		CREATE CONSTRAINT TRIGGER go_slow AFTER UPDATE ON go_slow INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION go_slow()`))
+	defer db.Exec("DROP TABLE go_slow; DROP FUNCTION go_slow")
+	delay, tx, committed := must(db.Begin()), must(db.Begin()), make(chan error, 1)
+	defer delay.Rollback()
+	must(delay.Exec("SELECT pg_advisory_xact_lock(7)"))
+	expect(t, locks.WithLock(ctx, "slow", func(ctx context.Context, held *holdfast.Held) error {
+		return guard.Table{Dialect: dialect, Name: "go_slow"}.Claim(ctx, rewriting{Tx: tx}, held, guard.Where{"id": 1})
+	}), nil, "")
+
+	go func() { committed <- tx.Commit() }()
+
+	_, err := locks.Lock(ctx, "slow", holdfast.MaxWait(300*time.Millisecond))
+	expect(t, err, holdfast.ErrNotAcquired, "")
+	delay.Rollback()
+	expect(t, <-committed, nil, "")
+	expect(t, must(locks.Lock(ctx, "slow", holdfast.MaxWait(time.Minute))).Release(), nil, "")
 }

@@ -224,10 +224,10 @@ export class Acquire {
       this.checkCancelled();
       while (this.#leftMs && !place.takeTurn()) await this.#rest(this.#leftMs);
       for (;;) {
-        checkWait(this.request, this.calledAt, this.transaction?.connection);
         const grant = await this.#step();
         this.checkCancelled();
         if (grant) return keep(grant);
+        await checkWait(this.request, this.calledAt, this.transaction?.connection);
       }
     } catch (error) {
       // A cancellation or an unknown outcome can have left the request in the queue, or even granted it.

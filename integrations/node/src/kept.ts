@@ -1,6 +1,7 @@
 // The leases of this process that no block uses, and that last until a transaction ends.
 import { NotAcquired } from "./errors.js";
 import type { Lease } from "./lease.js";
+import { callWithPermit } from "./nodes.js";
 import type { Request } from "./request.js";
 
 const MAX_WAIT_BESIDE_KEPT_MS = 20_000; // the other clients have the same limit
@@ -54,13 +55,14 @@ export function pendingReleases(names: readonly string[]): Promise<void>[] {
  * @internal Fails a long wait for which the transaction of a kept lock can be waiting, which no client can see.
  * `connection` is that of the transaction that the call has named.
  */
-export function checkWait({ names, title, terms }: Request, calledAt: number, connection?: object): void {
+export async function checkWait({ names, title, terms }: Request, calledAt: number, connection?: object) {
   const longAgo = performance.now() - MAX_WAIT_BESIDE_KEPT_MS;
   for (const [lease, { since }] of calledAt <= longAgo ? kept : []) {
     const { isUntil, request } = lease;
     const isElection = terms.value !== "";
     const mayBelong = since <= calledAt && !isElection && (!connection || lease.hasWriteOn(connection));
-    if (isUntil || since > longAgo || !(mayBelong || request.names.some((it) => names.includes(it)))) continue;
+    if (isUntil || since > longAgo) continue;
+    if (!request.names.some((it) => names.includes(it)) && !(mayBelong && (await isWanted(lease)))) continue;
     throw new NotAcquired(
       `${title} was not granted: the call has waited for ${MAX_WAIT_BESIDE_KEPT_MS / 1000} s while this process keeps` +
         ` ${request.title} for the open transaction of a guarded write, which may wait for the call. Commit inside the` +
@@ -68,4 +70,10 @@ export function checkWait({ names, title, terms }: Request, calledAt: number, co
       "DEADLOCK",
     );
   }
+}
+
+/** Without a waiter for a kept lock, a wait for another one is part of no cycle. After an error, the call asks again. */
+async function isWanted({ request, leases }: Lease): Promise<boolean> {
+  const reads = request.names.map((name) => callWithPermit(leases.nodes, `lock?${new URLSearchParams({ name })}`, null, {}));
+  return (await Promise.all(reads).catch(() => [])).some((it) => it.body.lock?.waiterCount);
 }

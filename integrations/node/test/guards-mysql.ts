@@ -80,6 +80,27 @@ test("a guard opens no snapshot, and refuses values from an old one", async (con
   await assert.rejects(write(connection, 7n, 3), { name: "StaleToken", message: /since the snapshot/ });
 });
 
+test("an old snapshot also prevents an addition, and new values if the server cannot check it", async (context) => {
+  const connection = await mysql.createConnection(uri);
+  context.after(() => connection.end());
+  const core = (connection as unknown as { connection: { query(...values: unknown[]): unknown } }).connection;
+  const send = core.query.bind(core);
+  await query("CREATE TABLE old (id int PRIMARY KEY, n int, last_fencing_token bigint) SELECT 1 AS id, 0 AS n");
+  let token = 0n;
+  // Without "M!", the server behaves like MySQL, and without "snapshot_" like an older MariaDB.
+  for (const [part, change] of [["", "add"], ["M!", "set"], ["snapshot_", "set"]] as const) {
+    core.query = (it, ...rest) =>
+      send(typeof it === "string" ? it : { ...it!, sql: (it as { sql: string }).sql.replaceAll(part, "") }, ...rest);
+    const write = (handle: Handle) => fencedUpdate(handle, ++token, "old", { [change]: { n: 1 }, where: { id: 1 } });
+    await connection.beginTransaction();
+    await connection.query("SELECT n FROM old");
+    await write(pool);
+    await assert.rejects(write(connection), { name: "StaleToken", message: /since the snapshot/ });
+    await connection.rollback();
+    await write(connection);
+  }
+});
+
 test("a token cannot be presented to MySQL", async () => {
   const refusal = { name: "InvalidArgument", message: /use fencedUpdate/ };
   await assert.rejects(

@@ -1,6 +1,7 @@
 // A lock that a guard keeps for an open transaction. TransactionScenariosIT tests how long.
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { fencedUpdate, InMemoryCluster, present, type Held, type NotAcquired } from "holdfast";
 import type { Client } from "pg";
 import { add, count, inTransaction, locks, newCounter, other } from "./postgres.js";
@@ -106,6 +107,8 @@ test("a long wait for another lock fails only if it can belong to the transactio
       const now = performance.now.bind(performance);
       await until(async () => (await other.get(`${id}/b`))?.waiters === 4);
       context.mock.method(performance, "now", () => now() + 20_000);
+      assert.equal(await Promise.race([...reasons, sleep(1000, "waits")]), "waits"); // nobody wants the kept lock
+      other.lock(id, options).catch(() => {});
       assert.deepEqual(await Promise.all(reasons.slice(0, 2)), ["DEADLOCK", "DEADLOCK"]);
       await until(async () => (await other.get(`${id}/b`))?.waiters === 2);
       cancel.abort();

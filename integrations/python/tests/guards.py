@@ -234,6 +234,29 @@ class MariaDb(Updates, unittest.TestCase):
             write(other, 6, 3)
         self.assertRaisesRegex(StaleToken, "since the snapshot", write, self.database, 7, 3)
 
+    def read_before_a_write(self, token):
+        self.database.commit()
+        self.row()
+        with self.connect() as other:
+            fenced_update(other, token, TABLE, add={"stock": -5}, where={"id": 1})
+            other.commit()
+
+    def test_an_addition_is_refused_after_an_old_snapshot_unless_the_row_is_claimed(self):
+        self.read_before_a_write(1)
+        self.assertRaisesRegex(StaleToken, "since the snapshot", self.update, 2, add={"stock": -5})
+        self.read_before_a_write(3)
+        self.update(4)
+        self.update(4, add={"stock": -5})
+
+    def test_a_server_that_cannot_check_its_snapshot_also_refuses_values_from_an_old_one(self):
+        query = self.database.query
+        for token, part in ((1, "M!"), (3, "snapshot_")):  # as in MySQL, and in an older MariaDB
+            with mock.patch.object(self.database, "query", lambda sql, part=part: query(sql.replace(part, ""))):
+                self.read_before_a_write(token)
+                self.assertRaisesRegex(StaleToken, "since the snapshot", self.update, token + 1, {"stock": 1})
+                self.database.rollback()
+                self.update(token + 1, {"stock": 1})
+
     def test_the_next_user_of_a_pooled_connection_does_not_inherit_a_loss(self):
         if not HAS_NEW_DRIVERS:
             return  # Debian has no MySQL Connector

@@ -390,11 +390,18 @@ class SqlAlchemy(Until, Commits):
 
         self.block()
         no_delay = mock.patch("holdfast._kept.MAX_WAIT_BESIDE_KEPT", 0)
-        with self.other.lock("b"), contextlib.closing(self.connect()) as second, no_delay:
-            own = [reason(self.locks.lock), reason(self.locks.lock, until=self.database)]
-            others = [reason(self.locks.elect, "me"), reason(self.locks.lock, until=second)]
-            others.append(in_thread(reason, self.locks.lock).result(30))
-        self.assertEqual((own, others), (2 * ["DEADLOCK"], 3 * ["TIMED_OUT"]))
+        with self.other.lock("b"), contextlib.closing(self.connect()) as second:
+            with no_delay:
+                others = [reason(self.locks.lock)]  # nobody waits for the kept lock
+            elsewhere = in_thread(lambda: self.other.lock("a", ttl=TTL).release())
+            until(lambda: self.other.get("a").waiters)
+            with no_delay:
+                own = [reason(self.locks.lock), reason(self.locks.lock, until=self.database)]
+                others += [reason(self.locks.elect, "me"), reason(self.locks.lock, until=second)]
+                others.append(in_thread(reason, self.locks.lock).result(30))
+        self.database.rollback()
+        elsewhere.exception(30)
+        self.assertEqual((own, others), (2 * ["DEADLOCK"], 4 * ["TIMED_OUT"]))
 
     def lock_for(self, database):
         return self.locks.lock("a", until=database, wait=0)
@@ -469,6 +476,8 @@ class SqlAlchemySession(SqlAlchemy, unittest.TestCase):
         admin(ADD)
         with self.lock() as held, self.assertRaisesRegex(StaleToken, "old value of n"):
             fenced_update(self.database, held, "counters", {"n": counter.n + 1}, where={"id": 1})
+        with self.lock() as held, self.assertRaisesRegex(StaleToken, "old value of n"):
+            self.write(held)
         counter.n += 1
         for guard in guards:
             with self.lock() as held, self.assertRaisesRegex(StaleToken, "old value of n"):
@@ -537,6 +546,20 @@ class Objects(WithLocks, unittest.TestCase):
             self.session.refresh(order)
             order.items = [*order.items, "own"]
             self.assertEqual(self.committed("items"), ["other", "own"])
+
+    def test_without_a_guard_a_named_transaction_stores_no_value_from_before_its_lock(self):
+        order = self.session.get(Order, "1")
+        admin("UPDATE orders SET n = 70")
+        self.locks.lock("a", until=self.session)
+        self.session.get(Order, "1").n -= 30
+        self.assertRaisesRegex(StaleToken, "old value of n", self.session.commit)
+        self.session.rollback()
+        for name in ("a", "b"):
+            order.n -= 30
+            order.seen = datetime.datetime.now()  # noqa: DTZ005 (the database adds the zone)
+            self.locks.lock(name, until=self.session)
+            self.session.flush()
+        self.assertEqual(self.committed("n"), 10)
 
     def test_an_update_reads_only_its_own_row_and_only_once(self):
         orders, statements = self.session.query(Order).all(), []

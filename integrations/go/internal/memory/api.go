@@ -240,7 +240,8 @@ func (t *Table) renew(holds []wire.Renewal) (answer wire.Answer) {
 }
 
 func (t *Table) read(name string, token int64) wire.Answer {
-	answer := wire.Answer{Lock: &wire.Lock{}}
+	_, waiters := t.count(name)
+	answer := wire.Answer{Lock: &wire.Lock{WaiterCount: waiters}}
 	for _, e := range t.holders(name) {
 		hold := e.hold(name)
 		answer.Lock.Holders = append(answer.Lock.Holders, hold)

@@ -43,6 +43,10 @@ func (t *Table) Count(name string) (holders, waiters int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.advance()
+	return t.count(name)
+}
+
+func (t *Table) count(name string) (holders, waiters int) {
 	holders = len(t.holders(name))
 	for _, e := range t.entries {
 		if slices.Contains(e.names, name) {

@@ -114,7 +114,8 @@ type Revoking struct {
 }
 
 type Lock struct {
-	Holders []Hold `json:"holders"`
+	Holders     []Hold `json:"holders"`
+	WaiterCount int    `json:"waiterCount"`
 }
 
 // Problem is the body of an error. That of a proxy has no Reason.

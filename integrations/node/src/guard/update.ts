@@ -96,7 +96,8 @@ class RowUpdate {
     const { token } = this.fence;
     // MySQL locks the row first. A subquery in the update would take a shared lock, and two writers would deadlock.
     let before = this.#isMysql ? await this.#lockRow() : undefined;
-    if (before && before < token && Object.keys(this.update.set).length > 0) await this.#checkSnapshot();
+    const isClaim = Object.keys({ ...this.update.set, ...this.update.add }).length === 0;
+    if (before && before < token && !isClaim) await this.#checkSnapshot(before);
     for (let tries = 0; tries < MAX_TRIES; tries++) {
       // MySQL can count only the rows that have changed, and a row that has this token already can stay the same.
       const canBeUnchanged = this.#isMysql && before === token;
@@ -141,15 +142,20 @@ class RowUpdate {
     }
   }
 
-  /** The new values can come from a snapshot that lacks the write of an earlier holder. */
-  async #checkSnapshot(): Promise<void> {
-    try {
-      return void (await this.#read(this.update.where, CHECK_SNAPSHOT));
-    } catch (error) {
+  /**
+   * The values or the reason of a write can come from a snapshot that lacks the write of an earlier holder. Other
+   * servers show the snapshot only to a plain read. That opens one, so mere additions do without it.
+   */
+  async #checkSnapshot(newest: bigint): Promise<void> {
+    const { where, set } = this.update;
+    const locking = Object.keys(set).length === 0 ? " FOR UPDATE" : "";
+    const seen = await this.#read(where, locking || " /*M! FOR UPDATE */", CHECK_SNAPSHOT).catch((error: unknown) => {
       const { errno } = Object(error) as { errno?: number };
-      if (errno === UNKNOWN_VARIABLE) return; // an old MariaDB cannot check
-      if (errno !== RECORD_CHANGED) throw error;
-    }
+      if (errno === RECORD_CHANGED) return [];
+      if (errno !== UNKNOWN_VARIABLE) throw error;
+      return this.#read(where, locking);
+    });
+    if (seen[0] === newest) return;
     const problem = `the write to ${this.table} was refused, because the row has changed since the snapshot of this`;
     const remedy = "Roll back and try again, and claim the row before you read it";
     throw new StaleToken(`${problem} transaction. ${remedy}`, "STALE", false, this.fence.token);
@@ -182,10 +188,10 @@ class RowUpdate {
   }
 
   /** In MySQL, a plain read would see an old snapshot, or fix the snapshot for the later reads of the application. */
-  async #read(where: FencedUpdate["where"], prefix = ""): Promise<bigint[]> {
+  async #read(where: FencedUpdate["where"], locking = " FOR UPDATE", prefix = ""): Promise<bigint[]> {
     const values: unknown[] = [];
     const sql = `SELECT ${this.#storedText} FROM ${this.#target} WHERE ${this.#condition(values, where)} LIMIT 2`;
-    return (await this.link.execute(this.#isMysql ? `${prefix}${sql} FOR UPDATE` : sql, values)).rows.map(tokenOf);
+    return (await this.link.execute(this.#isMysql ? prefix + sql + locking : sql, values)).rows.map(tokenOf);
   }
 
   #severalRows(effect: string, mayHaveHappened: boolean): UsageError {

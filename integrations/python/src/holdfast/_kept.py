@@ -6,12 +6,13 @@ import functools
 import threading
 import weakref
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from itertools import islice
 from typing import NamedTuple
+from urllib.parse import urlencode
 
 from ._blocks import Block
-from ._errors import NotAcquired, UsageError
+from ._errors import HoldfastError, NotAcquired, UsageError
 from ._holds import CLOSED, Hold, Writer
 from ._leases import Lease, Leases, Limits, Request
 from ._long_waits import LONG_WAIT, waits
@@ -108,7 +109,12 @@ class _Kept(Writer):
             return True
         if self.since > started or ask.request.terms["value"]:
             return False
-        return any(map(ask.transaction.is_same, self.writes)) if ask.transaction else ask.thread in self.threads
+        if any(map(ask.transaction.is_same, self.writes)) if ask.transaction else ask.thread in self.threads:
+            # Without a waiter for the kept lock, the call is part of no cycle. After an error, the call asks again.
+            with suppress(HoldfastError):
+                paths, leases = (f"lock?{urlencode({'name': it})}" for it in self.lease.request.names), self.lease.leases
+                return any(leases.call(it, None, leases.timeout).get("lock", {}).get("waiterCount") for it in paths)
+        return False
 
     def settle(self) -> None:
         if not self.is_live() or not any(it.is_open() for it in self.writes):

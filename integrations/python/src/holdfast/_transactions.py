@@ -14,6 +14,7 @@ from typing import Any
 from ._drivers import describe, is_async, packages_of
 from ._errors import InvalidArgument, LockLost, UsageError
 from ._leases import RELEASED, Lease, Use
+from ._objects import check_flush
 from ._timing import now
 from ._workers import as_task, current_worker, log
 
@@ -342,7 +343,7 @@ class _SessionTransaction(Transaction):
 def session_transaction(session: Any) -> _SessionTransaction:
     """The session must be in a transaction."""
     root = session.get_transaction()
-    _listen_once(session, after_begin=_after_begin, after_transaction_end=_after_end)
+    _listen_once(session, after_begin=_after_begin, before_flush=_before_flush, after_transaction_end=_after_end)
     found: _SessionTransaction = _known.get(root) or _known.setdefault(root, _SessionTransaction(root))
     return found
 
@@ -350,6 +351,13 @@ def session_transaction(session: Any) -> _SessionTransaction:
 def _after_begin(session: Any, transaction: Any, connection: Any) -> None:
     if transaction in _known and _known[transaction].is_checked:
         check_at_commit(connection, _known[transaction])
+
+
+def _before_flush(session: Any, *_: object) -> None:
+    """The option `until` does not say which rows its lock covers, so all changed objects count."""
+    root = session.get_transaction()
+    leases = list(_known[root].leases) if root in _known and _known[root].is_checked else []
+    check_flush(session, max((it.orm_query for it in leases), default=0))
 
 
 def _after_end(session: Any, transaction: Any) -> None:

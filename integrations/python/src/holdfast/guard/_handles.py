@@ -7,6 +7,7 @@ from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, closing, contextmanager, nullcontext, suppress
 from typing import Any, Protocol, Union
 
+from .. import _objects
 from .._drivers import PG_IN_FAILED_TRANSACTION, describe, has_transaction, is_async, packages_of
 from .._errors import InvalidArgument, UsageError
 from .._holds import Hold
@@ -21,7 +22,6 @@ from .._transactions import (
     session_transaction,
 )
 from .._workers import Worker, current_worker
-from . import _objects
 from ._commits import refuse_commit, refuse_guess, refuse_savepoint
 from ._driver_transactions import note_write
 from ._rules import Dialect, Fence, Query, Result, Steps, Update
@@ -311,7 +311,7 @@ class _SqlAlchemySession(_SqlAlchemyConnection):
         update.fence.check()
         steps, grant = update.steps(self._note_write(hold), self._is_in_transaction()), hold.lease.orm_query
         states = _objects.selected(session, update, grant)
-        _objects.check(session, states, grant, update.values)
+        _objects.check(session, states, grant, [*update.values, *update.add])
         self.run(steps)
         if update.is_claim:
             _objects.refresh(session, states, grant)

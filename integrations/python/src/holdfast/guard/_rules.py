@@ -9,6 +9,7 @@ from typing import Any, Generic, NamedTuple, TypeVar
 
 from .._errors import HoldEnded, InvalidArgument, RowMissing, StaleToken, UsageError
 from .._held import HeldState
+from .._objects import old_read
 
 _T = TypeVar("_T")
 
@@ -83,11 +84,6 @@ class _Statement:
     def query(self, sql: str) -> Query:
         is_named = self._dialect.style == "named"
         return Query(sql, {f"p{i}": it for i, it in enumerate(self._values, 1)} if is_named else self._values)
-
-
-def old_read(resource: str, cause: str, remedy: str = "claim the row before you read it") -> StaleToken:
-    advice = f"Roll back and try again, and {remedy}"
-    return StaleToken(f"the write to {resource} was refused, because {cause}. {advice}", "STALE")
 
 
 def _mysql_code(error: Exception) -> object:
@@ -244,23 +240,25 @@ class Update:
             if self.fence.hold:
                 yield Query("DO 0")  # PyMySQL notices the transaction only after a statement without rows
             raise
-        if self.values and 0 < newest < self.fence.token:
-            yield from self._check_snapshot()
+        if not self.is_claim and 0 < newest < self.fence.token and newest != (yield from self._token_in_snapshot()):
+            raise old_read(self.table, "the row has changed since the snapshot of this transaction")
         self.fence.check()
         if (yield from self._write()):
             return True
         return self._judge((yield self._read())) == self.fence.token  # MySQL does not count an unchanged row
 
-    def _check_snapshot(self) -> Steps:
-        """The new values can come from a snapshot that lacks the write of an earlier holder."""
-        read = self._read()
+    def _token_in_snapshot(self) -> Generator[Query, Result, int]:
+        """Other servers show the snapshot only to a plain read. That opens one, so mere additions do without it."""
+        read = self._read(" /*M! FOR UPDATE */") if self.values else self._read()
         try:
-            yield Query(_CHECK_SNAPSHOT + read.sql, read.parameters)
+            rows = (yield Query(_CHECK_SNAPSHOT + read.sql, read.parameters)).rows
         except Exception as error:
             if _mysql_code(error) == _RECORD_CHANGED:
-                raise old_read(self.table, "the row has changed since the snapshot of this transaction") from error
-            if _mysql_code(error) != _UNKNOWN_VARIABLE:  # an old MariaDB cannot check
+                return 0
+            if _mysql_code(error) != _UNKNOWN_VARIABLE:
                 raise
+            rows = (yield self._read("") if self.values else self._read()).rows
+        return int(rows[0][0] or 0) if rows else 0
 
     def _write(self) -> Generator[Query, Result, bool]:
         sql, quote, token = _Statement(self.dialect), self.dialect.quote, self.fence.token
@@ -282,8 +280,8 @@ class Update:
             raise UsageError(f"{changed} rows of {self.table} were written, but `where` must select one", "", True)
         return changed == 1
 
-    def _read(self) -> Query:
-        sql, locking = _Statement(self.dialect), " FOR UPDATE" if self.dialect.is_mysql else ""
+    def _read(self, locking: str = " FOR UPDATE") -> Query:
+        sql, locking = _Statement(self.dialect), locking if self.dialect.is_mysql else ""
         rows = f"{self._target()} WHERE {sql.condition(self.where)}"
         return sql.query(f"SELECT {self.dialect.quote(self.column)} FROM {rows}{locking}")
 

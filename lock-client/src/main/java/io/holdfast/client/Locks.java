@@ -394,8 +394,22 @@ public final class Locks {
     private HeldLock renewed(List<Grant> grants, RenewalTerms terms, LeaseListener listener) {
         KeepAlive keepAlive = KeepAlive.startAsOne(watchdog, grants.get(0), terms, listener);
         return new HeldLock(
-                new RenewedLock(grants, keepAlive, () -> client.holds().releaseUninterruptibly(grants), releasing),
+                new RenewedLock(
+                        grants,
+                        keepAlive,
+                        () -> hasWaiters(grants),
+                        () -> client.holds().releaseUninterruptibly(grants),
+                        releasing),
                 transactions);
+    }
+
+    private boolean hasWaiters(List<Grant> grants) throws InterruptedException {
+        for (Grant grant : grants) {
+            if (client.get(grant.name(), false).map(LockInfo::waiterCount).orElse(0) > 0) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private static void requireOneShot(Owner owner) {

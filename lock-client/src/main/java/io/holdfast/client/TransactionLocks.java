@@ -144,9 +144,12 @@ final class TransactionLocks {
             KEPT.forEach((key, all) -> {
                 for (Kept it : all) {
                     Duration age = it.age();
-                    boolean canWaitForCall = names.contains(key.name)
-                            || (age.compareTo(waited) >= 0 && !isIndependentOf(key.thread, locker));
-                    if (canWaitForCall && age.compareTo(MAX_WAIT_BESIDE_KEPT) >= 0 && it.lock.isValid()) {
+                    if (age.compareTo(MAX_WAIT_BESIDE_KEPT) >= 0
+                            && it.lock.isValid()
+                            && (names.contains(key.name)
+                                    || (age.compareTo(waited) >= 0
+                                            && !isIndependentOf(key.thread, locker)
+                                            && it.isWanted()))) {
                         throw it.refusal(
                                 wants,
                                 "the call has waited for " + MAX_WAIT_BESIDE_KEPT.toSeconds()
@@ -292,6 +295,18 @@ final class TransactionLocks {
 
         Duration age() {
             return since(sinceNanos);
+        }
+
+        /** Without a waiter for the kept lock, a wait for another one is part of no cycle. */
+        boolean isWanted() {
+            try {
+                return lock.hasWaiters.run();
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt(); // the next request of the wait ends with it
+                return false;
+            } catch (HoldfastException e) {
+                return false; // the wait asks again
+            }
         }
 
         boolean isFor(List<Want> wants, TransactionLocks client) {

@@ -44,7 +44,7 @@ public final class FencedUpdate {
     private static final String LIMIT_WAIT = "(SELECT set_config('lock_timeout',"
             + " COALESCE(NULLIF(current_setting('lock_timeout'), '0'), '20s'), true)) IS NOT NULL";
 
-    /** Assignments such as {@code stock = stock - ?}, whose result does not depend on what the application has read. */
+    /** Assignments such as {@code stock = stock - ?}, whose new values the database computes. */
     private static final Pattern ONLY_ADDITIONS = Pattern.compile("(\\s*(\\S+)\\s*=\\s*\\2\\s*[-+][^,]*(,|$))*");
 
     /**
@@ -128,11 +128,12 @@ public final class FencedUpdate {
      * @param hold the lock under which to write. If it is lost or released, its {@link FencingHold#check} throws an
      *     exception, and nothing is written
      * @param parameters of the assignments, then of the condition
-     * @return accepted; stale if the row has seen a newer token, or has changed since the snapshot of the transaction;
-     *     missing if there is no such row. After a refusal, end the transaction, because it can have locked the row
+     * @return accepted; stale if the row has seen a newer token; missing if there is no such row. After a refusal, end
+     *     the transaction, because it can have locked the row
      * @throws IllegalArgumentException if parameters are missing or too many
      * @throws IllegalStateException if the condition selects several rows, or the column is too small for the token
-     * @throws StaleTokenException if MariaDB has rolled the transaction back, because its snapshot of the row is old
+     * @throws StaleTokenException if the row is not claimed, and the transaction has an old snapshot of it, or in
+     *     Spring an old entity. MariaDB has then rolled the transaction back
      * @throws SQLException as the database says
      */
     @CheckReturnValue
@@ -147,7 +148,7 @@ public final class FencedUpdate {
                 || SqlDialect.of(connection).hasBegun(connection)
                 || SpringTransactions.current().isPresent();
         Execution execution = permitted.new Execution(connection, hold, parameters);
-        List<HibernateSession.Entity> loaded = assignments.isEmpty() ? execution.loadedEntities() : List.of();
+        List<HibernateSession.Entity> loaded = execution.checkEntities();
         WriteResult result = execution.run();
         if (result.isAccepted() || (result instanceof WriteResult.Missing && needsLockWithoutRow)) {
             var unused = UncommittedWrites.record(hold, connection);
@@ -246,7 +247,7 @@ public final class FencedUpdate {
                 return new WriteResult.Accepted();
             }
             for (int tries = 1; ; tries++) {
-                OptionalLong newest = newest(dialect == SqlDialect.MYSQL);
+                OptionalLong newest = newest("", dialect == SqlDialect.MYSQL ? " FOR UPDATE" : "");
                 if (newest.isEmpty()) {
                     return new WriteResult.Missing(resource(parameters));
                 }
@@ -270,32 +271,36 @@ public final class FencedUpdate {
             }
         }
 
-        /** Refuses new values that can come from a snapshot without the write of an earlier holder. */
+        /** Refuses a write whose values or reason can come from a snapshot without the write of an earlier holder. */
         private void refuseOldSnapshot(long newest) throws SQLException {
-            if (dialect != SqlDialect.MYSQL
-                    || newest == 0
-                    || newest == token
-                    || ONLY_ADDITIONS.matcher(assignments).matches()) {
+            if (dialect != SqlDialect.MYSQL || newest == 0 || newest == token || assignments.isEmpty()) {
                 return;
             }
-            try (PreparedStatement statement =
-                    connection.prepareStatement(CHECK_SNAPSHOT + select(condition) + " FOR UPDATE")) {
-                bindCondition(statement, 1);
-                statement.execute();
+            // Other servers show the snapshot only to a plain read. That opens one, so mere additions do without it.
+            String locking = ONLY_ADDITIONS.matcher(assignments).matches() ? " FOR UPDATE" : "";
+            OptionalLong seen;
+            try {
+                seen = newest(CHECK_SNAPSHOT, locking.isEmpty() ? " /*M! FOR UPDATE */" : locking);
             } catch (SQLException e) {
-                if (e.getErrorCode() == CHANGED_SINCE_SNAPSHOT) {
-                    // No mere result, because MariaDB has also rolled back the earlier statements.
-                    throw new StaleTokenException(
-                            new WriteResult.Stale(resource(parameters), token, OptionalLong.empty()));
-                }
-                if (e.getErrorCode() != UNKNOWN_VARIABLE) {
+                if (e.getErrorCode() != CHANGED_SINCE_SNAPSHOT && e.getErrorCode() != UNKNOWN_VARIABLE) {
                     throw e;
                 }
+                seen = e.getErrorCode() == UNKNOWN_VARIABLE ? newest("", locking) : OptionalLong.empty();
+            }
+            if (seen.orElse(0) != newest) {
+                throw oldRead();
             }
         }
 
-        /** {@return the entities of the row that Hibernate has loaded, and must read again after the claim} */
-        List<HibernateSession.Entity> loadedEntities() throws SQLException {
+        /** No mere result, because the transaction must end, and MariaDB has rolled it back. */
+        private StaleTokenException oldRead() {
+            return new StaleTokenException(new WriteResult.Stale(resource(parameters), token, OptionalLong.empty()));
+        }
+
+        /**
+         * {@return the entities of the row that Hibernate must read again after a claim} Refuses old ones otherwise.
+         */
+        List<HibernateSession.Entity> checkEntities() throws SQLException {
             Map<List<String>, Optional<Row>> rows = new HashMap<>();
             List<HibernateSession.Entity> unchanged = new ArrayList<>();
             for (HibernateSession.Entity entity : SpringConnections.sessionOf(connection)
@@ -307,7 +312,13 @@ public final class FencedUpdate {
                 }
                 Optional<Row> row =
                         rows.getOrDefault(keyColumns, Optional.empty()).filter(it -> entity.canHaveKey(it.key()));
-                if (row.isPresent() && !entity.isChanged()) {
+                if (!assignments.isEmpty()) {
+                    if (row.filter(it -> it.newest() != 0 && it.newest() < token)
+                                    .isPresent()
+                            && entity.isOld()) {
+                        throw oldRead();
+                    }
+                } else if (row.isPresent() && !entity.isChanged()) {
                     unchanged.add(entity);
                 } else if (row.isPresent() && row.get().newest() < token) {
                     throw new IllegalStateException(resource(parameters) + " was not claimed: its entity was changed"
@@ -364,12 +375,11 @@ public final class FencedUpdate {
         }
 
         /** {@return the newest token of the row; 0 if there was none, empty if there is no such row} */
-        private OptionalLong newest(boolean locksRow) throws SQLException {
-            try (PreparedStatement statement =
-                    connection.prepareStatement(select(condition) + (locksRow ? " FOR UPDATE" : ""))) {
+        private OptionalLong newest(String prefix, String locking) throws SQLException {
+            try (PreparedStatement statement = connection.prepareStatement(prefix + select(condition) + locking)) {
                 bindCondition(statement, 1);
                 try (ResultSet rows = statement.executeQuery()) {
-                    if (locksRow) {
+                    if (dialect == SqlDialect.MYSQL) {
                         requireRoom(rows);
                     }
                     if (!rows.next()) {

@@ -65,7 +65,9 @@ final class JdbcTransaction implements OpenTransaction {
         if (earlier != null) {
             earlier.end();
         }
-        JdbcTransaction begun = new JdbcTransaction(connection, dialect, id);
+        // A container can close its handle before it commits. Only PostgreSQL's mark tells that from the next user.
+        Connection watched = dialect == SqlDialect.POSTGRESQL && key instanceof Connection own ? own : connection;
+        JdbcTransaction begun = new JdbcTransaction(watched, dialect, id);
         OPEN.put(key, begun);
         THREADS.execute(() -> begun.watch(key));
         return begun;

@@ -39,7 +39,7 @@ public final class StaleTokenException extends RuntimeException {
         String refused = "write to " + it.resource() + " refused: token " + it.token();
         if (it.newest().isEmpty()) {
             return refused
-                    + " is stale, or the row has changed since the snapshot of this transaction. Roll back, and claim the row before you read it";
+                    + " is stale, or the row has changed since the snapshot or the entity of this transaction was read. Roll back, and claim the row before you read it";
         }
         long newest = it.newest().getAsLong();
         return newest == it.token()

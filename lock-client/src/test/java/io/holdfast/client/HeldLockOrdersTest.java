@@ -90,6 +90,7 @@ class HeldLockOrdersTest {
                                     grant,
                                     RenewalTerms.PLAIN.interruptingHolder(),
                                     (lost, why) -> losses.incrementAndGet()),
+                            () -> false,
                             () -> {
                                 releases.incrementAndGet();
                                 return new ReleaseResult.Released(65_536);

@@ -37,12 +37,14 @@ import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.PersistenceConfiguration;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -52,6 +54,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntConsumer;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
@@ -671,6 +674,41 @@ class JavaGuardsIT {
     }
 
     @Test
+    void a_long_wait_for_another_lock_fails_only_while_a_client_waits_for_the_kept_one() throws Exception {
+        var unusedOther = hold("other");
+        var unusedTransaction = begin();
+        var unusedLock = writeAndClose();
+        CompletableFuture<HeldLock> alone = waiter("other", ofMinutes(1));
+        advanceUntilDone(alone, ofSeconds(5));
+        assertThatThrownBy(alone::join).hasMessageContaining("TIMED_OUT");
+
+        CompletableFuture<HeldLock> inCycle = waiter("other", LockRequest.FOREVER);
+        holdfast.clock().advance(ofSeconds(20));
+        var unusedWaiter = waiter(NAME, LockRequest.FOREVER);
+        advanceUntilDone(inCycle, Duration.ofMillis(100));
+
+        assertThatThrownBy(inCycle::join).hasMessageContaining("this process keeps " + NAME);
+    }
+
+    private CompletableFuture<HeldLock> waiter(String name, Duration maxWait) {
+        LockRequest request = LockRequest.of(name).withTtl(ofMinutes(60)).withMaxWait(maxWait);
+        CompletableFuture<HeldLock> waiter = client.async().hold(request, RenewalTerms.PLAIN, (grant, why) -> {});
+        Awaitility.await().until(() -> client.get(name, false).orElseThrow().waiterCount() == 1);
+        return waiter;
+    }
+
+    private void advanceUntilDone(CompletableFuture<?> call, Duration step) {
+        Awaitility.await()
+                .atMost(ofMinutes(1))
+                .pollInSameThread()
+                .pollInterval(Duration.ofMillis(30))
+                .until(() -> {
+                    holdfast.clock().advance(step);
+                    return call.isDone();
+                });
+    }
+
+    @Test
     void a_connection_that_the_program_opens_beside_that_of_spring_is_not_taken_for_it() throws Exception {
         var unusedTransaction = begin();
         try (Connection connection = withoutAutoCommit(Server.POSTGRESQL)) {
@@ -730,11 +768,87 @@ class JavaGuardsIT {
                 .containsExactly(40L, 40L);
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void without_a_claim_a_write_is_refused_if_the_entity_of_its_row_is_old(Server server) throws Exception {
+        FencedUpdate set = FencedUpdate.of("accounts").set("balance = ?").where("id = 1");
+        try (EntityManagerFactory factory = hibernate(server)) {
+            EntityManager entities = SharedEntityManagerCreator.createSharedEntityManager(factory);
+            TransactionTemplate transactions = new TransactionTemplate(new JpaTransactionManager(factory));
+            Runnable debit = () -> {
+                HeldLock lock = client.locks().holdForTransaction(LockRequest.of(NAME));
+                long balance = entities.find(Account.class, 1).balance;
+                entities.unwrap(Session.class)
+                        .doWork(it -> set.execute(it, lock, balance - 30).orElseThrow());
+            };
+
+            assertThatThrownBy(() -> transactions.executeWithoutResult(status -> {
+                        var unused = entities.find(Account.class, 1);
+                        CompletableFuture.runAsync(() -> transactions.executeWithoutResult(other -> debit.run()))
+                                .join();
+                        debit.run();
+                    }))
+                    .hasMessageContaining("has changed since");
+            assertThat(value(server, "balance")).isEqualTo(40);
+
+            transactions.executeWithoutResult(status -> debit.run());
+        }
+        assertThat(value(server, "balance")).isEqualTo(10);
+    }
+
     @Test
-    void the_guard_opens_no_snapshot_of_mariadb_and_refuses_an_old_one() throws SQLException {
+    void a_lock_outlasts_a_handle_that_is_closed_before_its_container_commits() throws Exception {
+        try (Connection connection = withoutAutoCommit(Server.POSTGRESQL)) {
+            AtomicBoolean isClosed = new AtomicBoolean();
+            Connection handle = (Connection) Proxy.newProxyInstance(
+                    getClass().getClassLoader(),
+                    new Class<?>[] {Connection.class},
+                    (proxy, method, arguments) -> method.getName().equals("isClosed")
+                            ? isClosed.get()
+                            : method.invoke(connection, arguments));
+            try (HeldLock lock = hold(NAME)) {
+                ADD.execute(handle, lock).orElseThrow();
+                isClosed.set(true);
+            }
+
+            assertThat(isLocked(NAME)).isTrue();
+            connection.commit();
+            Awaitility.await().until(() -> !isLocked(NAME));
+        }
+    }
+
+    @Test
+    void a_server_that_cannot_check_its_snapshot_also_refuses_values_from_an_old_one() throws SQLException {
+        FencedUpdate set = FencedUpdate.of("accounts").set("balance = 40").where("id = 1");
+        // MySQL skips the comments for MariaDB, and an older MariaDB lacks the variable.
+        for (String pattern : List.of("M!", "(?<=innodb_)snapshot")) {
+            try (Connection connection = withoutAutoCommit(Server.MARIADB)) {
+                Connection other = (Connection) Proxy.newProxyInstance(
+                        getClass().getClassLoader(), new Class<?>[] {Connection.class}, (proxy, method, arguments) -> {
+                            if (method.getName().equals("prepareStatement")) {
+                                arguments[0] = arguments[0].toString().replaceAll(pattern, "");
+                            }
+                            return method.invoke(connection, arguments);
+                        });
+                long token = value(Server.MARIADB, "last_fencing_token");
+                var unused = Debits.readBalance(connection);
+                add(Server.MARIADB, FencingHold.unchecked(token + 1)).orElseThrow();
+
+                assertThatThrownBy(() -> set.execute(other, token + 2).orElseThrow())
+                        .hasMessageContaining("has changed since");
+
+                connection.rollback();
+                set.execute(other, token + 2).orElseThrow();
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"balance = 40", "balance = balance - 30"})
+    void the_guard_opens_no_snapshot_of_mariadb_and_refuses_an_old_one(String assignment) throws SQLException {
         JdbcTemplate other = jdbc(Server.MARIADB);
         other.execute("INSERT INTO accounts VALUES (2, 70, 1), (3, 70, 1)");
-        FencedUpdate set = FencedUpdate.of("accounts").set("balance = 40").where("id = ?");
+        FencedUpdate set = FencedUpdate.of("accounts").set(assignment).where("id = ?");
         try (Connection connection = withoutAutoCommit(Server.MARIADB)) {
             set.execute(connection, 5, 2).orElseThrow();
             other.execute("UPDATE accounts SET balance = 10 WHERE id = 1");

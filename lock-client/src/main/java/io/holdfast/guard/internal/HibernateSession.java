@@ -7,8 +7,10 @@ import static io.holdfast.guard.internal.Reflection.test;
 import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.sql.Connection;
+import java.time.temporal.Temporal;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Date;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -109,6 +111,17 @@ public final class HibernateSession {
             return loaded != null
                     && call(persister, "findDirty", get(persister, "getValues", entity), loaded, entity, session)
                             != null;
+        }
+
+        /** {@return whether its row has other values by now} Times do not count, because the database rounds them. */
+        public boolean isOld() {
+            Object[] loaded = (Object[]) call(entry, "getLoadedState");
+            Object stored = call(persister, "getDatabaseSnapshot", call(entry, "getId"), session);
+            return loaded != null
+                    && stored != null
+                    && call(persister, "findModified", stored, loaded, entity, session) instanceof int[] different
+                    && IntStream.of(different)
+                            .anyMatch(i -> !(loaded[i] instanceof Temporal || loaded[i] instanceof Date));
         }
 
         /**

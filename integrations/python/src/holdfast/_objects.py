@@ -1,4 +1,4 @@
-"""Protects a guard from the objects that a session of SQLAlchemy has loaded before the lock.
+"""Protects a guard or a named transaction from the objects that a session of SQLAlchemy has loaded before the lock.
 
 A difference between an object and its row can also come from the program: from a JSON value that it has changed in
 place, or from a time that the database has rounded. So it causes a refusal only for an object that is older than the
@@ -12,17 +12,24 @@ from collections.abc import Collection
 from datetime import date, time, timedelta
 from enum import Enum
 from numbers import Number
-from typing import Any
+from typing import TYPE_CHECKING, Any
 from uuid import UUID
 
-from .._drivers import next_orm_query
-from .._errors import StaleToken
-from ._rules import Update, old_read
+from ._drivers import next_orm_query
+from ._errors import StaleToken
+
+if TYPE_CHECKING:
+    from .guard._rules import Update
 
 _ROWS_PER_QUERY = 500
 _IMMUTABLE = type(None), str, bytes, Number, date, time, timedelta, UUID, Enum
 # Keys in the `info` of an object: when a guard has compared it with its row, and the old values that it has left.
 _COMPARED, _OLD_VALUES = "holdfast.compared", "holdfast.old"
+
+
+def old_read(resource: str, cause: str, remedy: str = "claim the row before you read it") -> StaleToken:
+    advice = f"Roll back and try again, and {remedy}"
+    return StaleToken(f"the write to {resource} was refused, because {cause}. {advice}", "STALE")
 
 
 def is_compared(state: Any, grant: int) -> bool:
@@ -52,7 +59,7 @@ def selected(session: Any, update: Update, grant: int) -> list[Any]:
 
 
 def check(session: Any, states: list[Any], grant: int, written: Collection[str] = ()) -> None:
-    """Runs before the guard's statements, which can flush. `written` has the columns that get new values."""
+    """Runs before the guard's statements, which can flush. `written` has the columns that it changes."""
     refresh(session, [it for it in states if _is_old(it, grant)], grant, written)
     for state in states:
         _check_old_values(state, written)
@@ -105,9 +112,6 @@ def _compare(session: Any, state: Any, row: dict[Any, object], is_old: bool, wri
                 _load(session, state, attribute.key, value)
         elif is_old:
             state.info.setdefault(_OLD_VALUES, {})[attribute.key] = known[0]
-            event = sys.modules["sqlalchemy"].event
-            if not event.contains(session, "before_flush", _before_flush):
-                event.listen(session, "before_flush", _before_flush)
 
 
 def _load(session: Any, state: Any, key: str, value: object) -> None:
@@ -119,9 +123,13 @@ def _load(session: Any, state: Any, key: str, value: object) -> None:
             session.refresh(it, [key], with_for_update=_is_mysql(session, state.mapper) or None)
 
 
-def _before_flush(session: Any, *_: object) -> None:
-    for it in session.dirty:
-        _check_old_values(sys.modules["sqlalchemy"].inspect(it), ())
+def check_flush(session: Any, grant: int) -> None:
+    """Refuses to store a change of an old value. A row that the transaction has written is locked, and so current."""
+    states = [sys.modules["sqlalchemy"].inspect(it) for it in session.dirty]
+    old = [it for it in states if _is_old(it, grant) and it not in session.get_transaction()._dirty]
+    refresh(session, old, grant)
+    for state in states:
+        _check_old_values(state, ())
 
 
 def _check_old_values(state: Any, written: Collection[str]) -> None:
@@ -134,4 +142,4 @@ def _check_old_values(state: Any, written: Collection[str]) -> None:
 
 def _old_value(state: Any, key: str) -> StaleToken:
     cause = f"the session has loaded an old value of {key} before the lock"
-    return old_read(state.mapper.local_table.name, cause, "load or refresh the object after the claim")
+    return old_read(state.mapper.local_table.name, cause, "load or refresh the object under the lock, after any claim")
