@@ -248,6 +248,28 @@ class MariaDb(Updates, unittest.TestCase):
         self.update(4)
         self.update(4, add={"stock": -5})
 
+    def test_a_named_transaction_stores_no_object_from_an_old_snapshot(self):
+        class Item(sqlalchemy.orm.declarative_base()):
+            __tablename__ = "items"
+            id, n = sqlalchemy.Column(sqlalchemy.Integer, primary_key=True), sqlalchemy.Column(sqlalchemy.Integer)
+
+        self.admin("CREATE OR REPLACE TABLE items (id int PRIMARY KEY, n int) SELECT 1 AS id, 100 AS n")
+        locks, engine = InMemoryCluster().connect(), sqlalchemy.create_engine("mysql+pymysql://", creator=self.connect)
+        with sqlalchemy.orm.Session(engine, future=True) as session:
+
+            def debit():
+                locks.lock("a", until=session)
+                session.get(Item, 1).n -= 30
+                session.commit()
+
+            session.execute(sqlalchemy.text("SELECT n FROM items"))
+            self.admin("UPDATE items SET n = 70")
+            self.database.commit()
+            self.assertRaisesRegex(StaleToken, "old value of n", debit)
+            session.rollback()
+            debit()
+        self.assertEqual(self.admin("SELECT n FROM items"), ((40,),))
+
     def test_a_server_that_cannot_check_its_snapshot_also_refuses_values_from_an_old_one(self):
         query = self.database.query
         for token, part in ((1, "M!"), (3, "snapshot_")):  # as in MySQL, and in an older MariaDB

@@ -12,14 +12,11 @@ from collections.abc import Collection
 from datetime import date, time, timedelta
 from enum import Enum
 from numbers import Number
-from typing import TYPE_CHECKING, Any
+from typing import Any
 from uuid import UUID
 
 from ._drivers import next_orm_query
 from ._errors import StaleToken
-
-if TYPE_CHECKING:
-    from .guard._rules import Update
 
 _ROWS_PER_QUERY = 500
 _IMMUTABLE = type(None), str, bytes, Number, date, time, timedelta, UUID, Enum
@@ -40,7 +37,7 @@ def _is_old(state: Any, grant: int) -> bool:
     return (state.runid or grant) < grant and not is_compared(state, grant)
 
 
-def selected(session: Any, update: Update, grant: int) -> list[Any]:
+def selected(session: Any, update: Any, grant: int) -> list[Any]:
     """Lets the database find the objects of the row. Only a claim looks for those that were loaded under the lock."""
     sql, quote, found = sys.modules["sqlalchemy"], update.dialect.quote, []
     schema, _, name = update.table.rpartition(".")
@@ -126,8 +123,9 @@ def _load(session: Any, state: Any, key: str, value: object) -> None:
 def check_flush(session: Any, grant: int) -> None:
     """Refuses to store a change of an old value. A row that the transaction has written is locked, and so current."""
     states = [sys.modules["sqlalchemy"].inspect(it) for it in session.dirty]
-    old = [it for it in states if _is_old(it, grant) and it not in session.get_transaction()._dirty]
-    refresh(session, old, grant)
+    unseen = [it for it in states if grant and not is_compared(it, grant) and it not in session.get_transaction()._dirty]
+    # In MySQL, an object that was loaded under the lock can come from an older snapshot.
+    refresh(session, [it for it in unseen if _is_old(it, grant) or _is_mysql(session, it.mapper)], next_orm_query())
     for state in states:
         _check_old_values(state, ())
 
@@ -141,5 +139,5 @@ def _check_old_values(state: Any, written: Collection[str]) -> None:
 
 
 def _old_value(state: Any, key: str) -> StaleToken:
-    cause = f"the session has loaded an old value of {key} before the lock"
-    return old_read(state.mapper.local_table.name, cause, "load or refresh the object under the lock, after any claim")
+    cause = f"the session has an old value of {key}, from before the lock"
+    return old_read(state.mapper.local_table.name, cause, "take the lock before the first read, or refresh the object after a claim")
