@@ -331,14 +331,34 @@ class SetupIT {
         script.environment().put("PATH", bin + ":" + System.getenv("PATH"));
         script.environment().put("HOST_FOLDER", Files.createDirectory(host(1)).toString());
 
-        Process run = script.start();
+        outputOf(script, 0);
 
-        String output = new String(run.getInputStream().readAllBytes(), UTF_8);
-        assertThat(run.waitFor()).as(output).isZero();
-        assertThat(host(1).resolve("access-tokens")).hasContent("sha256 " + AccessTokens.hash(NEW_TOKEN.strip()));
+        String hash = AccessTokens.hash(NEW_TOKEN.strip());
+        assertThat(host(1).resolve("access-tokens")).hasContent("sha256 " + hash);
+
+        String next = "the-next-token-of-the-operator";
+        Files.writeString(operator().resolve("access-tokens"), next);
+        for (int run = 0; run < 2; run++) {
+            outputOf(script, 0);
+            assertThat(host(1).resolve("access-tokens"))
+                    .hasContent("sha256 " + AccessTokens.hash(next) + "\nwithdrawn " + hash);
+        }
+        Files.writeString(operator().resolve("access-tokens"), NEW_TOKEN);
+        assertThat(outputOf(script, 2)).contains("withdrawn for good");
+        Files.writeString(operator().resolve("access-tokens"), "# none\n");
+        assertThat(outputOf(script, 2)).contains("no token");
+
+        Files.writeString(operator().resolve("access-tokens"), next);
         succeeds(init(operator()));
         succeeds(setup(fileOf(1), 1));
-        assertThat(host(1).resolve("access-tokens")).content().doesNotContain(NEW_TOKEN.strip());
+        assertThat(host(1).resolve("access-tokens")).content().doesNotContain(next);
+    }
+
+    private static String outputOf(ProcessBuilder script, int exitCode) throws Exception {
+        Process run = script.start();
+        String output = new String(run.getInputStream().readAllBytes(), UTF_8);
+        assertThat(run.waitFor()).as(output).isEqualTo(exitCode);
+        return output;
     }
 
     @Test
