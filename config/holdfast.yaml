@@ -228,6 +228,11 @@ access:
   # nodes within seconds, and for good.
   # Default: none. Allowed: a file, or none.
   tokens: none
+  # What a gRPC client can do if it shows the certificate of a present member and sends no access token. status lets it
+  # see the state of the nodes. admin gives it all permissions, so that commands on the hosts need no token, and needs
+  # tls.raft: required.
+  # Default: status. Allowed: status or admin.
+  member-certificates: status
   # The ports that may serve other hosts without credentials, by their names under "bind". The node does not start if
   # another port that is not on a loopback address would do so. This key switches no protection off.
   # Default: none. Allowed: none, all, or a list of ports such as [client, http].

@@ -74,14 +74,40 @@ public final class AccessAdmin {
                 .map(it -> new PrincipalInfo(
                         it.getName(),
                         permissions(it.getPermissionsList()),
-                        it.getTokensList().stream()
-                                .map(token -> new PrincipalInfo.Token(
-                                        id(token),
-                                        Instant.ofEpochMilli(token.getAddedWallTimeMs()),
-                                        timeIfSet(token.getExpiresWallTimeMs()),
-                                        timeIfSet(token.getLastUsedWallTimeMs())))
-                                .toList()))
+                        it.getTokensList().stream().map(AccessAdmin::token).toList()))
                 .toList();
+    }
+
+    /**
+     * A token in the file {@code access.tokens} of a node, which has all permissions.
+     *
+     * @param token its id and its last use
+     * @param isExposed whether a node has had it in clear text, so that the disk of that host can give access
+     */
+    public record FileToken(PrincipalInfo.Token token, boolean isExposed) {}
+
+    /**
+     * Lists the valid tokens in the files of the nodes.
+     *
+     * @return the tokens, sorted by id; none below feature level 13
+     * @throws HoldfastException if no leader answers in time
+     * @throws InterruptedException if the thread is interrupted
+     */
+    public List<FileToken> fileTokens() throws InterruptedException {
+        return router
+                .call(AccessServiceGrpc.getListPrincipalsMethod(), ListPrincipalsRequest.getDefaultInstance())
+                .getFileTokensList()
+                .stream()
+                .map(it -> new FileToken(token(it.getToken()), it.getIsExposed()))
+                .toList();
+    }
+
+    private static PrincipalInfo.Token token(PrincipalToken token) {
+        return new PrincipalInfo.Token(
+                id(token),
+                Instant.ofEpochMilli(token.getAddedWallTimeMs()),
+                timeIfSet(token.getExpiresWallTimeMs()),
+                timeIfSet(token.getLastUsedWallTimeMs()));
     }
 
     private static Optional<Instant> timeIfSet(long millis) {

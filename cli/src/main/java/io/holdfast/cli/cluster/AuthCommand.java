@@ -279,21 +279,39 @@ public final class AuthCommand {
             footer = {
                 "",
                 "The last use of a token counts all nodes. While the token stays in use, it moves every ten seconds.",
-                "With -o json, a line for each: name, permissions[], tokens[] (id, added, lastUsed, expires).",
+                "The last line, (access.tokens), has the tokens in the files of the nodes.",
+                "With -o json, a line for each principal: name, permissions[], tokens[] (id, added, lastUsed, expires). With --file-tokens, a line for each token in the files: id, added, lastUsed, exposed.",
                 "",
                 "Examples:",
                 "  holdfast auth list"
             })
     static final class ListPrincipals extends ClientCommand {
+        @Option(names = "--file-tokens", description = "List only the tokens in the files access.tokens of the nodes.")
+        private boolean isOnlyFiles;
+
         @Override
         protected ExitCode run(HoldfastClient client) throws InterruptedException {
-            List<PrincipalInfo> principals = client.admin().access().principals();
+            AccessAdmin access = client.admin().access();
+            List<PrincipalInfo> principals = isOnlyFiles ? List.of() : access.principals();
+            List<AccessAdmin.FileToken> inFiles = isJson() && !isOnlyFiles ? List.of() : access.fileTokens();
             if (isJson()) {
                 principals.forEach(it -> Printer.result(json(it).toString()));
-            } else {
-                Printer.result(TextTable.of(
-                        HEADS, principals.stream().map(ListPrincipals::row).toList()));
+                inFiles.forEach(it -> Printer.result(
+                        json(it.token()).put("exposed", it.isExposed()).toString()));
+                return ExitCode.YES;
             }
+            List<List<String>> rows =
+                    new ArrayList<>(principals.stream().map(ListPrincipals::row).toList());
+            if (!inFiles.isEmpty()) {
+                rows.add(List.of(
+                        "(access.tokens)",
+                        "admin",
+                        inFiles.stream()
+                                .map(it -> describe(it.token())
+                                        + (it.isExposed() ? " (a host has had it in clear text)" : ""))
+                                .collect(Collectors.joining(" "))));
+            }
+            Printer.result(TextTable.of(HEADS, rows));
             return ExitCode.YES;
         }
 
@@ -326,13 +344,15 @@ public final class AuthCommand {
                     .put(
                             "tokens",
                             principal.tokens().stream()
-                                    .map(it -> ExpiryOption.put(
-                                            new JsonObject()
-                                                    .put("id", it.id())
-                                                    .put("added", it.added().toString())
-                                                    .putIfPresent("lastUsed", it.lastUsed()),
-                                            it.expires()))
+                                    .map(it -> ExpiryOption.put(json(it), it.expires()))
                                     .toList());
+        }
+
+        private static JsonObject json(PrincipalInfo.Token token) {
+            return new JsonObject()
+                    .put("id", token.id())
+                    .put("added", token.added().toString())
+                    .putIfPresent("lastUsed", token.lastUsed());
         }
     }
 

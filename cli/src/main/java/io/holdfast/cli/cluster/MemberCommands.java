@@ -1,5 +1,6 @@
 package io.holdfast.cli.cluster;
 
+import io.holdfast.cli.doctor.AccessCheck;
 import io.holdfast.cli.doctor.Priorities;
 import io.holdfast.cli.options.ClientCommand;
 import io.holdfast.cli.output.CommandFailure;
@@ -157,7 +158,10 @@ final class MemberCommands {
 
         @Override
         protected ExitCode run(HoldfastClient client) throws InterruptedException {
+            // Asked first, because the cluster can be without a leader for a moment after the removal.
+            Optional<String> exposed = AccessCheck.exposedTokens(client.admin().access());
             List<MemberInfo> members = client.admin().removeMember(id);
+            exposed.ifPresent(it -> Printer.note("warning: " + it + "; " + AccessCheck.HARDENING));
             remindOfConfigurations();
             return print(json("removed", id, members), text("removed", id, members));
         }

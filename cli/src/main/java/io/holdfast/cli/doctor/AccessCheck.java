@@ -9,9 +9,28 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Notes that a cluster serves clients without credentials, or that its principals can use each other's ids. */
-final class AccessCheck {
+/**
+ * Notes that a cluster serves clients without credentials, that its hosts have had usable tokens, or that its
+ * principals can use each other's ids.
+ */
+public final class AccessCheck {
+    /** What to do about {@link #exposedTokens}. */
+    public static final String HARDENING =
+            "set tls.raft to required if it is not, and run 'holdfast init --harden'; see docs/operators/permissions.md#harden-an-existing-cluster";
+
     private AccessCheck() {}
+
+    /** {@return a sentence about the valid tokens that hosts have had in clear text; empty if there are none} */
+    public static Optional<String> exposedTokens(AccessAdmin access) throws InterruptedException {
+        List<String> ids = access.fileTokens().stream()
+                .filter(AccessAdmin.FileToken::isExposed)
+                .map(it -> it.token().id())
+                .toList();
+        return ids.isEmpty()
+                ? Optional.empty()
+                : Optional.of("hosts have had tokens of access.tokens in clear text (" + String.join(", ", ids)
+                        + "), so the disk of a removed host keeps all permissions");
+    }
 
     /**
      * {@return the recommendation; empty if there is none}
@@ -44,6 +63,12 @@ final class AccessCheck {
             boolean isAdministrator = caller.permissions().stream()
                     .anyMatch(
                             it -> it.permission().equals("admin") && it.prefix().isEmpty());
+            if (isAdministrator && !isLocal) {
+                exposedTokens(access).ifPresent(it -> {
+                    messages.add(it);
+                    next.add(HARDENING);
+                });
+            }
             if (isAdministrator && !access.areIdsBound() && !access.principals().isEmpty()) {
                 messages.add("a principal that learns the id of another's owner or session can release its locks; bind"
                         + " the ids, unless two principals share one");

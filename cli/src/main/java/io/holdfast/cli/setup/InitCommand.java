@@ -85,7 +85,7 @@ public final class InitCommand implements Callable<ExitCode> {
     @Option(
             names = "--harden",
             description =
-                    "If hosts can have had your tokens, as in a cluster of 0.7.0: withdraw all tokens in access-tokens, make a new one that hosts get only as a hash, and add an audit log. A running node must confirm that the cluster is upgraded.")
+                    "If hosts can have had your tokens, as in a cluster of 0.7.0: withdraw all tokens in access-tokens, make a new one that hosts get only as a hash, and add an audit log. A running node must confirm that the cluster is upgraded, and that each host in the folder is a member.")
     private boolean isHardening;
 
     @Mixin

@@ -8,6 +8,7 @@ import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.cli.output.Printer;
 import io.holdfast.cli.process.SecretFiles;
 import io.holdfast.cli.process.TemporaryFolder;
+import io.holdfast.client.HoldfastException;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.protocol.PemCertificates;
 import io.holdfast.server.config.ConfigException;
@@ -103,15 +104,17 @@ final class OperatorFolder {
             List<ServerConfig> wanted = checked(texts);
             requireAuthority(wanted, isRenewing);
             boolean isExposed = !present.isEmpty() && hasTokens(present.getFirst()) && tokens.canBeExposed();
-            if (isExposed && !gone.isEmpty()) {
+            if (isExposed && !gone.isEmpty() && !isHardening) {
                 throw CommandFailure.usage(
                         "remove",
                         "nothing was changed, because the removed host can have a token of access-tokens, and would keep"
                                 + " all permissions. First run 'holdfast init --harden', and 'holdfast setup' on the"
-                                + " hosts that stay. Then repeat this command without --harden");
+                                + " hosts that stay. Then repeat this command. If the host is no longer a member, add --harden to it instead");
             }
             if (isHardening && hasTokens(present.getFirst())) {
-                requireUpgradedMembers(present.getFirst());
+                RunningMembers running = runningMembers(present.getFirst());
+                requireUpgraded(running);
+                requireSameMembers(running, present, gone);
                 tokens.replaceAll();
             }
             retireKeys(configurations(REMOVED), present); // before one of these hosts is added again
@@ -419,15 +422,50 @@ final class OperatorFolder {
         return HostFile.namedBy(config).contains(ConfigurationText.TOKENS);
     }
 
-    /** Below this level, an old node would keep accepting the withdrawn tokens, and could install no later file. */
-    private void requireUpgradedMembers(ServerConfig config) throws IOException, InterruptedException {
+    private RunningMembers runningMembers(ServerConfig config) {
         Map<String, Object> values = new HashMap<>(config.values());
         for (var key : List.of(ConfigKeys.TLS_CA, ConfigKeys.TLS_CERTIFICATE, ConfigKeys.TLS_KEY)) {
             values.put(key.name(), config.get(key).map(it -> Files.exists(it) ? it : tls.resolve(it.getFileName())));
         }
-        Optional<String> problem = new RunningMembers(
-                        new ServerConfig(config.file(), config.members(), config.doors(), values, config.warnings()))
-                .whyLevelIsUnconfirmed(FeatureLevel.ACCESS_REPORTS);
+        return new RunningMembers(
+                new ServerConfig(config.file(), config.members(), config.doors(), values, config.warnings()));
+    }
+
+    /**
+     * A hardened file lets each host of the folder add itself, unless the cluster has recorded its removal. Below
+     * {@link FeatureLevel#ACCESS_REPORTS}, it has recorded none.
+     */
+    private static void requireSameMembers(RunningMembers running, List<ServerConfig> present, List<ServerConfig> gone)
+            throws IOException, InterruptedException {
+        String refusal = "nothing was changed, because ";
+        List<String> members;
+        try {
+            members = running.idsInCluster();
+        } catch (HoldfastException e) {
+            throw CommandFailure.usage("harden", refusal + "the cluster has not named its members: " + e.getMessage());
+        }
+        List<String> goneIds = gone.stream().map(ServerConfig::node).toList();
+        for (String id : goneIds) {
+            if (members.contains(id)) {
+                throw CommandFailure.usage(
+                        "remove", refusal + id + " is still a member. First run 'holdfast cluster remove " + id + "'");
+            }
+        }
+        String others = present.stream()
+                .map(ServerConfig::node)
+                .filter(it -> !members.contains(it) && !goneIds.contains(it))
+                .collect(Collectors.joining(" "));
+        if (!others.isEmpty()) {
+            throw CommandFailure.usage(
+                    "harden",
+                    refusal + "this folder has hosts that are no members, and their disks could join the cluster. Add"
+                            + " '--remove " + others + "' to this command, or first add them with 'holdfast setup'");
+        }
+    }
+
+    /** Below this level, an old node would keep accepting the withdrawn tokens, and could install no later file. */
+    private static void requireUpgraded(RunningMembers running) throws IOException, InterruptedException {
+        Optional<String> problem = running.whyLevelIsUnconfirmed(FeatureLevel.ACCESS_REPORTS);
         if (problem.isPresent()) {
             throw CommandFailure.usage(
                     "harden",

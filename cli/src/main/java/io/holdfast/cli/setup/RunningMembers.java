@@ -5,6 +5,7 @@ import io.holdfast.client.ClientTls;
 import io.holdfast.client.ClusterStatus;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
+import io.holdfast.client.MemberInfo;
 import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.MemberConfig;
 import io.holdfast.server.config.ServerConfig;
@@ -119,6 +120,15 @@ final class RunningMembers {
                 + (silent.isEmpty() ? "" : " (no answer from " + silent + ")")
                 + ". The level rises when all members run this version. Remove a dead member first, with"
                 + " 'holdfast cluster remove'");
+    }
+
+    /** {@return the ids of the members, as the leader knows them} */
+    List<String> idsInCluster() throws IOException, InterruptedException {
+        try (HoldfastClient client = client()) {
+            return client.admin().members().members().stream()
+                    .map(MemberInfo::id)
+                    .toList();
+        }
     }
 
     /** {@return the first answers of the members that are enough, or the last ones within {@link #MAX_WAIT}} */

@@ -91,9 +91,16 @@ class ReleasedFolderIT {
         Files.writeString(third, upgraded);
         start(3);
 
+        eventually(() -> assertThat(asOperator("auth", "list").out()).contains("in clear text"));
+        assertThat(CommandLineRun.of("init", "--dir", path("operator"), "--harden", "--remove", "n3")
+                        .err())
+                .contains("nothing was changed", "n3 is still a member");
         eventually(() -> succeeds(harden));
         String token = Files.readString(folder.resolve("operator/ops-token")).strip();
         assertThat(CommandLineRun.of(harden).err()).contains("nothing was changed", "'holdfast setup' on the hosts");
+        assertThat(withToken("ops-token.before", "cluster", "remove", "n3").err())
+                .contains("warning: hosts have had tokens of access.tokens in clear text");
+        nodes.removeLast().close();
         succeeds(remove);
         setup(1);
 
@@ -116,6 +123,55 @@ class ReleasedFolderIT {
         assertThat(folder.resolve("operator/access-tokens"))
                 .content()
                 .contains("withdrawn " + AccessTokens.hash(token));
+    }
+
+    @Test
+    @Tag("slow")
+    void hardening_invites_no_host_that_was_removed_before_the_upgrade() throws Exception {
+        installWithFreePorts();
+        Path third = folder.resolve("host-3/node.yaml");
+        Files.writeString(third, Files.readString(third) + "upgrade: { max-feature-level: 12 }\n");
+        for (int host = 1; host <= 3; host++) {
+            start(host);
+        }
+        eventually(() -> assertThat(asOperator("auth", "list").code()).isZero());
+        nodes.removeLast().close();
+        eventually(
+                () -> assertThat(asOperator("cluster", "remove", "n3").code()).isZero());
+
+        CommandLineRun withoutRemoval = CommandLineRun.of("init", "--dir", path("operator"), "--harden");
+
+        assertThat(withoutRemoval.err()).contains("nothing was changed", "--remove n3");
+        eventually(() -> assertThat(asOperator("doctor").out()).contains("in clear text", "init --harden"));
+        succeeds("init", "--dir", path("operator"), "--harden", "--remove", "n3");
+        setup(1);
+        setup(2);
+        AccessTokens.Content installed =
+                AccessTokens.in(folder.resolve("host-1/access-tokens")).content();
+        assertThat(installed.hosts().values()).containsExactlyInAnyOrder("n1", "n2");
+        assertThat(installed.removedHosts().values()).containsExactly("n3");
+        eventually(() -> assertThat(asOperator("auth", "list").out())
+                .contains("(access.tokens)")
+                .doesNotContain("clear text"));
+    }
+
+    private CommandLineRun asOperator(String... words) throws Exception {
+        return withToken("ops-token", words);
+    }
+
+    private CommandLineRun withToken(String file, String... words) throws Exception {
+        List<String> all = new ArrayList<>(List.of(words));
+        all.addAll(List.of(
+                "--endpoints",
+                ConfigFile.load(folder.resolve("host-1/node.yaml"))
+                        .self()
+                        .client()
+                        .toString(),
+                "--tls-ca",
+                path("operator/tls/ca.pem"),
+                "--access-token-file",
+                path("operator/" + file)));
+        return CommandLineRun.of(all.toArray(String[]::new));
     }
 
     /** Also renews the certificates of the archive, which expire. */

@@ -12,6 +12,7 @@ import io.grpc.TlsChannelCredentials;
 import io.grpc.stub.MetadataUtils;
 import io.holdfast.cli.CommandLineRun;
 import io.holdfast.server.access.AccessControl;
+import io.holdfast.server.access.AccessTokens;
 import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.node.Node;
 import io.holdfast.statemachine.disk.Folders;
@@ -74,12 +75,20 @@ class WithdrawnAccessIT {
         Path team = token("team", "auth", "create", "team", "--allow", "acquire=jobs/");
         Path copier = token("copier", "auth", "token", "copier");
         String backup = folder.resolve("locks.zip").toString();
-        succeeds(at(2, copier, "backup", backup));
         assertThat(at(2, copier, "get", "orders/1").code()).isEqualTo(DENIED);
         succeeds(at(3, team, "acquire", "jobs/long", "--ttl", "1h"));
         eventually(() -> assertThat(lineOf("team")).contains("last used"));
         assertThat(lineOf("shop")).contains("no use recorded");
+        String idOfOps = AccessTokens.hash(Files.readString(ops).strip()).substring(0, 12);
+        eventually(() -> assertThat(lineOf("(access.tokens)")).contains(idOfOps + " (last used"));
+        assertThat(succeeds(at(1, ops, "auth", "list", "--file-tokens", "-o", "json"))
+                        .out())
+                .contains(idOfOps, "lastUsed", "\"exposed\":false")
+                .doesNotContain("shop");
         Objects.requireNonNull(nodes.remove(3)).close();
+        // The third host is older than the backup, which needs no decision while it has its data.
+        succeeds(at(1, ops, "auth", "create", "reader", "--allow", "read"));
+        succeeds(at(2, copier, "backup", backup));
 
         Path oldOps = Files.copy(ops, folder.resolve("old-ops"));
         Files.writeString(folder.resolve("operator/access-tokens"), "a-new-token-of-the-operator\n");
@@ -94,6 +103,7 @@ class WithdrawnAccessIT {
                 .findFirst()
                 .orElseThrow()
                 .group();
+        assertThat(succeeds(at(1, ops, "auth", "list")).out()).doesNotContain(idOfOps, "clear text");
         succeeds(at(1, ops, "auth", "revoke", "shop", id));
         Path replacement = token("replacement", "auth", "token", "shop");
         assertThat(succeeds(at(1, ops, "auth", "delete", "team")).out()).contains("jobs/long");
@@ -202,9 +212,19 @@ class WithdrawnAccessIT {
     @Test
     void a_removed_host_has_no_access_also_after_its_name_has_returned() throws Exception {
         assertThat(permissionsOfHost(host(3))).isEqualTo("ADMIN");
+        Objects.requireNonNull(nodes.remove(1)).close();
+        Path first = Path.of(config(1));
+        Files.writeString(
+                first, Files.readString(first).replace("access:\n", "access:\n  member-certificates: admin\n"));
+        start(1);
+        eventually(() -> succeeds(byCertificateOfThird(1, "auth", "list")));
+        assertThat(byCertificateOfThird(2, "list").err()).contains("does not have the permission");
         Objects.requireNonNull(nodes.remove(3)).close();
 
         succeeds(at(1, ops, "cluster", "remove", "n3"));
+
+        eventually(
+                () -> assertThat(byCertificateOfThird(1, "auth", "list").code()).isEqualTo(DENIED));
 
         eventually(() -> assertThatThrownBy(() -> permissionsOfHost(host(3))).hasMessageContaining("present member"));
         Path oldDisk = Files.move(host(3), folder.resolve("old-disk"));
@@ -252,6 +272,19 @@ class WithdrawnAccessIT {
         } finally {
             channel.shutdownNow();
         }
+    }
+
+    private CommandLineRun byCertificateOfThird(int number, String... words) {
+        return run(
+                List.of(words),
+                "--endpoints",
+                NET + number + ":" + port,
+                "--tls-ca",
+                host(3).resolve("ca.pem").toString(),
+                "--tls-certificate",
+                host(3).resolve(NET + "3.pem").toString(),
+                "--tls-key",
+                host(3).resolve(NET + "3.key").toString());
     }
 
     private static void eventually(ThrowingRunnable assertion) {

@@ -70,6 +70,7 @@ public final class AccessControl {
     private final Optional<AccessTokens> tokens;
     private final Optional<NodeCertificates> certificates;
     private final boolean identifiesMembers;
+    private final boolean areMembersAdministrators;
     private final TokenUses uses = new TokenUses();
     private final AuditLog audit;
     private final Set<CheckedCall<?, ?>> streams = ConcurrentHashMap.newKeySet();
@@ -95,10 +96,15 @@ public final class AccessControl {
      * @param audit records refusals and administration
      */
     public AccessControl(Optional<AccessTokens> tokens, AuditLog audit) {
-        this(tokens, Optional.empty(), audit);
+        this(tokens, Optional.empty(), false, audit);
     }
 
-    AccessControl(Optional<AccessTokens> tokens, Optional<NodeCertificates> certificates, AuditLog audit) {
+    AccessControl(
+            Optional<AccessTokens> tokens,
+            Optional<NodeCertificates> certificates,
+            boolean areMembersAdministrators,
+            AuditLog audit) {
+        this.areMembersAdministrators = areMembersAdministrators;
         this.tokens = tokens;
         this.certificates = certificates;
         this.identifiesMembers =
@@ -244,6 +250,9 @@ public final class AccessControl {
         if (!identifiesMembers || now.withdrawn().contains(shown.key())) {
             return Optional.empty();
         }
+        if (areMembersAdministrators && shown.isOfMember(knownHosts())) {
+            return Optional.of(Caller.MEMBER);
+        }
         return tokenFile()
                 .map(it -> it.hosts().get(shown.key()))
                 .filter(id -> !now.withdrawn().contains(AccessKeyspace.markOfMember(id)))
@@ -321,7 +330,9 @@ public final class AccessControl {
         }
         String authorization = headers.get(AUTHORIZATION);
         if (authorization != null) {
-            return byAuthorization(authorization, now)
+            // A node that forwards a request sends its own token, which is no use by a client.
+            return bearer(authorization)
+                    .flatMap(token -> byToken(token, now, !headers.containsKey(FORWARDED_BY)))
                     .orElseThrow(() -> denied(bearer(authorization)
                             .flatMap(token -> now.expiredOn(hash(token)))
                             .map(end -> "the access token of the request expired on " + end
@@ -363,10 +374,6 @@ public final class AccessControl {
         return expected.isEmpty() ? headers.containsKey(FORWARDED_BY) : secret != null && isEqual(secret, expected);
     }
 
-    private Optional<Caller> byAuthorization(String header, AccessPolicy now) {
-        return bearer(header).flatMap(token -> byToken(token, now));
-    }
-
     private static Optional<String> bearer(String header) {
         return header.regionMatches(true, 0, SCHEME, 0, SCHEME.length())
                 ? Optional.of(header.substring(SCHEME.length()).strip())
@@ -377,18 +384,22 @@ public final class AccessControl {
         return ByteString.copyFrom(AccessTokens.digest(token));
     }
 
-    private Optional<Caller> byToken(String token, AccessPolicy now) {
+    private Optional<Caller> byToken(String token, AccessPolicy now, boolean isUse) {
         ByteString hash = hash(token);
-        if (tokens.isPresent()) {
-            String digits = HexFormat.of().formatHex(hash.toByteArray());
-            if (tokens.get().content().hashes().contains(digits)
-                    && !now.withdrawn().contains(digits)) {
-                return Optional.of(Caller.OPERATOR);
-            }
+        Optional<Caller> caller = isValidInFile(hash, now) ? Optional.of(Caller.OPERATOR) : now.byTokenHash(hash);
+        if (isUse && caller.isPresent()) {
+            uses.add(hash, System.currentTimeMillis());
         }
-        Optional<Caller> principal = now.byTokenHash(hash);
-        principal.ifPresent(it -> uses.add(hash, System.currentTimeMillis()));
-        return principal;
+        return caller;
+    }
+
+    private boolean isValidInFile(ByteString hash, AccessPolicy now) {
+        if (tokens.isEmpty()) {
+            return false;
+        }
+        String digits = HexFormat.of().formatHex(hash.toByteArray());
+        return tokens.get().content().hashes().contains(digits)
+                && !now.withdrawn().contains(digits);
     }
 
     /**
@@ -397,7 +408,7 @@ public final class AccessControl {
      * @return the caller; empty if the token is not valid
      */
     public Optional<Caller> byToken(String token) {
-        return byToken(token, policy());
+        return byToken(token, policy(), true);
     }
 
     /** {@return the principal whose name is the {@linkplain #commonName common name} of a client certificate} */

@@ -26,6 +26,7 @@ import io.holdfast.internal.v1.TimedName;
 import io.holdfast.v1.AccessRule;
 import io.holdfast.v1.ChangeAccessRequest;
 import io.holdfast.v1.ErrorReason;
+import io.holdfast.v1.FileToken;
 import io.holdfast.v1.Principal;
 import io.holdfast.v1.PrincipalToken;
 import java.util.HexFormat;
@@ -93,6 +94,8 @@ public final class AccessKeyspace implements HostedKeyspace {
     private static final String WITHDRAWN = "withdrawn:";
     private static final String REMOVED_HOST = "removed-host:";
     private static final String USED = "used:";
+    private static final String FILE_TOKEN = "file-token:";
+    private static final String EXPOSED = "exposed:";
 
     /** The record with the {@link RestoreProgress}. */
     private static final String RESTORE = "restore";
@@ -129,7 +132,7 @@ public final class AccessKeyspace implements HostedKeyspace {
             put(id.substring(PRINCIPAL.length()), parse(Principal.parser(), content));
         } else if (id.equals(RESTORE)) {
             restore = parse(RestoreProgress.parser(), content);
-        } else if (Stream.of(WITHDRAWN, REMOVED_HOST, USED).anyMatch(id::startsWith)) {
+        } else if (Stream.of(WITHDRAWN, REMOVED_HOST, USED, FILE_TOKEN, EXPOSED).anyMatch(id::startsWith)) {
             times.put(id, Long.parseLong(content));
         } else {
             throw new IllegalArgumentException("unknown record '" + id + "'");
@@ -208,6 +211,19 @@ public final class AccessKeyspace implements HostedKeyspace {
                 .toList();
     }
 
+    /** {@return the valid tokens in the files of the nodes, sorted by hash} */
+    public List<FileToken> fileTokens() {
+        return timesOf(FILE_TOKEN).stream()
+                .map(it -> FileToken.newBuilder()
+                        .setToken(PrincipalToken.newBuilder()
+                                .setSha256(ByteString.fromHex(it.getName()))
+                                .setAddedWallTimeMs(it.getWallTimeMs())
+                                .setLastUsedWallTimeMs(times.getOrDefault(USED + it.getName(), 0L)))
+                        .setIsExposed(times.containsKey(EXPOSED + it.getName()))
+                        .build())
+                .toList();
+    }
+
     /** {@return the hash of a token in hexadecimal digits} */
     public static String hashOf(PrincipalToken token) {
         return HexFormat.of().formatHex(token.getSha256().toByteArray());
@@ -265,11 +281,18 @@ public final class AccessKeyspace implements HostedKeyspace {
         revision++;
         dirty.add(SETTINGS);
         policy = newPolicy();
-        for (TimedName use : timesOf(USED)) {
-            if (policy.byTokenHash(ByteString.fromHex(use.getName())).isEmpty()) {
-                removeTime(USED + use.getName(), use.getWallTimeMs());
+        for (String prefix : List.of(FILE_TOKEN, EXPOSED, USED)) {
+            for (TimedName time : timesOf(prefix)) {
+                if (!isValidToken(time.getName())) {
+                    removeTime(prefix + time.getName(), time.getWallTimeMs());
+                }
             }
         }
+    }
+
+    private boolean isValidToken(String hash) {
+        return policy.byTokenHash(ByteString.fromHex(hash)).isPresent()
+                || (times.containsKey(FILE_TOKEN + hash) && !times.containsKey(WITHDRAWN + hash));
     }
 
     // ---- reports of nodes
@@ -286,14 +309,22 @@ public final class AccessKeyspace implements HostedKeyspace {
                 && report.getRestore().getBaseRevision() != revision) {
             return "NO_LEADER the permissions have just changed; try again";
         }
-        boolean changesAccess = !report.toBuilder().clearUses().build().equals(AccessReport.getDefaultInstance());
+        boolean changesAccess = !report.toBuilder()
+                .clearUses()
+                .clearFileTokens()
+                .clearExposedTokens()
+                .build()
+                .equals(AccessReport.getDefaultInstance());
         if (changesAccess) {
             chargeNewPolicy(budget);
         } else {
-            budget.chargeWork(Math.min((long) WORK_PER_ELEMENT * report.getUsesCount(), Budget.MAX_WORK));
+            long elements = (long) report.getUsesCount() + report.getFileTokensCount() + report.getExposedTokensCount();
+            budget.chargeWork(Math.min(WORK_PER_ELEMENT * elements, Budget.MAX_WORK));
         }
+        report.getFileTokensList().forEach(it -> addUnlessWithdrawn(FILE_TOKEN, it, now));
+        report.getExposedTokensList().forEach(it -> addUnlessWithdrawn(EXPOSED, it, now));
         for (TimedName use : report.getUsesList()) {
-            if (policy.byTokenHash(ByteString.fromHex(use.getName())).isPresent()) {
+            if (isValidToken(use.getName())) {
                 raiseTime(USED + use.getName(), use.getWallTimeMs());
             }
         }
@@ -310,6 +341,12 @@ public final class AccessKeyspace implements HostedKeyspace {
             changed(parts[1]);
         }
         return "";
+    }
+
+    private void addUnlessWithdrawn(String prefix, String hash, long millis) {
+        if (!times.containsKey(WITHDRAWN + hash) && !times.containsKey(prefix + hash)) {
+            raiseTime(prefix + hash, millis);
+        }
     }
 
     private void raiseTime(String id, long millis) {
@@ -593,7 +630,7 @@ public final class AccessKeyspace implements HostedKeyspace {
 
     @Override
     public long digest() {
-        if (revision == 0) {
+        if (revision == 0 && times.isEmpty()) {
             return 0;
         }
         Digest digest = new Digest();

@@ -28,6 +28,9 @@ public record Caller(String name, List<AccessRule> rules, boolean isForwarded) {
     /** A request with a token from the file {@code access.tokens}. */
     public static final Caller OPERATOR = new Caller("(access.tokens)", EVERYTHING, false);
 
+    /** A request with the certificate of a member, with {@code access.member-certificates: admin}. */
+    static final Caller MEMBER = new Caller("(member)", EVERYTHING, false);
+
     /** Copies the list. */
     public Caller {
         rules = List.copyOf(rules);

@@ -53,7 +53,10 @@ public final class DoorSecurity {
                             + " prove to each other who they are; set tls.raft to required, or write out a token for them");
         }
         return new DoorSecurity(
-                certificates, new AccessControl(tokens, certificates, AuditLog.of(config)), ClientLimits.of(config));
+                certificates,
+                new AccessControl(
+                        tokens, certificates, config.get(ConfigKeys.MEMBERS_ARE_ADMINISTRATORS), AuditLog.of(config)),
+                ClientLimits.of(config));
     }
 
     /** {@return the certificates of this node; empty without encryption} */

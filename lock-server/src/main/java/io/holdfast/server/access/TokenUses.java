@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** The tokens of principals that this node has accepted, until the cluster has recorded that. Thread safe. */
+/** The tokens that this node has accepted, until the cluster has recorded that. Thread safe. */
 public final class TokenUses {
     /** A token that stays in use costs a log entry at this interval. */
     static final long REPORT_MILLIS = 10_000;

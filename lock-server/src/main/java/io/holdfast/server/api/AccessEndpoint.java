@@ -78,6 +78,7 @@ final class AccessEndpoint extends AccessServiceGrpc.AccessServiceImplBase {
                 out,
                 it -> table -> ListPrincipalsResponse.newBuilder()
                         .addAllPrincipals(AccessKeyspace.of(table).principals())
+                        .addAllFileTokens(AccessKeyspace.of(table).fileTokens())
                         .setIsRequired(AccessKeyspace.of(table).policy().isRequired())
                         .setAreIdsBound(AccessKeyspace.of(table).policy().areIdsBound()),
                 (Answer<ListPrincipalsResponse.Builder> answer) ->

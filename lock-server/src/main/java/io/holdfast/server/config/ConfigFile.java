@@ -251,6 +251,11 @@ public final class ConfigFile {
                 "a PEM file, because tls.principals is all-ports",
                 ConfigKeys.CERTIFICATES_AT_ALL_PORTS);
         boolean isRaftEncrypted = value(ConfigKeys.TLS_RAFT) == RaftEncryption.REQUIRED;
+        require(
+                isRaftEncrypted || !value(ConfigKeys.MEMBERS_ARE_ADMINISTRATORS),
+                ConfigKeys.TLS_RAFT,
+                "required, because access.member-certificates is admin",
+                ConfigKeys.MEMBERS_ARE_ADMINISTRATORS);
         String needed = "a PEM file, because tls.raft is required";
         require(hasCertificate || !isRaftEncrypted, ConfigKeys.TLS_CERTIFICATE, needed, ConfigKeys.TLS_KEY);
         require(

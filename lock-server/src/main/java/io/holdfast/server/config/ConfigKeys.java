@@ -240,6 +240,17 @@ public final class ConfigKeys {
             the first token towards other members. Add a new token on all nodes before a client uses it. A token that you
             remove on one node is refused by all nodes within seconds, and for good."""));
 
+    /** Whether the certificate of a member has all permissions. */
+    public static final ConfigKey<Boolean> MEMBERS_ARE_ADMINISTRATORS = add(key(
+            "access.member-certificates",
+            "status",
+            "status or admin",
+            """
+            What a gRPC client can do if it shows the certificate of a present member and sends no access token. status lets
+            it see the state of the nodes. admin gives it all permissions, so that commands on the hosts need no token, and
+            needs tls.raft: required.""",
+            text -> Optional.ofNullable(Map.of("status", false, "admin", true).get(text))));
+
     /** The names of ports as in the group {@code bind}, or {@link #ALL_PORTS}. */
     public static final ConfigKey<Set<String>> OPEN_PORTS = add(key(
             "access.open-to-everybody",

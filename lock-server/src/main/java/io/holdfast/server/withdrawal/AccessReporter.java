@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -29,8 +30,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the cluster what only this node knows about access: which tokens have left its file, which it has accepted, and
- * what it knew before a restore. A thread of its own does that, and keeps the {@link AccessMemory} up to date.
+ * Tells the cluster what only this node knows about access: which tokens its file has or has lost, which it has
+ * accepted, and what it knew before a restore. A thread of its own does that, and keeps the {@link AccessMemory} up to
+ * date.
  */
 public final class AccessReporter implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AccessReporter.class);
@@ -63,6 +65,8 @@ public final class AccessReporter implements AutoCloseable {
     private Set<String> fileTokens = Set.of();
     private long fileTokensSinceNanos = System.nanoTime();
     private long warnedOfWithdrawn;
+    private final Set<String> reportedTokens = new HashSet<>();
+    private final Set<String> reportedAsExposed = new HashSet<>();
 
     /** Prepares the thread. */
     public AccessReporter(
@@ -262,7 +266,11 @@ public final class AccessReporter implements AutoCloseable {
                         .filter(it -> !idsOf(view).contains(it.getValue()))
                         .map(Map.Entry::getKey);
         List<TimedName> uses = access.uses().due(now, MAX_ITEMS);
+        Optional<AccessTokens.Content> file = access.tokenFile();
         AccessReport report = AccessReport.newBuilder()
+                .addAllFileTokens(unreported(file.stream().flatMap(it -> it.hashes().stream()), reportedTokens))
+                .addAllExposedTokens(unreported(
+                        file.stream().flatMap(it -> it.tokens().stream()).map(AccessTokens::hash), reportedAsExposed))
                 .addAllWithdrawn(Stream.concat(memory.getRemovedFileTokensList().stream(), keys)
                         .filter(it -> !policy.withdrawn().contains(it))
                         .limit(MAX_ITEMS)
@@ -278,7 +286,13 @@ public final class AccessReporter implements AutoCloseable {
         if (!report.equals(AccessReport.getDefaultInstance())) {
             send(report);
             access.uses().reported(uses, now);
+            reportedTokens.addAll(report.getFileTokensList());
+            reportedAsExposed.addAll(report.getExposedTokensList());
         }
+    }
+
+    private static List<String> unreported(Stream<String> hashes, Set<String> reported) {
+        return hashes.filter(it -> !reported.contains(it)).limit(MAX_ITEMS).toList();
     }
 
     private void send(AccessReport report) throws InterruptedException, ExecutionException, TimeoutException {

@@ -132,7 +132,12 @@ public final class AccessReports implements BindableService {
             return false;
         }
         return (report.hasRestore() ? report.getRestore().getIndex() > 0 : arePossible())
-                && report.getUsesList().stream().allMatch(it -> it.getName().matches("[0-9a-f]{64}"))
+                && Stream.of(
+                                report.getUsesList().stream().map(it -> it.getName()),
+                                report.getFileTokensList().stream(),
+                                report.getExposedTokensList().stream())
+                        .flatMap(hashes -> hashes)
+                        .allMatch(it -> it.matches("[0-9a-f]{64}"))
                 && Stream.of(
                                 report.getWithdrawnList().stream(),
                                 report.getRemovedHostsList().stream(),

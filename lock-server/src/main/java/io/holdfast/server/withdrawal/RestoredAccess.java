@@ -80,9 +80,13 @@ public final class RestoredAccess {
 
     /** {@return whether the old data continues the history of the backup} */
     public boolean isKnown() {
+        return hasSameHistory() && old.getState().getRevision() >= backup.getRevision();
+    }
+
+    /** {@return whether the old data is from the cluster of the backup} It can be older, if its node was down. */
+    private boolean hasSameHistory() {
         AccessState known = old.getState();
         return known.getRevision() > 0
-                && known.getRevision() >= backup.getRevision()
                 && (backup.getRevision() == 0 || known.getNodeSecret().equals(backup.getNodeSecret()));
     }
 
@@ -136,7 +140,7 @@ public final class RestoredAccess {
         if (names.isEmpty()) {
             return;
         }
-        if (!isKnown()) {
+        if (!hasSameHistory()) {
             throw new UndecidedException(
                     names,
                     "this host has no data that shows which access tokens were removed after the backup. If the host"

@@ -12,6 +12,8 @@ import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.Position;
 import io.holdfast.core.model.ReplayLevels;
+import io.holdfast.internal.v1.AccessReport;
+import io.holdfast.internal.v1.TimedName;
 import io.holdfast.server.doors.NodeKeyspaces;
 import io.holdfast.v1.AccessRule;
 import io.holdfast.v1.AccessRule.Permission;
@@ -101,6 +103,35 @@ class AccessKeyspaceTest {
         LockTable restored = LockTable.restore(Limits.DEFAULT, changes.store(), changes.present(), NodeKeyspaces.ALL);
 
         assertThat(AccessKeyspace.of(restored).policy().areIdsBound()).isTrue();
+    }
+
+    @Test
+    void a_token_of_the_file_stays_exposed_until_it_is_withdrawn_and_changes_no_permissions() {
+        String hash = "ab".repeat(32);
+        AccessReport.Builder inFile = AccessReport.newBuilder().addFileTokens(hash);
+        report(inFile.clone().addExposedTokens(hash), 1);
+        report(inFile.clone().addUses(TimedName.newBuilder().setName(hash).setWallTimeMs(7)), 2);
+        Changes changes = table.takeChanges();
+        LockTable loaded = LockTable.restore(Limits.DEFAULT, changes.store(), changes.present(), NodeKeyspaces.ALL);
+
+        assertThat(AccessKeyspace.of(loaded).records())
+                .containsExactly(
+                        Map.entry("exposed:" + hash, "1"),
+                        Map.entry("file-token:" + hash, "1"),
+                        Map.entry("used:" + hash, "7"));
+
+        report(AccessReport.newBuilder().addWithdrawn(hash), 3);
+        report(inFile, 4); // from a node with an old file
+
+        assertThat(AccessKeyspace.of(table).records())
+                .extracting(Map.Entry::getKey)
+                .containsExactly("settings", "withdrawn:" + hash);
+    }
+
+    private void report(AccessReport.Builder report, long wallTimeMillis) {
+        var unused = table.apply(
+                new Position(table.appliedIndex() + 1, 0, 0),
+                List.of(AccessKeyspace.report(report.build(), wallTimeMillis, "5ec2e7")));
     }
 
     private static String bytes(String hex) {

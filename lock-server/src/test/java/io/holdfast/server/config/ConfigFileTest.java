@@ -336,6 +336,8 @@ class ConfigFileTest {
                 "tls: {principals: all-ports}        | tls.client-ca is not set; it must be a PEM file, because"
                         + " tls.principals is all-ports",
                 "tls: {principals: all}              | tls.principals is \"all\"; it must be grpc-and-http or all-ports",
+                "access: {member-certificates: admin} | tls.raft is not set; it must be required, because"
+                        + " access.member-certificates is admin",
                 "tls: {key: no.key}                  | tls.key is \"no.key\"; it must be a PEM file, or none; ",
                 "access: {tokens: nowhere}           | access.tokens is \"nowhere\"; it must be a file, or none; ",
                 "bind: {http: 'a:1', redis: 'a:1'}   | bind.http is \"a:1\"; it must be different from bind.redis",
