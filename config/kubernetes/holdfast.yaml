@@ -51,7 +51,7 @@ spec:
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: holdfast
+  name: holdfast-config-eccbf46302
   labels: {"app.kubernetes.io/instance":"holdfast","app.kubernetes.io/name":"holdfast"}
 data:
   holdfast-0.yaml: |
@@ -82,6 +82,8 @@ data:
       raft: required
     access:
       tokens: /etc/holdfast/access/tokens
+      # The commands in the pods need no token. The key of the nodes gives access to the Raft port in any case.
+      member-certificates: admin
       # For the probes of Kubernetes. The network policy says which pods reach this port.
       open-to-everybody: [metrics]
   holdfast-1.yaml: |
@@ -112,6 +114,8 @@ data:
       raft: required
     access:
       tokens: /etc/holdfast/access/tokens
+      # The commands in the pods need no token. The key of the nodes gives access to the Raft port in any case.
+      member-certificates: admin
       # For the probes of Kubernetes. The network policy says which pods reach this port.
       open-to-everybody: [metrics]
   holdfast-2.yaml: |
@@ -142,6 +146,8 @@ data:
       raft: required
     access:
       tokens: /etc/holdfast/access/tokens
+      # The commands in the pods need no token. The key of the nodes gives access to the Raft port in any case.
+      member-certificates: admin
       # For the probes of Kubernetes. The network policy says which pods reach this port.
       open-to-everybody: [metrics]
 
@@ -195,9 +201,7 @@ spec:
     matchLabels: { app.kubernetes.io/name: holdfast, app.kubernetes.io/instance: "holdfast" }
   template:
     metadata:
-      # A node reads its configuration at its start, so a change of the checksum restarts the nodes.
       labels: {"app.kubernetes.io/instance":"holdfast","app.kubernetes.io/name":"holdfast"}
-      annotations: {"checksum/config":"75374c3713f381b2e712ea26c1d5c5b3cc4b54b9141fc9497d7a9510e2ad8b2d"}
     spec:
       terminationGracePeriodSeconds: 30
       affinity:
@@ -225,7 +229,7 @@ spec:
         - name: tmp
           emptyDir: {}
         - name: config
-          configMap: { name: holdfast }
+          configMap: { name: holdfast-config-eccbf46302 }
       containers:
         - name: holdfast
           args: ["server", "--config", "/etc/holdfast/config/$(POD_NAME).yaml"]
@@ -252,7 +256,6 @@ spec:
             - { name: HOLDFAST_TLS_CA, value: /etc/holdfast/tls/ca.crt }
             - { name: HOLDFAST_TLS_CERTIFICATE, value: /etc/holdfast/tls/tls.crt }
             - { name: HOLDFAST_TLS_KEY, value: /etc/holdfast/tls/tls.key }
-            - { name: HOLDFAST_ACCESS_TOKEN_FILE, value: /etc/holdfast/access/tokens }
           ports:
             - { name: client, containerPort: 7401 }
             - { name: http, containerPort: 7431 }

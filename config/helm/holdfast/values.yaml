@@ -29,8 +29,8 @@ tls:
     issuerRef: {}
 
 access:
-  # A secret whose key "tokens" contains an access token with all permissions. Each request needs credentials from the
-  # first start on; create a principal for each application with this token.
+  # A secret whose key "tokens" has a line "sha256 HASH" for an access token with all permissions. Keep the token itself
+  # outside of Kubernetes: the commands in the pods do not need it. Each request needs credentials from the first start on.
   secretName: holdfast-access
 
 redis:
@@ -117,7 +117,7 @@ backup:
 # Set these only on the command line, as docs/operators/kubernetes-recovery.md shows.
 # No node runs while a step is set.
 recovery:
-  # stop: starts a pod that has the backups. restore: starts a job for each node, which writes a backup to a new volume.
+  # stop: starts a pod that has the backups. restore: starts a job for each node, which writes a backup to its volume.
   step: ""
   # For stop: the node whose volume the pod also gets, such as holdfast-2.
   node: ""
@@ -125,7 +125,8 @@ recovery:
   file: ""
   # For restore: the output of "date +%s" after all nodes have stopped. It works once, within an hour.
   epoch: 0
-  # For restore: accepts the principals and access tokens of the backup, also those that were removed after it.
+  # For restore, if a volume is new: accepts the principals and access tokens of the backup, unless an old volume knows
+  # that they were removed.
   trustBackupAccess: false
 
 serviceMonitor:

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Restores a backup to the empty volume of one node. Each epoch works once for each node: a second time, the node would be a
+# Restores a backup to the volume of one node. Each epoch works once for each node: a second time, the node would be a
 # member that has forgotten its votes and log entries, and a whole cluster would repeat its fencing tokens.
 #
 # Usage: restore.sh NODE FILE EPOCH [--trust-backup-access]
@@ -15,12 +15,16 @@ used=/backups/used-epochs/$node
 max_age=3600
 
 refuse() {
-  echo "holdfast: nothing was restored to $node: $1. To restore a backup, delete the claims of all nodes, and set" \
-    "recovery.epoch to the present output of 'date +%s'" >&2
+  echo "holdfast: nothing was restored to $node: $1. To restore a backup, set recovery.epoch to the present output of" \
+    "'date +%s'" >&2
   exit 2
 }
 
-if [ ! -e "$data/identity" ]; then
+# After a restore that was killed, the file "$data.restoring" names the old data.
+if [ -e "$data/identity" ] || [ -s "$data.restoring" ]; then
+  has_data=true
+else
+  has_data=false
   (umask 077 && mkdir -p "$data")
   : >"$unfinished"
 fi
@@ -42,17 +46,24 @@ mkdir -p "$used"
 mkdir "$used/$epoch"
 sync "$used" "${used%/*}" /backups
 
-[ ! -e "$data/identity" ] || refuse "its volume contains data"
+restore() {
+  code=0
+  holdfast restore "/backups/$file" --config "/etc/holdfast/config/$node.yaml" --force-new-epoch --epoch "$epoch" "$@" || code=$?
+  [ "$code" != 2 ] ||
+    echo "holdfast: if the command asks for --trust-backup-access, the value for it is recovery.trustBackupAccess=true" >&2
+}
+
+if $has_data; then
+  # The old data shows which access was removed after the backup. If the command fails, it puts that data back.
+  restore --replace "$@"
+  exit "$code"
+fi
+
 # The restore needs an empty folder. Until it is complete, this file beside the folder keeps the node from starting.
 : >"$data.restoring"
 sync "${data%/*}"
 rm "$unfinished"
-holdfast restore "/backups/$file" --config "/etc/holdfast/config/$node.yaml" --force-new-epoch --epoch "$epoch" "$@" || {
-  code=$?
-  [ "$code" != 2 ] || [ $# != 0 ] ||
-    echo "holdfast: if the command asks for --trust-backup-access, the value for it is recovery.trustBackupAccess=true" >&2
-  : >"$unfinished"
-  rm "$data.restoring"
-  exit "$code"
-}
+restore "$@"
+[ "$code" = 0 ] || : >"$unfinished"
 rm "$data.restoring"
+exit "$code"

@@ -176,13 +176,12 @@ volumeMounts:
   {{- end }}
 {{- end }}
 
-{{/* The variables of all containers. With the first five, the holdfast command reaches the cluster as an administrator. */}}
+{{/* The variables of all containers. With the first four, the holdfast command reaches the cluster as an administrator. */}}
 {{- define "holdfast.variables" -}}
 - { name: HOLDFAST_ENDPOINTS, value: {{ include "holdfast.endpoints" . | quote }} }
 - { name: HOLDFAST_TLS_CA, value: /etc/holdfast/tls/ca.crt }
 - { name: HOLDFAST_TLS_CERTIFICATE, value: /etc/holdfast/tls/tls.crt }
 - { name: HOLDFAST_TLS_KEY, value: /etc/holdfast/tls/tls.key }
-- { name: HOLDFAST_ACCESS_TOKEN_FILE, value: /etc/holdfast/access/tokens }
 {{- range .Values.extraEnv }}
 - {{ toJson . }}
 {{- end }}

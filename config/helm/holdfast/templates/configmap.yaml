@@ -1,11 +1,6 @@
+{{- /* One configuration for each pod. */ -}}
+{{- define "holdfast.configurations" -}}
 {{- $hosts := splitList " " (include "holdfast.hosts" .) -}}
-# One configuration for each pod.
-apiVersion: v1
-kind: ConfigMap
-metadata:
-  name: {{ .Release.Name }}
-  {{- include "holdfast.metadata" (list . (include "holdfast.selector" . | fromYaml) dict) }}
-data:
   {{- range $node, $_ := $hosts }}
   {{ $.Release.Name }}-{{ $node }}.yaml: |
     cluster: {{ $.Values.cluster | quote }}
@@ -31,9 +26,56 @@ data:
       raft: required
     access:
       tokens: /etc/holdfast/access/tokens
+      # The commands in the pods need no token. The key of the nodes gives access to the Raft port in any case.
+      member-certificates: admin
       # For the probes of Kubernetes. The network policy says which pods reach this port.
       open-to-everybody: [metrics]
     {{- with $.Values.config }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
   {{- end }}
+{{- end }}
+
+{{- /*
+A node reads its configuration at its start. So each content has a name of its own: a change restarts the nodes, and a pod
+that is not yet updated never gets keys that its version does not know.
+*/ -}}
+{{- define "holdfast.configMap" -}}
+{{ .Release.Name }}-config-{{ include "holdfast.configurations" . | sha256sum | trunc 10 }}
+{{- end -}}
+
+{{- $name := include "holdfast.configMap" . -}}
+# One configuration for each pod.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}
+  {{- include "holdfast.metadata" (list . (include "holdfast.selector" . | fromYaml) dict) }}
+data:
+  {{- include "holdfast.configurations" . }}
+
+{{- /* Helm deletes what the chart no longer has, but a pod can be created again before it is updated. */}}
+{{- $pods := list ((lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name).spec | default dict).template }}
+{{- range $i := until (int .Values.nodes) }}
+{{- $pods = append $pods (lookup "v1" "Pod" $.Release.Namespace (printf "%s-%d" $.Release.Name $i)) }}
+{{- end }}
+{{- $inUse := list }}
+{{- range compact $pods }}
+{{- range .spec.volumes }}
+{{- if eq .name "config" }}
+{{- $inUse = append $inUse .configMap.name }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- range without (uniq $inUse) $name }}
+{{- with lookup "v1" "ConfigMap" $.Release.Namespace . }}
+---
+# For the pods that are not yet updated. The next upgrade deletes it.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ .metadata.name }}
+  {{- include "holdfast.metadata" (list $ (include "holdfast.selector" $ | fromYaml) dict) }}
+data: {{ toJson .data }}
+{{- end }}
+{{- end }}

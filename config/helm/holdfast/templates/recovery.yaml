@@ -29,6 +29,8 @@ spec:
 {{- $epoch := int64 $recovery.epoch }}
 {{- range $i := until (int .Values.nodes) }}
 {{- $node := printf "%s-%d" $.Release.Name $i }}
+{{- /* An old volume stays, because it knows which access was removed after the backup. */}}
+{{- if not (lookup "v1" "PersistentVolumeClaim" $.Release.Namespace (print "data-" $node)) }}
 ---
 # The StatefulSet finds this claim by its name, so it must stay when the step ends.
 apiVersion: v1
@@ -39,6 +41,7 @@ metadata:
   annotations: { helm.sh/resource-policy: keep, argocd.argoproj.io/sync-options: Prune=false }
 spec:
   {{- include "holdfast.dataClaim" $ | nindent 2 }}
+{{- end }}
 ---
 apiVersion: batch/v1
 kind: Job
@@ -69,7 +72,7 @@ spec:
 {{- $node := index . 1 -}}
 {{ include "holdfast.pod" $root }}
   - {{ include "holdfast.backupVolume" $root }}
-  - { name: config, configMap: { name: {{ $root.Release.Name }} } }
+  - { name: config, configMap: { name: {{ include "holdfast.configMap" $root }} } }
   - { name: recovery, configMap: { name: {{ $root.Release.Name }}-recovery } }
   {{- with $node }}
   - { name: data, persistentVolumeClaim: { claimName: data-{{ . }} } }

@@ -15,9 +15,7 @@ spec:
     matchLabels: {{ include "holdfast.selector" . }}
   template:
     metadata:
-      # A node reads its configuration at its start, so a change of the checksum restarts the nodes.
-      {{- $checksum := include (print .Template.BasePath "/configmap.yaml") . | sha256sum }}
-      {{- include "holdfast.podMetadata" (list . "holdfast" (dict "checksum/config" $checksum)) | nindent 6 }}
+      {{- include "holdfast.podMetadata" (list . "holdfast" dict) | nindent 6 }}
     spec:
       terminationGracePeriodSeconds: 30
       {{- with include "holdfast.placement" (list . "holdfast") | trim }}
@@ -25,7 +23,7 @@ spec:
       {{- end }}
       {{- include "holdfast.pod" . | nindent 6 }}
         - name: config
-          configMap: { name: {{ .Release.Name }} }
+          configMap: { name: {{ include "holdfast.configMap" . }} }
       containers:
         - name: holdfast
           args: ["server", "--config", "/etc/holdfast/config/$(POD_NAME).yaml"]

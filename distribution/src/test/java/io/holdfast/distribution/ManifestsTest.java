@@ -85,6 +85,9 @@ class ManifestsTest {
     private static Map<String, JsonNode> fixedFields(Path file) throws IOException {
         Map<String, JsonNode> fields = new TreeMap<>();
         for (JsonNode object : documents(file)) {
+            if (!object.has("spec")) {
+                continue; // a ConfigMap, whose name changes with its content
+            }
             String name = object.get("kind").asText() + " "
                     + object.at("/metadata/name").asText();
             for (String field : List.of(

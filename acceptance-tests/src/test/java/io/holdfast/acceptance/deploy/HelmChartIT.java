@@ -7,6 +7,8 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.holdfast.acceptance.deploy.Programs.Result;
+import io.holdfast.server.access.AccessTokens;
+import io.holdfast.statemachine.disk.Folders;
 import io.holdfast.statemachine.port.Ports;
 import java.io.IOException;
 import java.io.InputStream;
@@ -18,6 +20,7 @@ import java.net.URL;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -37,6 +40,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class HelmChartIT {
     private static final String CHART = "config/helm/holdfast";
     private static final String RESTORE = "recovery.step=restore,recovery.file=a.zip,recovery.epoch=1800000000";
+    private static final String TOKEN = "the-first-token-0123456789";
     private static final Duration MAX_WAIT = Duration.ofMinutes(2);
 
     @TempDir
@@ -192,6 +196,24 @@ class HelmChartIT {
         }
     }
 
+    @Test
+    void a_changed_configuration_has_another_name_and_no_pod_needs_a_token() throws Exception {
+        String before = configMapOf(objects(template("nodes=3").ok()))
+                .at("/metadata/name")
+                .asText();
+        String output = template("config.grpc.max-connections=9,backup.enabled=true,backup.claimName=b," + RESTORE)
+                .ok();
+
+        assertThat(configMapOf(objects(output)).at("/metadata/name").asText()).isNotEqualTo(before);
+        assertThat(output).doesNotContain(before, "HOLDFAST_ACCESS_TOKEN");
+    }
+
+    private static JsonNode configMapOf(List<JsonNode> objects) {
+        JsonNode volumes = object(objects, "StatefulSet", "holdfast").at("/spec/template/spec/volumes");
+        return object(
+                objects, "ConfigMap", volumes.findValue("configMap").get("name").asText());
+    }
+
     /** A follower is ready only after it has reached the client port of the leader. */
     @Test
     void nodes_that_are_not_ready_reach_each_other_at_both_ports() throws Exception {
@@ -236,13 +258,17 @@ class HelmChartIT {
         JsonNode node = object(objects, "StatefulSet", "holdfast").at("/spec/template/spec/containers/0");
         for (int i = 0; i < 3; i++) {
             String pod = "holdfast-" + i;
-            String config = object(objects, "ConfigMap", "holdfast")
-                    .get("data")
-                    .get(pod + ".yaml")
-                    .asText();
+            String config = configMapOf(objects).get("data").get(pod + ".yaml").asText();
             Files.writeString(
                     folder.resolve("config/" + pod + ".yaml"),
                     local(config).replace("0.0.0.0", address(i)).replace("/var/lib/holdfast", folder + "/" + pod));
+            Programs.run(
+                            environment(node),
+                            "./holdfast",
+                            "new-cluster",
+                            "--config",
+                            folder + "/config/" + pod + ".yaml")
+                    .ok();
             Stream<String> arguments =
                     node.get("args").valueStream().map(it -> local(it.asText()).replace("$(POD_NAME)", pod));
             nodes.add(Programs.builder(
@@ -294,8 +320,14 @@ class HelmChartIT {
                                 "holdfast-ready.holdfast:" + ports.getFirst())
                         .ok())
                 .contains("token");
-        inPod.remove("HOLDFAST_ACCESS_TOKEN_FILE");
-        assertThat(Programs.run(inPod, "./holdfast", "list").code()).isEqualTo(5);
+        Map<String, String> ofClient = new HashMap<>(inPod);
+        ofClient.put("HOLDFAST_TLS_CERTIFICATE", folder + "/tls/stranger.pem");
+        ofClient.put("HOLDFAST_TLS_KEY", folder + "/tls/stranger.key");
+        assertThat(Programs.run(ofClient, "./holdfast", "list").code()).isEqualTo(5);
+        ofClient.put(
+                "HOLDFAST_ACCESS_TOKEN_FILE",
+                Files.writeString(folder.resolve("ops-token"), TOKEN).toString());
+        Programs.run(ofClient, "./holdfast", "list").ok();
 
         JsonNode backup =
                 object(objects, "CronJob", "holdfast-backup").at("/spec/jobTemplate/spec/template/spec/containers/0");
@@ -304,6 +336,24 @@ class HelmChartIT {
         String script = backup.at("/command/2").asText().replace("$$", "$").replace("/backups", folder.toString());
         Programs.run(inJob, "sh", "-c", script).ok();
         assertThat(folder.resolve("locks-7.zip")).isNotEmptyFile();
+
+        Programs.run(inPod, "./holdfast", "auth", "delete", "shop").ok();
+        stop();
+        Folders.delete(folder.resolve("holdfast-2/data"));
+        Path restore = folder.resolve("restore.sh");
+        String epoch = Long.toString(Instant.now().getEpochSecond() + 1);
+        for (int i = 0; i < 3; i++) {
+            String pod = "holdfast-" + i;
+            Files.writeString(
+                    restore,
+                    local(Files.readString(Programs.ROOT.resolve(CHART + "/files/restore.sh")))
+                            .replace("/var/lib/holdfast", folder + "/" + pod)
+                            .replace("/backups", folder.toString()));
+            assertThat(Programs.run(inPod, "sh", restore.toString(), pod, "locks-7.zip", epoch)
+                            .output())
+                    .contains(i < 2 ? "stay as this host knew them" : "recovery.trustBackupAccess=true");
+        }
+        assertThat(folder.resolve("holdfast-2/data/restore-has-failed")).exists();
     }
 
     private static String address(int pod) {
@@ -315,13 +365,15 @@ class HelmChartIT {
         Path tls = folder.resolve("tls");
         Programs.run(Map.of(), "./holdfast", "certs", "--dir", tls.toString(), String.join(",", names))
                 .ok();
+        Programs.run(Map.of(), "./holdfast", "certs", "--dir", tls.toString(), "--client", "stranger")
+                .ok();
         Files.move(tls.resolve("ca.pem"), tls.resolve("ca.crt"));
         Files.move(tls.resolve(names.getFirst() + ".pem"), tls.resolve("tls.crt"));
         Files.move(tls.resolve(names.getFirst() + ".key"), tls.resolve("tls.key"));
         Files.createDirectory(folder.resolve("config"));
         Files.writeString(
                 Files.createDirectory(folder.resolve("access")).resolve("tokens"),
-                "the-first-token-0123456789\nthe-next-token-0123456789\n");
+                "sha256 " + AccessTokens.hash(TOKEN) + "\n");
         Files.write(
                 folder.resolve("hosts"),
                 IntStream.range(0, names.size())

@@ -218,11 +218,14 @@ final class KubernetesIT {
     void a_restore_brings_back_the_backup_and_later_volumes_are_filled_by_the_leader(TestInfo test) throws Exception {
         install(test);
         String saved = grant();
+        holdfast("holdfast-0", "auth create leaked --allow read");
         backUp();
         String later = grant();
+        holdfast("holdfast-0", "auth delete leaked");
 
-        restore(BACKUP);
+        restore(BACKUP, false);
 
+        assertThat(holdfast("holdfast-0", "auth list")).doesNotContain("leaked");
         assertThat(holdfast("holdfast-0", "list")).contains(saved + " ").doesNotContain(later + " ");
         String afterRestore = grant();
         replaceVolume();
@@ -238,7 +241,8 @@ final class KubernetesIT {
 
         loseHostsOf("holdfast-0", "holdfast-1");
         run(blocks(RECOVERY, "A lost majority").getFirst());
-        restore("last-state.zip");
+        run("kubectl delete pvc data-holdfast-0 data-holdfast-1 -n holdfast");
+        restore("last-state.zip", true);
 
         requireWholeCluster(notInAnyBackup);
     }
@@ -271,7 +275,10 @@ final class KubernetesIT {
 
         // A rollback to them, when all volumes are empty.
         run(steps.get(0));
-        run("kubectl delete pvc " + NODES + "\nhelm rollback holdfast " + revision + " -n holdfast");
+        for (String pod : PODS) {
+            run("rm -r '" + cluster().volume("data-" + pod) + "/data'");
+        }
+        run("helm rollback holdfast " + revision + " -n holdfast");
         requireRefusals("an earlier restore has used");
         run("helm upgrade holdfast config/helm/holdfast -n holdfast -f values.yaml");
         for (String pod : PODS) {
@@ -299,7 +306,7 @@ final class KubernetesIT {
                 cluster().home().resolve("locks.zip"));
         run(steps.get(0));
         run(blocks(RECOVERY, "A backup from elsewhere").getFirst());
-        restore("imported.zip");
+        restore("imported.zip", true);
     }
 
     private void requireRefusals(String reason) throws Exception {
@@ -336,7 +343,9 @@ final class KubernetesIT {
                 .hasSize(3)
                 .allMatch(it -> !it.endsWith(":released"));
         requireWholeCluster(lock);
-        restore(BACKUP);
+        run(blocks(PAGE, "Replace the access token").getFirst());
+        eventually(() -> assertThat(holdfast("holdfast-0", "auth list")).doesNotContain("clear text"));
+        restore(BACKUP, false);
         requireWholeCluster(lock);
     }
 
@@ -359,6 +368,10 @@ final class KubernetesIT {
         }
         List<String> blocks = blocks(PAGE, "Install");
         run(blocks.get(0));
+        if (!tag.equals(version())) { // the last release needs the token itself
+            run("kubectl create secret generic holdfast-access -n holdfast --from-file tokens=ops-token"
+                    + " --dry-run=client -o yaml | kubectl replace -f -");
+        }
         run(BACKUP_CLAIM);
         run(blocks.get(1));
         // The nodes of the last release begin a cluster by themselves.
@@ -400,9 +413,10 @@ final class KubernetesIT {
         }
     }
 
-    private void restore(String file) throws Exception {
+    private void restore(String file, boolean hasNewVolumes) throws Exception {
+        String trust = hasNewVolumes ? "--set recovery.trustBackupAccess=true " : "";
         List<String> steps = blocks(RECOVERY, "Restore").stream()
-                .map(it -> it.replace("FILE", file))
+                .map(it -> it.replace("FILE", file).replace("--set recovery.file", trust + "--set recovery.file"))
                 .toList();
         assertThat(steps).hasSize(4);
         assertThat(run(steps.get(0)).lines()).contains(file);
