@@ -24,7 +24,7 @@ export function lock(root, { name = '' }) {
     const [now, history, waits] = await Promise.all([
       getOrStale('/v1/lock', { name, maxWaiters: 200 }, { signal }),
       get('/v1/lock/history', { name, maxEvents: 500 }, { signal }).catch(problem => ({ problem })),
-      may('READ') && get('/v1/waits', {}, { signal }).catch(() => ({})),
+      may('READ') && get('/v1/waits', { name }, { signal }).catch(() => ({})),
     ])
     return { ...now, history, edges: waits.edges || [], probable: waits.probableDeadlock || [], isDeadlockUnknown: lacksDeadlocks(waits) }
   }, data => page(name, data))

@@ -238,7 +238,7 @@ public final class Holds {
 
     /**
      * Takes a lock away from its holder, as administrators do. Affects only the hold with the given token. An etcd or
-     * ZooKeeper holder learns of it only if it watches its key or node, so use {@link #revokeWithSession} for it.
+     * ZooKeeper holder would not notice it and is refused, so use {@link #revokeWithSession} for it.
      *
      * @param name the lock
      * @param token the token of the hold
@@ -251,7 +251,25 @@ public final class Holds {
      */
     public Revocation revoke(String name, long token, Duration grace, String reason, String by)
             throws InterruptedException {
-        return revoke(LockServiceGrpc.getRevokeMethod(), name, token, grace, reason, by);
+        return revoke(LockServiceGrpc.getRevokeMethod(), name, token, grace, reason, by, false);
+    }
+
+    /**
+     * Does the same as {@link #revoke}, and deletes only the key or node of an etcd or ZooKeeper holder. Unless that
+     * client watches it, it continues beside its successor.
+     *
+     * @param name the lock
+     * @param token the token of the hold
+     * @param grace how long the holder may continue, 0 to 24 h
+     * @param reason why, for people: 1 to 512 bytes
+     * @param by who revokes the lock, for people; up to 256 bytes
+     * @return revoked, about to be revoked, or that no hold has this token
+     * @throws HoldfastException if no leader answers in time, or the request is invalid
+     * @throws InterruptedException if the thread is interrupted
+     */
+    public Revocation revokeKeepingSession(String name, long token, Duration grace, String reason, String by)
+            throws InterruptedException {
+        return revoke(LockServiceGrpc.getRevokeMethod(), name, token, grace, reason, by, true);
     }
 
     /**
@@ -270,7 +288,7 @@ public final class Holds {
      */
     public Revocation revokeWithSession(String name, long token, Duration grace, String reason, String by)
             throws InterruptedException {
-        return revoke(LockServiceGrpc.getRevokeWithSessionMethod(), name, token, grace, reason, by);
+        return revoke(LockServiceGrpc.getRevokeWithSessionMethod(), name, token, grace, reason, by, false);
     }
 
     private Revocation revoke(
@@ -279,11 +297,13 @@ public final class Holds {
             long token,
             Duration grace,
             String reason,
-            String by)
+            String by,
+            boolean keepsSession)
             throws InterruptedException {
         RevokeRequest.Builder request = RevokeRequest.newBuilder()
                 .setName(RequestFields.text("name", name))
                 .setIfToken(token)
+                .setKeepSession(keepsSession)
                 .setGraceMs(grace.toMillis())
                 .setReason(RequestFields.text("reason", reason))
                 .setBy(RequestFields.text("by", by));

@@ -125,9 +125,23 @@ public final class Inspection {
      * @throws InterruptedException if the thread is interrupted
      */
     public WaitGraph waits() throws InterruptedException {
+        return waits("");
+    }
+
+    /**
+     * Does the same as {@link #waits()}, but searches for a probable deadlock that passes through one lock.
+     *
+     * @param name the lock
+     * @return the present wait-for graph, up to 1,000 edges
+     * @throws HoldfastException if no leader answers in time
+     * @throws InterruptedException if the thread is interrupted
+     */
+    public WaitGraph waits(String name) throws InterruptedException {
         ListWaitsResponse response = router.callLeader(
                 InspectServiceGrpc.getListWaitsMethod(),
-                ListWaitsRequest.getDefaultInstance(),
+                ListWaitsRequest.newBuilder()
+                        .setName(RequestFields.text("name", name))
+                        .build(),
                 ListWaitsResponse::getHeader);
         return new WaitGraph(
                 response.getEdgesList().stream().map(ResponseReader::edge).toList(),

@@ -206,6 +206,10 @@ abstract sealed class LeaseState extends Expirable {
                     namespace);
         }
 
+        boolean hasRevocationNotice() {
+            return holds.values().stream().anyMatch(hold -> hold.notice != null);
+        }
+
         SessionLocksView viewWithLocks(long clockNanos, int maxEach) {
             return new SessionLocksView(
                     view(clockNanos),

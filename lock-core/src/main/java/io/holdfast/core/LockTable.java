@@ -640,6 +640,17 @@ public final class LockTable {
     }
 
     /**
+     * Tells whether a hold of a session is being revoked. Reads all its holds.
+     *
+     * @param id the session
+     * @return false also if it does not exist
+     */
+    public boolean hasRevocationNotice(SessionId id) {
+        LeaseState.OfSession session = state.sessions.get(id);
+        return session != null && session.hasRevocationNotice();
+    }
+
+    /**
      * Explains why an owner waits for a lock. Reads all waiters ahead of it.
      *
      * @param name the lock

@@ -386,8 +386,9 @@ class PortContractIT {
                 eachPort(
                         PortRule.REVOKE,
                         port -> reachesTheProgram(three, connect(port, login(three, port, SHORT_TTL)), (name, held) -> {
-                            var unused =
-                                    three.operator().holds().revoke(name, held.token(), Duration.ZERO, "stuck", "");
+                            var unused = three.operator()
+                                    .holds()
+                                    .revokeKeepingSession(name, held.token(), Duration.ZERO, "stuck", "");
                         })));
     }
 

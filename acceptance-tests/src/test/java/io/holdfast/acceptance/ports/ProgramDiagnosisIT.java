@@ -174,6 +174,8 @@ class ProgramDiagnosisIT {
 
             assertThatThrownBy(() -> limited.holds().revokeWithSession("app/leader", leader.token(), TTL, "stuck", ""))
                     .isInstanceOf(HoldfastException.Denied.class);
+            assertThatThrownBy(() -> limited.holds().revoke("app/leader", leader.token(), TTL, "stuck", ""))
+                    .hasMessageContaining("would not notice the revocation");
             assertThat(holdfast(revoke))
                     .contains("would end too", "/app/leader/", "/app/other/", "nothing was changed");
             assertThat(holdfast(revoke.replace("--end-session", "--yes"), 2))

@@ -71,7 +71,7 @@ public final class WhyCommand extends ClientCommand {
             throws InterruptedException {
         StringBuilder text = new StringBuilder(details);
         try {
-            WaitGraph graph = client.inspect().waits();
+            WaitGraph graph = client.inspect().waits(name);
             Optional<WaitCycle> cycle = WaitCycle.through(name, graph);
             if (cycle.isPresent()) {
                 json.put("deadlock", cycle.get().json());

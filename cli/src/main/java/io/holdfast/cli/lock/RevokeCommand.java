@@ -138,7 +138,9 @@ public final class RevokeCommand extends ClientCommand {
         String revoker = by == null ? LeaseOptions.userAtHost() : by;
         Revocation result = endsSession
                 ? client.holds().revokeWithSession(name, token, grace, reason, revoker)
-                : client.holds().revoke(name, token, grace, reason, revoker);
+                : keepsSession
+                        ? client.holds().revokeKeepingSession(name, token, grace, reason, revoker)
+                        : client.holds().revoke(name, token, grace, reason, revoker);
         return switch (result) {
             case Revocation.Revoking it -> {
                 Duration left = it.holder().notice().map(Notice::remaining).orElse(Duration.ZERO);

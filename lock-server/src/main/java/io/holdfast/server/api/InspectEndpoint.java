@@ -123,7 +123,7 @@ final class InspectEndpoint extends InspectServiceGrpc.InspectServiceImplBase {
         fields.inRange("max_edges", request.getMaxEdges(), 0, MAX_EDGES, "");
         fields.done();
         int most = request.getMaxEdges() == 0 ? DEFAULT_EDGES : request.getMaxEdges();
-        return table -> WaitGraphReport.read(table, most);
+        return table -> WaitGraphReport.read(table, most, request.getName());
     }
 
     private ListWaitsResponse waits(Answer<WaitGraphReport> answer) {

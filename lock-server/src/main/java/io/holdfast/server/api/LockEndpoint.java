@@ -303,7 +303,24 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
 
     @Override
     public void revoke(RevokeRequest request, StreamObserver<RevokeResponse> out) {
-        router.submit(LockServiceGrpc.getRevokeMethod(), request, out, commands::revoke, responses::revoked);
+        router.route(LockServiceGrpc.getRevokeMethod(), request, out, properties -> {
+            Command.Revoke command = commands.revoke(request);
+            return Operation.write(() -> store.read(
+                            table -> table.keysOfSession(command.name(), command.token())
+                                    .isEmpty(),
+                            properties.classification())
+                    .thenCompose(isTold -> {
+                        if (!isTold.value() && !request.getKeepSession()) {
+                            throw ApiException.because(
+                                    ErrorReason.INVALID_FIELD,
+                                    "nothing was changed, because this etcd or ZooKeeper holder would not notice the"
+                                            + " revocation. End its lease or session with RevokeWithSession, or set"
+                                            + " keep_session if it watches its key or node");
+                        }
+                        return router.submitHere(command, properties);
+                    })
+                    .thenApply(responses::revoked));
+        });
     }
 
     @Override

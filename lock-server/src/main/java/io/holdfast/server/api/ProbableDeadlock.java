@@ -8,6 +8,7 @@ import io.holdfast.core.view.WaiterView;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -45,10 +46,42 @@ final class ProbableDeadlock {
     /**
      * Searches for a cycle.
      *
+     * @param name the lock through which it must pass; empty for any cycle
      * @return its edges in their order, each from a waiter to a holder, or no edge; empty if the search was cut short
      */
-    static Optional<List<WaitForEdge>> among(List<LockView> locks) {
-        return steps(locks).map(ProbableDeadlock::cycle);
+    static Optional<List<WaitForEdge>> among(List<LockView> locks, String name) {
+        return steps(locks).map(it -> name.isEmpty() ? cycle(it) : cycleThrough(name, it));
+    }
+
+    /** Follows the waits from the holders of a lock, breadth first, until one leads back to the same holder. */
+    private static List<WaitForEdge> cycleThrough(String name, Map<String, List<Step>> steps) {
+        List<String> holders = steps.values().stream()
+                .flatMap(List::stream)
+                .filter(it -> it.edge.name().value().equals(name))
+                .map(Step::holder)
+                .distinct()
+                .toList();
+        Set<String> visited = new HashSet<>();
+        for (String holder : holders) {
+            Map<String, Step> reachedBy = new HashMap<>();
+            Deque<Step> open = new ArrayDeque<>(steps.getOrDefault(holder, List.of()));
+            while (!open.isEmpty()) {
+                Step next = open.remove();
+                if (next.holder.equals(holder)) {
+                    if (next.edge.name().value().equals(name)) {
+                        List<WaitForEdge> cycle = new ArrayList<>();
+                        for (Step step = next; step != null; step = reachedBy.get(step.waiter)) {
+                            cycle.add(step.edge);
+                        }
+                        return cycle.reversed();
+                    }
+                } else if (visited.add(next.holder)) {
+                    reachedBy.put(next.holder, next);
+                    open.addAll(steps.getOrDefault(next.holder, List.of()));
+                }
+            }
+        }
+        return List.of();
     }
 
     private static List<WaitForEdge> cycle(Map<String, List<Step>> steps) {

@@ -1,5 +1,6 @@
 package io.holdfast.server.api;
 
+import com.google.protobuf.ByteString;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.core.LockTable;
@@ -43,6 +44,7 @@ import io.holdfast.v1.SessionServiceGrpc;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -99,12 +101,23 @@ final class SessionEndpoint extends SessionServiceGrpc.SessionServiceImplBase {
 
     @Override
     public void renewSessions(RenewSessionsRequest request, StreamObserver<RenewSessionsResponse> out) {
-        router.submit(
-                SessionServiceGrpc.getRenewSessionsMethod(),
-                request,
-                out,
-                commands::renewSessions,
-                responses::sessionsRenewed);
+        router.route(SessionServiceGrpc.getRenewSessionsMethod(), request, out, properties -> {
+            Command command = commands.renewSessions(request);
+            return Operation.write(() -> router.submitHere(command, properties)
+                    .thenApply(responses::sessionsRenewed)
+                    .thenCompose(renewed -> reads.readAfterWrite(() -> withRevocations(request, renewed))));
+        });
+    }
+
+    private RenewSessionsResponse withRevocations(RenewSessionsRequest request, RenewSessionsResponse renewed) {
+        Set<ByteString> live = new TreeSet<>(ByteString.unsignedLexicographicalComparator());
+        live.addAll(request.getSessionIdsList());
+        renewed.getGoneList().forEach(live::remove);
+        List<ByteString> revoking = store.readStale(table -> live.stream()
+                        .filter(id -> table.hasRevocationNotice(CommandMapper.session(id)))
+                        .toList())
+                .value();
+        return renewed.toBuilder().addAllRevoking(revoking).build();
     }
 
     /** Renews many leases. If one command fails, the whole request fails. */

@@ -30,16 +30,19 @@ import java.util.stream.Stream;
  * @param graph the first edges of the wait-for graph
  * @param blockers the edges that can be part of a cycle
  * @param stalled the locks for the search for a {@link ProbableDeadlock}; empty if they have too many clients
+ * @param name the lock of that search; empty for all
  */
-record WaitGraphReport(int maxEdges, WaitForGraph graph, WaitForGraph blockers, Optional<List<LockView>> stalled) {
+record WaitGraphReport(
+        int maxEdges, WaitForGraph graph, WaitForGraph blockers, Optional<List<LockView>> stalled, String name) {
     private static final int MAX_SEARCHED_EDGES = 100_000;
 
-    static WaitGraphReport read(LockTable table, int maxEdges) {
+    static WaitGraphReport read(LockTable table, int maxEdges, String name) {
         return new WaitGraphReport(
                 maxEdges,
                 table.waitForGraph(maxEdges),
                 table.graphOfBlockers(MAX_SEARCHED_EDGES),
-                ProbableDeadlock.locksOf(table));
+                ProbableDeadlock.locksOf(table),
+                name);
     }
 
     /** {@return the response, without its header} Does not need the lock table. */
@@ -54,7 +57,7 @@ record WaitGraphReport(int maxEdges, WaitForGraph graph, WaitForGraph blockers, 
             edges = fitting(
                     Stream.concat(deadlocks.stream(), all.stream()).distinct().toList());
         }
-        Optional<List<WaitForEdge>> probable = stalled.flatMap(ProbableDeadlock::among);
+        Optional<List<WaitForEdge>> probable = stalled.flatMap(it -> ProbableDeadlock.among(it, name));
         boolean hasAllDeadlocks = !blockers.isTruncated() && edges.size() >= deadlocks.size() && probable.isPresent();
         return ListWaitsResponse.newBuilder()
                 .addAllEdges(edges)

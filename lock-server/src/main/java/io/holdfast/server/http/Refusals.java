@@ -62,7 +62,7 @@ final class Refusals {
         return switch (answer) {
             case AcquireAllResponse it
             when it.hasGranted() && it.getGranted().getHoldsCount() < locks -> Optional.of("PARTLY_ENDED");
-            case RenewSessionsResponse it -> gone(it.getGoneCount());
+            case RenewSessionsResponse it -> gone(it.getGoneCount()).or(() -> revoking(it.getRevokingCount()));
             case RenewLeasesResponse it ->
                 gone(it.getGoneSessionsCount()
                                 + it.getGoneHoldsCount()

@@ -64,7 +64,11 @@ class ProbableDeadlockTest {
     private List<String> cycleAfter(long seconds) {
         nanos += TimeUnit.SECONDS.toNanos(seconds);
         apply();
-        return ProbableDeadlock.locksOf(table).flatMap(ProbableDeadlock::among).orElseThrow().stream()
+        return cycleThrough("");
+    }
+
+    private List<String> cycleThrough(String name) {
+        return ProbableDeadlock.locksOf(table).flatMap(it -> ProbableDeadlock.among(it, name)).orElseThrow().stream()
                 .map(it -> it.name().value())
                 .toList();
     }
@@ -81,6 +85,21 @@ class ProbableDeadlockTest {
 
         assertThat(cycleAfter(4)).isEmpty();
         assertThat(cycleAfter(1)).containsExactlyInAnyOrder("a", "b");
+    }
+
+    @Test
+    void the_cycle_of_each_lock_is_found_beside_others() {
+        List<String> locks = List.of("a", "b", "c", "d", "e");
+        IntStream.range(0, 5).forEach(i -> python(i, locks.get(i)));
+        IntStream.range(0, 5)
+                .forEach(i -> python(i, List.of("b", "a", "d", "e", "c").get(i)));
+        python(0, "outside");
+        python(9, "outside");
+
+        assertThat(cycleAfter(5)).isNotEmpty();
+        assertThat(cycleThrough("a")).containsExactly("b", "a");
+        assertThat(cycleThrough("c")).containsExactly("d", "e", "c");
+        assertThat(cycleThrough("outside")).isEmpty();
     }
 
     @Test
@@ -106,21 +125,22 @@ class ProbableDeadlockTest {
         request("http", "x", "", "z");
         python(1, "q");
         assertThat(cycleAfter(60)).isEmpty();
-        assertThat(WaitGraphReport.read(table, 1_000).response().getHasAllDeadlocks())
+        assertThat(WaitGraphReport.read(table, 1_000, "").response().getHasAllDeadlocks())
                 .isTrue();
 
         request("http", "w", "", "y");
         python(2, "p");
 
         assertThat(cycleAfter(60)).containsExactlyInAnyOrder("p", "q");
-        ListWaitsResponse.Builder response = WaitGraphReport.read(table, 1_000).response();
+        ListWaitsResponse.Builder response =
+                WaitGraphReport.read(table, 1_000, "").response();
         assertThat(response.getEdgesList().subList(0, 2))
                 .extracting(it ->
                         it.getWaiter().getId() + it.getName() + it.getBlocker().getId())
                 .containsExactly("wyx", "xzw");
         assertThat(response.getIsCut()).isTrue();
         assertThat(response.getHasAllDeadlocks()).isTrue();
-        assertThat(WaitGraphReport.read(table, 1).response().getHasAllDeadlocks())
+        assertThat(WaitGraphReport.read(table, 1, "").response().getHasAllDeadlocks())
                 .isFalse();
         assertThat(table.stalledLocks(0, 1_000)).isEmpty();
     }

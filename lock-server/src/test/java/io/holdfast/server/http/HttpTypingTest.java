@@ -170,6 +170,22 @@ class HttpTypingTest {
     }
 
     @Test
+    void the_renewal_of_a_session_is_a_refusal_until_its_revoked_lock_is_released() throws IOException {
+        String id = "'AgIDBAUGBwgJCgsMDQ4PEA=='";
+        String hold = "{'name': 'revoked', 'owner': {'sessionId': " + id + "}}";
+        String renewal = "{'sessionIds': [" + id + "]}";
+        var unused = post("session/open", "{'sessionId': " + id + ", 'ttl': '1h'}");
+        String token = post("lock/acquire", hold).at("/granted/token");
+        unused =
+                post("lock/revoke", "{'name': 'revoked', 'ifToken': " + token + ", 'graceMs': 3600000, 'reason': 'r'}");
+
+        assertRefused(post("sessions/renew", renewal), "REVOKING");
+
+        unused = post("lock/release", hold);
+        assertThat(post("sessions/renew", renewal).status()).isEqualTo(200);
+    }
+
+    @Test
     void a_parameter_in_the_url_of_a_post_is_refused_unless_the_request_is_plain() throws IOException {
         String plain = "{'name': 'query', 'owner': {'id': 'x'}, 'ttlMs': 3600000}";
 
