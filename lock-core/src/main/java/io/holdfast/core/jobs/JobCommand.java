@@ -63,19 +63,22 @@ public sealed interface JobCommand {
         StoredFields in = new StoredFields(bytes.latin1());
         LockName name = new LockName(in.text());
         String kind = in.text();
-        return switch (kind) {
-            case "report" ->
-                new Report(
-                        name,
-                        in.text(),
-                        new JobTerms(in.text(), in.number()),
-                        in.text(),
-                        in.number(),
-                        RunEnd.valueOf(in.text()),
-                        (int) in.number());
-            case "expect" -> new Expect(name, in.text(), in.number());
-            case "forget" -> new Forget(name);
-            default -> throw new IllegalArgumentException("unknown command for a job: " + kind);
-        };
+        if (kind.equals("expect")) {
+            return new Expect(name, in.text(), in.number());
+        }
+        if (kind.equals("forget")) {
+            return new Forget(name);
+        }
+        if (!kind.equals("report")) {
+            throw new IllegalArgumentException("unknown command for a job: " + kind);
+        }
+        return new Report(
+                name,
+                in.text(),
+                new JobTerms(in.text(), in.number()),
+                in.text(),
+                in.number(),
+                RunEnd.valueOf(in.text()),
+                (int) in.number());
     }
 }
