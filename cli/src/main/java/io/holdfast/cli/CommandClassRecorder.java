@@ -47,7 +47,7 @@ final class CommandClassRecorder {
         List<String> run = new ArrayList<>(List.of("run", name));
         run.addAll(connection);
         run.add("true");
-        var unused = Main.run(run.toArray(String[]::new)); // fails on a machine without a shell
+        var unused = Main.run(run.toArray(String[]::new)); // fails on a machine without that program
         System.exit(0);
     }
 

@@ -6,7 +6,8 @@ import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.cli.output.ExitCode;
 import io.holdfast.cli.output.JsonObject;
 import io.holdfast.cli.output.Printer;
-import io.holdfast.cli.process.ParentShell;
+import io.holdfast.cli.process.JobWatchdog;
+import io.holdfast.cli.process.StandbyRenewal;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.protocol.InvisibleCharacters;
 import io.holdfast.protocol.Passwords;
@@ -38,9 +39,10 @@ public final class Main {
      * @param arguments the arguments of the process
      */
     public static void main(String[] arguments) {
-        Optional<ParentShell> parent = ParentShell.current();
+        Optional<JobWatchdog> watchdog = JobWatchdog.current();
+        HostZone.use();
         int code = run(arguments);
-        parent.ifPresent(shell -> shell.exit(code));
+        watchdog.ifPresent(it -> it.exit(code));
         System.exit(code);
     }
 
@@ -48,8 +50,9 @@ public final class Main {
     static int run(String... arguments) {
         boolean isJson = wantsJson(arguments);
         try {
-            // With 'run' and 'elect', the words of the user's command may have any encoding: the shell passes them on.
-            if (ParentShell.current().isEmpty()) {
+            // With 'run' and 'elect', the words of the user's command may have any encoding: it gets their bytes.
+            if (JobWatchdog.current().isEmpty()
+                    && StandbyRenewal.ofThisProcess().isEmpty()) {
                 Arguments.requireUtf8(arguments);
             }
             List<String> words = WordOrder.reorder(Arrays.asList(arguments), HoldfastCommand.subcommands());

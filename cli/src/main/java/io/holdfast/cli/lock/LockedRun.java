@@ -28,7 +28,6 @@ import io.holdfast.client.ReleaseResult;
 import io.holdfast.protocol.InvisibleCharacters;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -43,11 +42,6 @@ final class LockedRun {
 
     /** The same for a report without a lock. Usually the cluster has just answered, or cannot be reached at all. */
     private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(2);
-
-    private static final int AFTER_SIGNAL = 128;
-    private static final int MAX_SIGNAL = 64;
-
-    private static final String HIDDEN = "_HF_";
 
     private final LockRequest request;
     private final List<String> command;
@@ -160,7 +154,7 @@ final class LockedRun {
     }
 
     private int acquireAndRun(HoldfastClient client, Supervisor supervisor, Refusal ifLocked)
-            throws InterruptedException, IOException, OncePerPeriod.Skipped {
+            throws InterruptedException, OncePerPeriod.Skipped {
         CommandSignals signals = new CommandSignals(supervisor);
         WaitingLine waiting = new WaitingLine(request.name());
         try {
@@ -198,7 +192,7 @@ final class LockedRun {
     }
 
     private int run(HoldfastClient client, Grant grant, Supervisor supervisor, CommandSignals signals)
-            throws InterruptedException, IOException, OncePerPeriod.Skipped {
+            throws InterruptedException, OncePerPeriod.Skipped {
         KeepAlive renewing = client.keepAlive(grant, new Listener(supervisor));
         End end = endWith(ExitCode.INTERNAL.code());
         boolean wasTaken;
@@ -227,7 +221,7 @@ final class LockedRun {
     }
 
     private End runUnder(Grant grant, HoldfastClient client, Supervisor supervisor, CommandSignals signals)
-            throws InterruptedException, IOException, OncePerPeriod.Skipped {
+            throws InterruptedException, OncePerPeriod.Skipped {
         End lost = new End(ExitCode.LOST.code(), JobResult.LOST_LOCK, 0);
         if (rules.period().isPresent()) {
             boolean isHeld = signals.interrupting(() -> {
@@ -252,15 +246,15 @@ final class LockedRun {
         if (outcome.lost().isPresent()) {
             return lost;
         }
-        return outcome.isOverTime()
-                ? new End(ExitCode.OVER_TIME.code(), JobResult.TIME_LIMIT, 0)
+        if (outcome.isOverTime()) {
+            return new End(ExitCode.OVER_TIME.code(), JobResult.TIME_LIMIT, 0);
+        }
+        return outcome.signal().isPresent()
+                ? new End(outcome.exitCode(), JobResult.SIGNAL, outcome.signal().getAsInt())
                 : endWith(outcome.exitCode());
     }
 
     private static End endWith(int exitCode) {
-        if (exitCode > AFTER_SIGNAL && exitCode <= AFTER_SIGNAL + MAX_SIGNAL) {
-            return new End(exitCode, JobResult.SIGNAL, exitCode - AFTER_SIGNAL);
-        }
         return new End(exitCode, exitCode == 0 ? JobResult.SUCCESS : JobResult.EXIT_CODE, exitCode);
     }
 
@@ -283,20 +277,10 @@ final class LockedRun {
     }
 
     private static Map<String, String> environment(Grant grant) {
-        Map<String, String> environment = new HashMap<>(Map.of(
+        return Map.of(
                 "HOLDFAST_NAME", grant.name(),
                 "HOLDFAST_TOKEN", Long.toString(grant.token()),
-                "HOLDFAST_OWNER", ownerId(grant)));
-        // The launcher sets LC_ALL so that this JVM reads UTF-8. The command gets the user's value; an empty one
-        // removes LC_ALL.
-        Optional.ofNullable(System.getProperty("holdfast.locale"))
-                .ifPresent(locale -> environment.put("LC_ALL", locale));
-        // It also hides the options of the command's Java from this JVM.
-        for (String name : List.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS")) {
-            Optional.ofNullable(System.getenv(HIDDEN + name)).ifPresent(value -> environment.put(name, value));
-            environment.put(HIDDEN + name, "");
-        }
-        return environment;
+                "HOLDFAST_OWNER", ownerId(grant));
     }
 
     /**

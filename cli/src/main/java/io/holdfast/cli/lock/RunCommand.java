@@ -40,8 +40,7 @@ import picocli.CommandLine.Parameters;
                     + " 124 --max-time or --linger over.",
             "",
             "Examples:",
-            "  holdfast run nightly-report --once-per 1d --max-time 2h ./report.sh",
-            "  holdfast run backup -E 0 sh -c 'pg_dump db > db-$HOLDFAST_TOKEN.sql'"
+            "  holdfast run nightly-report --once-per 1d --max-time 2h ./report.sh"
         })
 public final class RunCommand implements Callable<Integer> {
     private static final Duration LONGEST_MAX_TIME = Duration.ofDays(400);

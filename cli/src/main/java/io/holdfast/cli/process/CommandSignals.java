@@ -18,15 +18,10 @@ public final class CommandSignals {
     /** Handles the signals of this process from now on. */
     public CommandSignals(Supervisor supervisor) {
         this.supervisor = supervisor;
-        Signals.handle(Signals.PASSED_ON, name -> {
-            supervisor.signalled(name);
-            if (Signals.stopsProcess(name)) {
-                interrupt(name);
-            }
-        });
-        ParentShell.current().ifPresent(shell -> {
-            shell.onDeath(this::parentDied);
-            shell.onSignal(supervisor::signalled, supervisor::noticed);
+        Signals.handle(Signals.PASSED_ON, this::receive);
+        JobWatchdog.current().ifPresent(watchdog -> {
+            watchdog.onDeath(this::parentDied);
+            watchdog.onSignal(this::receive, supervisor::noticed);
         });
     }
 
@@ -66,6 +61,13 @@ public final class CommandSignals {
             }
         } finally {
             lock.unlock();
+        }
+    }
+
+    private void receive(String signal) {
+        supervisor.signalled(signal);
+        if (Signals.stopsProcess(signal)) {
+            interrupt(signal);
         }
     }
 

@@ -4,72 +4,77 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import io.holdfast.cli.output.Durations;
 import io.holdfast.cli.output.ExitCode;
+import io.holdfast.cli.output.Printer;
 import io.holdfast.cli.process.Supervisor.Event;
 import io.holdfast.cli.process.Supervisor.OnLost;
 import io.holdfast.cli.process.Supervisor.Outcome;
-import java.io.IOException;
+import io.holdfast.cli.process.Supervisor.Servers;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Watches one running command and its lease, and stops the command in time. Used by one thread. */
-final class CommandWatch implements AutoCloseable {
+/** Watches one running job and its lease, and stops the job in time. Used by one thread. */
+final class CommandWatch {
     /** How often to check whether the machine was suspended. */
     private static final long CHECK_NANOS = 500_000_000;
 
+    private static final long FIRST_PAUSE_NANOS = 10_000_000;
+
     /** The time between SIGTERM and SIGKILL for processes that the command has left running. */
-    private static final Duration LEFTOVER_GRACE = Duration.ofSeconds(1);
+    private static final long LEFTOVER_GRACE_NANOS = 1_000_000_000;
 
-    private static final long FIRST_LINGER_PAUSE_NANOS = 10_000_000;
+    /** The shortest wait for leftovers: {@code setsid -f} exits before its child has begun the new session. */
+    private static final long MIN_LINGER_NANOS = 250_000_000;
 
-    /** The signals with which a person or a service manager asks for the end of a command. */
-    private static final Set<String> STOP_SIGNALS = Set.of("TERM", "INT", "HUP", "QUIT");
+    /** A shorter wait for leftovers needs no explanation. */
+    private static final long SILENT_WAIT_NANOS = 2_000_000_000;
 
     /** If the cluster reports that the lock is lost, another client may hold it already. */
     private static final long GONE_GRACE_NANOS = 250_000_000;
 
     private static final long ORPHAN_GRACE_NANOS = 5_000_000_000L;
 
-    /** Programs that run their command as another user. */
-    private static final Set<String> USER_SWITCHES = Set.of("sudo", "su", "doas", "pkexec");
+    /** After this time, a process that has survived SIGKILL is reported. */
+    private static final long KILL_NANOS = 3_000_000_000L;
 
-    /** The exit code with which {@code timeout} reports that it has ended its command. */
-    private static final int TIMEOUT_EXIT_CODE = 124;
-
-    /** How long the processes that su or sudo has left behind keep the lock after a successful command. */
-    private static final Duration DETACHED_WAIT = Duration.ofSeconds(2);
+    /** The pause between two searches for processes of other users is at least this many times as long as a search. */
+    private static final int SEARCH_PAUSE_FACTOR = 200;
 
     private static final int MAX_NAMED_PROCESSES = 5;
+
+    private static final String SERVER_ADVICE = "start a server with 'setsid -f', or add --leave-running";
 
     private final Job job;
     private final Supervisor.Lease lease;
     private final Supervisor.Order order;
     private final BootClock clock;
-    private final WardenStart wardens;
+    private final Optional<JobWatchdog> watchdog;
+    private final BlockingQueue<Event> events;
     private final Consumer<String> messages;
-
     private final long overTimeAt;
-    private Warden warden;
+
     private Phase phase = Phase.RUNNING;
     private StopTimes times;
     private long killAt;
     private @Nullable String lost;
+    private Event.@Nullable Ended end;
+    private Servers servers;
 
     // Whether the command may use the grace period of a revocation to stop. The lease is still renewed meanwhile.
     private boolean isInGracePeriod;
     private boolean hasNotice;
     private boolean isOverTime;
     private @Nullable String stopSignal;
-    private boolean hasEnded;
-    private boolean isLingering;
-    private boolean hasSurvivors;
 
-    // The processes that su or sudo has left behind, as of the last search.
-    private List<String> detached = List.of();
+    // The processes of other users at the last search, and the time of the next one.
+    private List<Long> foreign = List.of();
+    private long searchAt;
+    private boolean hasSurvivors;
 
     private enum Phase {
         RUNNING,
@@ -79,72 +84,72 @@ final class CommandWatch implements AutoCloseable {
         KILLED
     }
 
-    /** Starts another warden if the first was killed. */
-    interface WardenStart {
-        Warden start() throws IOException;
-    }
-
-    /** An order that the warden answers, unless it was killed. */
-    private interface Question<T> {
-        Optional<T> to(Warden warden) throws InterruptedException;
-    }
-
     CommandWatch(
             Job job,
             Supervisor.Lease lease,
             Supervisor.Order order,
+            StopTimes times,
             BootClock clock,
-            Warden warden,
-            WardenStart wardens,
+            Optional<JobWatchdog> watchdog,
+            BlockingQueue<Event> events,
             Consumer<String> messages) {
         this.job = job;
         this.lease = lease;
         this.order = order;
+        this.times = times;
         this.clock = clock;
-        this.warden = warden;
-        this.wardens = wardens;
+        this.watchdog = watchdog;
+        this.events = events;
         this.messages = messages;
-        this.times = timesNow();
+        this.servers = order.linger().servers();
         this.overTimeAt = order.maxTime().map(it -> clock.now() + it.toNanos()).orElse(Long.MAX_VALUE);
-        instructWarden();
+        boolean canStopAll = Libc.call("geteuid") == 0;
+        this.searchAt = canStopAll || order.onLost() == OnLost.WARN ? Long.MAX_VALUE : clock.now() + CHECK_NANOS / 2;
     }
 
-    /** Returns when no process of the command is left. */
-    Outcome awaitEnd(BlockingQueue<Event> events) throws InterruptedException, IOException {
-        Event event;
-        do {
-            event = handleNext(events, CHECK_NANOS);
-        } while (!(event instanceof Event.Ended));
-        hasEnded = true;
-        int exitCode = ((Event.Ended) event).exitCode();
-        if (exitCode == Job.UNKNOWN_EXIT_CODE) {
-            messages.accept("the command has ended, but its exit code is unknown: its parent was killed or frozen");
-            exitCode = ExitCode.INTERNAL.code();
+    /** Returns when no process of the job is left. After an exception, the job is killed. */
+    Outcome awaitEnd() throws InterruptedException {
+        try {
+            Outcome outcome = watch();
+            watchdog.ifPresent(JobWatchdog::end);
+            return outcome;
+        } catch (InterruptedException | RuntimeException | Error e) {
+            var unused = job.signalAll("KILL");
+            throw e;
         }
-        // Before its own signals, the warden has searched for the processes.
-        if (exitCode == TIMEOUT_EXIT_CODE && stopSignal == null && !isStopping()) {
-            warden.noticeTimeout();
+    }
+
+    private Outcome watch() throws InterruptedException {
+        applyServerRule();
+        while (end == null) {
+            handleNext(CHECK_NANOS);
         }
+        Event.Ended ended = end;
+        int exitCode = ended.exitCode();
         boolean wasSignalled = stopSignal != null;
         if (exitCode == 0) {
             stopSignal = null; // the command has handled it, as an interactive program handles Ctrl-C
         }
-        // After a failure, what su or sudo has left is likely to be unfinished work.
-        Duration detachedWait = exitCode == 0 ? DETACHED_WAIT : order.linger().time();
-        if (isStopping() || !awaitLeftovers(events, detachedWait, wasSignalled) || isStopping()) {
-            boolean hasCutOff = stopLeftovers(events);
-            detached = ask(Warden::findLeftovers).detached();
-            if (exitCode == 0 && stopSignal != null) {
+        if (exitCode == Signals.exitCode("KILL") && !isStopping()) {
+            servers = Servers.NONE; // a killed su leaves its shell behind, which leads a session
+            applyServerRule();
+        }
+        if (!awaitLeftovers(wasSignalled) && stopLeftovers() && exitCode == 0) {
+            if (stopSignal != null) {
                 exitCode = Signals.exitCode(stopSignal); // the signal has cut off a part of the work
-            } else if (exitCode == 0 && hasCutOff && !isStopping()) {
+            } else if (!isStopping()) {
                 exitCode = ExitCode.OVER_TIME.code();
+                isOverTime = true;
             }
         }
-        if (!detached.isEmpty() && (exitCode != 0 || isStopping() || !order.isQuiet())) {
-            reportDetached();
+        return new Outcome(exitCode, Optional.ofNullable(lost), isOverTime, ended.signal());
+    }
+
+    private void applyServerRule() {
+        if (servers == Servers.NONE) {
+            job.fixServers(Set.of());
         }
-        warden.dismiss();
-        return new Outcome(exitCode, Optional.ofNullable(lost), isOverTime);
+        watchdog.ifPresent(it -> it.command(job.pid(), servers != Servers.NONE));
     }
 
     private boolean isStopping() {
@@ -152,173 +157,139 @@ final class CommandWatch implements AutoCloseable {
     }
 
     /**
-     * {@return whether all processes that still belong to the command have ended by themselves in their time}
+     * {@return whether nothing is left to stop: the processes that outlive the command have ended, or may continue}
      *
-     * @param detachedWait how long to wait also for the processes that su or sudo has left behind
-     * @param wasSignalled whether somebody has asked for the end, and must be told the reason for a long wait
+     * @param wasSignalled whether somebody has asked for the end, and must be told the reason for a wait
      */
-    private boolean awaitLeftovers(BlockingQueue<Event> events, Duration detachedWait, boolean wasSignalled)
-            throws InterruptedException, IOException {
-        long end = Math.min(overTimeAt, clock.now() + order.linger().time().toNanos());
-        long detachedEnd = Math.min(end, clock.now() + detachedWait.toNanos());
-        boolean mustExplain = wasSignalled;
-        isLingering = true;
-        try {
-            for (long pause = FIRST_LINGER_PAUSE_NANOS; ; pause = Math.min(2 * pause, CHECK_NANOS)) {
-                Warden.Leftovers left = ask(Warden::findLeftovers);
-                detached = left.detached();
-                boolean hasMembers = left.members() > 0;
-                long until = hasMembers ? end : detachedEnd;
-                if ((!hasMembers && detached.isEmpty()) || stopSignal != null || isStopping() || clock.now() >= until) {
-                    return !hasMembers;
-                }
-                if (mustExplain && hasMembers && pause == CHECK_NANOS) {
-                    mustExplain = false;
-                    messages.accept(
-                            "waiting at most " + Durations.text(order.linger().time())
-                                    + " for processes that the command has left; to stop them now, repeat the signal");
-                }
-                var unused = handleNext(events, Math.min(pause, until - clock.now()));
+    private boolean awaitLeftovers(boolean wasSignalled) throws InterruptedException {
+        long start = clock.now();
+        long until = start + Math.max(MIN_LINGER_NANOS, order.linger().time().toNanos());
+        long explainAt = start + (wasSignalled ? CHECK_NANOS : SILENT_WAIT_NANOS);
+        for (long pause = FIRST_PAUSE_NANOS; !job.isOver(); pause = Math.min(2 * pause, CHECK_NANOS)) {
+            long now = clock.now();
+            if (isStopping() || stopSignal != null) {
+                return false;
             }
-        } finally {
-            isLingering = false;
-        }
-    }
-
-    private void reportDetached() {
-        int named = Math.min(detached.size(), MAX_NAMED_PROCESSES);
-        messages.accept("processes that su or sudo has left continue without the lock: "
-                + String.join(", ", detached.subList(0, named))
-                + (named < detached.size() ? " and " + (detached.size() - named) + " more" : "")
-                + "; if they need the lock, add --linger-all; if they are servers, start them with 'setsid -f'");
-    }
-
-    /** {@return whether any process was still running} */
-    private boolean stopLeftovers(BlockingQueue<Event> events) throws InterruptedException, IOException {
-        Duration grace = isStopping() ? Duration.ofNanos(Math.max(0, killAt - clock.now())) : LEFTOVER_GRACE;
-        boolean isTimeOver = clock.now() >= overTimeAt;
-        if (isTimeOver) {
-            warden.includeDescendants();
-        }
-        String advice = isTimeOver
-                ? "; --max-time is over"
-                : "; give them more time with --linger, or start a daemon with 'setsid -f'";
-        Warden.Swept swept = ask(it -> it.sweep(grace));
-        if (isStopping()) {
-            job.killTree();
-        }
-        if (swept.survivors() > 0) {
-            awaitSurvivors(events);
-        } else if (!isStopping() && swept.found() > 0) {
-            messages.accept("stopped processes that the command had left running: " + swept.found()
-                    + (stopSignal != null ? "" : advice));
-        }
-        return swept.found() > 0;
-    }
-
-    /** Waits for an event or for the time to act, and handles it. The end of the command is left to the caller. */
-    private @Nullable Event handleNext(BlockingQueue<Event> events, long maxNanos)
-            throws InterruptedException, IOException {
-        Event event = events.poll(Math.min(maxNanos, nextAct() - clock.now()), NANOSECONDS);
-        if (event instanceof Event.Ended) {
-            return event;
-        }
-        if (event instanceof Event.Signalled signal) {
-            if (STOP_SIGNALS.contains(signal.name())) {
-                stopSignal = signal.name();
+            if (now >= Math.min(until, overTimeAt)) {
+                return servers == Servers.ALL;
             }
-            warden.signal(signal.name());
-        }
-        if (event instanceof Event.Noticed signal && STOP_SIGNALS.contains(signal.name())) {
-            stopSignal = signal.name();
-            warden.noticeSignal();
-        }
-        if (event instanceof Event.Orphaned && order.onLost() == OnLost.KILL) {
-            lose("the holdfast process was killed", Math.min(clock.now() + ORPHAN_GRACE_NANOS, times.killAt()));
-        }
-        if (event instanceof Event.Lost gone) {
-            lose(gone.reason(), Math.min(clock.now() + GONE_GRACE_NANOS, times.killAt()));
-        }
-        actOnTime();
-        if (!warden.isAlive()) {
-            replaceWarden();
-        }
-        return event;
-    }
-
-    /** Keeps the lock for the processes that cannot be stopped. The warden has named them. */
-    private void awaitSurvivors(BlockingQueue<Event> events) throws InterruptedException, IOException {
-        hasSurvivors = true;
-        boolean hasReportedExpiry = false;
-        do {
-            if (!hasReportedExpiry && clock.now() >= timesNow().deadline()) {
-                hasReportedExpiry = true;
-                messages.accept("processes of the command still run, and another client may get the lock now");
+            if (now >= explainAt && explainWait(wasSignalled)) {
+                explainAt = Long.MAX_VALUE;
             }
-            var unused = handleNext(events, CHECK_NANOS);
-        } while (ask(it -> it.sweep(Duration.ZERO)).survivors() > 0);
-        messages.accept("the last process of the command has ended");
+            handleNext(Math.min(pause, Math.min(until, overTimeAt) - now));
+        }
+        return true;
     }
 
     /**
-     * Tells the warden about the lease and the command. The lease comes first, because the command starts when the
-     * warden knows its pid.
+     * Says what this process waits for. Cron sends a mail for any output, so a plain child of the command is no reason.
+     *
+     * @return whether it has said that
      */
-    private void instructWarden() {
-        if (order.onLost() == OnLost.WARN) {
-            warden.ignoreLease();
-        } else {
-            warden.lease(times);
+    private boolean explainWait(boolean wasSignalled) {
+        List<Long> left = job.members();
+        boolean isInDoubt = servers == Servers.SESSION_LEADERS && left.stream().anyMatch(job::isDetached);
+        if (left.isEmpty() || !(wasSignalled || (!order.isQuiet() && (isInDoubt || Printer.isWatched())))) {
+            return false;
         }
-        if (order.isQuiet()) {
-            warden.beQuiet();
+        messages.accept("waiting at most " + Durations.text(order.linger().time())
+                + " for processes that the command has left: " + describe(left)
+                + (wasSignalled ? "; to stop them now, repeat the signal" : isInDoubt ? "; " + SERVER_ADVICE : ""));
+        return true;
+    }
+
+    /** {@return whether any process was still running}. Keeps the lock for those that cannot be stopped. */
+    private boolean stopLeftovers() throws InterruptedException {
+        List<Long> left = job.members();
+        String names = describe(left);
+        String advice = stopSignal != null
+                ? ""
+                : clock.now() >= overTimeAt
+                        ? "; --max-time is over"
+                        : "; give them more time with --linger, " + SERVER_ADVICE;
+        boolean hasCutOff = !left.isEmpty();
+        if (phase == Phase.RUNNING || phase == Phase.CONTINUING) {
+            hasCutOff |= terminate(clock.now() + LEFTOVER_GRACE_NANOS);
         }
-        if (order.linger().coversAll()) {
-            warden.keepAll();
+        boolean hasReportedExpiry = false;
+        for (long pause = FIRST_PAUSE_NANOS; !job.isOver(); pause = Math.min(2 * pause, CHECK_NANOS)) {
+            hasCutOff = hasCutOff || !job.members().isEmpty();
+            if (hasSurvivors && !hasReportedExpiry && clock.now() >= times.deadline()) {
+                hasReportedExpiry = true;
+                messages.accept("processes of the command still run, and another client may get the lock now");
+            }
+            handleNext(pause);
         }
-        lease.forStandby().ifPresent(warden::allowStandby);
-        if (USER_SWITCHES.contains(program())) {
-            warden.expectOtherUser();
+        if (hasSurvivors) {
+            messages.accept("the last process of the command has ended");
+        } else if (hasCutOff && !isStopping()) {
+            messages.accept("stopped processes that the command had left running: " + names + advice);
         }
-        if (job.leadsSession()) {
-            warden.guard(job.pid());
-        } else {
-            warden.guard(job.pid(), "HOLDFAST_TOKEN=" + order.environment().get("HOLDFAST_TOKEN"));
+        return hasCutOff;
+    }
+
+    /** Waits for an event or for the time to act, and handles it. */
+    private void handleNext(long maxNanos) throws InterruptedException {
+        Event event = events.poll(Math.min(maxNanos, nextAct() - clock.now()), NANOSECONDS);
+        noticeWatchdog();
+        switch (event) {
+            case Event.Ended it -> end = it;
+            case Event.Signalled(String name) -> {
+                notice(name);
+                job.passOn(name);
+            }
+            case Event.Noticed(String name) -> notice(name);
+            case Event.Orphaned() -> {
+                if (order.onLost() == OnLost.KILL) {
+                    lose("the holdfast process was killed", clock.now() + ORPHAN_GRACE_NANOS);
+                }
+            }
+            case Event.Lost(String reason) -> lose(reason, clock.now() + GONE_GRACE_NANOS);
+            case null, default -> {}
+        }
+        if (!(event instanceof Event.Ended)) {
+            actOnTime();
         }
     }
 
-    /** {@return the name of the command's program, without its folder} */
-    private String program() {
-        String path = order.command().getFirst();
-        return path.substring(path.lastIndexOf('/') + 1);
+    private void notice(String signal) {
+        if (Signals.stopsProcess(signal)) {
+            stopSignal = signal;
+        }
     }
 
-    private StopTimes timesNow() {
-        long deadline = lease.deadlineNanos();
-        Duration ttl = lease.ttl();
-        // The deadline is a TTL after the request was sent.
-        return StopTimes.before(clock.at(deadline, deadline - ttl.toNanos()), ttl, order.grace());
+    /** The watchdog stops the job when its time has come. Its report can arrive after the end of the command. */
+    private void noticeWatchdog() {
+        if (watchdog.isEmpty() || order.onLost() == OnLost.WARN) {
+            return;
+        }
+        Optional<Set<Long>> atExpiry = watchdog.get().serversAtExpiry();
+        if (lost == null && (atExpiry.isPresent() || clock.now() >= times.watchdogTermAt())) {
+            lose("its lease was not renewed in time, because this process was frozen or very slow", times.killAt());
+        }
+        atExpiry.ifPresent(job::fixServers);
     }
 
     private long nextAct() {
+        long limit = end == null ? overTimeAt : Long.MAX_VALUE;
         return switch (phase) {
-            case RUNNING -> Math.min(times.termAt(), overTimeAt);
-            case CONTINUING -> overTimeAt;
-            case TERMINATING -> killAt;
-            case KILLED -> Long.MAX_VALUE;
+            case RUNNING -> Math.min(times.termAt(), limit);
+            case CONTINUING -> limit;
+            case TERMINATING -> Math.min(killAt, order.onLost() == OnLost.KILL ? times.killAt() : Long.MAX_VALUE);
+            case KILLED -> clock.now() + (hasSurvivors ? CHECK_NANOS : FIRST_PAUSE_NANOS);
         };
     }
 
     private void actOnTime() {
-        StopTimes now = timesNow();
+        StopTimes now = StopTimes.of(lease, order.grace(), clock);
         if (phase == Phase.RUNNING) {
-            // After the times, which a notice changes, and before the warden gets them.
+            // After the times, which a notice changes, and before the watchdog gets them.
             lease.revocation().ifPresent(this::revoking);
         }
         if (!now.equals(times)) {
             times = now;
             if (order.onLost() == OnLost.KILL) {
-                warden.lease(times);
+                watchdog.ifPresent(it -> it.lease(now));
             }
         }
         if (isInGracePeriod) {
@@ -326,17 +297,35 @@ final class CommandWatch implements AutoCloseable {
         } else if (phase == Phase.RUNNING && clock.now() >= times.termAt()) {
             lose(lease.revocation().orElse("its lease could not be renewed in time"), times.killAt());
         }
-        if ((phase == Phase.RUNNING || phase == Phase.CONTINUING) && !isLingering && clock.now() >= overTimeAt) {
+        if ((phase == Phase.RUNNING || phase == Phase.CONTINUING) && end == null && clock.now() >= overTimeAt) {
             isOverTime = true;
             terminate(clock.now() + order.grace().toNanos());
             messages.accept("--max-time of " + Durations.text(order.maxTime().orElseThrow()) + " is over" + stopping());
         }
-        if (phase == Phase.TERMINATING && clock.now() >= killAt) {
+        if (phase == Phase.TERMINATING && clock.now() >= nextAct()) {
             phase = Phase.KILLED;
-            warden.kill();
-            // After its end, the pid of the command can belong to another process.
-            if (!hasEnded) {
-                job.killTree();
+            killAt = clock.now();
+        }
+        if (phase == Phase.KILLED) {
+            kill();
+        } else if (phase == Phase.RUNNING && clock.now() >= searchAt) {
+            searchForOtherUsers();
+        }
+    }
+
+    /** Starts the standby early, because on a busy machine its start can take longer than a lease. */
+    private void searchForOtherUsers() {
+        long start = clock.now();
+        List<Long> before = foreign;
+        foreign = job.members().stream().filter(ProcessTable::isForeign).toList();
+        searchAt = start
+                + Math.max(CHECK_NANOS / 2, (clock.now() - start) * (foreign.isEmpty() ? SEARCH_PAUSE_FACTOR : 1));
+        if (foreign.stream().anyMatch(before::contains)) { // a short use of sudo has no effect
+            searchAt = Long.MAX_VALUE;
+            watchdog.ifPresent(JobWatchdog::startStandby);
+            if (!order.isQuiet()) {
+                messages.accept("warning: the command runs processes as another user, which holdfast cannot stop if the"
+                        + " lock is lost; start holdfast as that user or as root");
             }
         }
     }
@@ -347,7 +336,8 @@ final class CommandWatch implements AutoCloseable {
             return;
         }
         hasNotice = true;
-        String left = Durations.text(Duration.ofNanos(Math.max(0, timesNow().deadline() - clock.now())));
+        long deadline = StopTimes.of(lease, order.grace(), clock).deadline();
+        String left = Durations.text(Duration.ofNanos(Math.max(0, deadline - clock.now())));
         if (order.onLost() == OnLost.WARN) {
             messages.accept(reason + "; the lock ends in " + left + ", and the command continues");
             return;
@@ -358,13 +348,41 @@ final class CommandWatch implements AutoCloseable {
         messages.accept(reason + stopping() + ", which has at most " + left + " to end");
     }
 
-    private void terminate(long deadline) {
+    /** Sends SIGTERM to all processes of the job, and returns whether there were any. */
+    private boolean terminate(long deadline) {
         phase = Phase.TERMINATING;
         killAt = deadline;
-        if (!hasEnded) {
-            job.findDescendants();
+        Set<Long> spared = watchdog.flatMap(JobWatchdog::serversAtExpiry).orElseGet(job::servers);
+        job.fixServers(spared);
+        watchdog.ifPresent(it -> it.stopping(spared));
+        // A stopped process handles the signal only when it continues.
+        List<Long> members = job.signalAll("TERM", "CONT");
+        reportForeign(members);
+        return !members.isEmpty();
+    }
+
+    /** Is repeated until the job is over, because a process can start another one just before its end. */
+    private void kill() {
+        List<Long> members = job.signalAll("KILL");
+        reportForeign(members);
+        if (clock.now() >= killAt + KILL_NANOS) {
+            reportSurvivors("do not end after SIGKILL", members);
         }
-        warden.terminate();
+    }
+
+    private void reportForeign(List<Long> members) {
+        reportSurvivors(
+                "belong to another user",
+                members.stream().filter(ProcessTable::isForeign).toList());
+    }
+
+    private void reportSurvivors(String why, List<Long> survivors) {
+        if (!hasSurvivors && !survivors.isEmpty()) {
+            hasSurvivors = true;
+            watchdog.ifPresent(JobWatchdog::startStandby);
+            messages.accept("cannot stop processes that " + why + ": " + describe(survivors)
+                    + "; keeping the lock for as long as possible while they run");
+        }
     }
 
     private String stopping() {
@@ -373,45 +391,29 @@ final class CommandWatch implements AutoCloseable {
 
     private void lose(String reason, long deadline) {
         isInGracePeriod = false;
+        if (order.onLost() == OnLost.WARN) {
+            if (phase == Phase.RUNNING) {
+                phase = Phase.CONTINUING;
+                messages.accept("lock lost: " + reason + "; the command continues without it");
+            }
+            return;
+        }
         if (phase == Phase.TERMINATING) {
             killAt = Math.min(killAt, deadline);
         }
-        if (phase != Phase.RUNNING) {
-            return;
+        if (phase == Phase.RUNNING) {
+            lost = reason;
+            terminate(deadline);
+            messages.accept("lock lost: " + reason + stopping());
         }
-        if (order.onLost() == OnLost.WARN) {
-            phase = Phase.CONTINUING;
-            messages.accept("lock lost: " + reason + "; the command continues without it");
-            return;
-        }
-        lost = reason;
-        terminate(deadline);
-        messages.accept("lock lost: " + reason + stopping());
     }
 
-    private <T> T ask(Question<T> question) throws InterruptedException, IOException {
-        Optional<T> answer = question.to(warden);
-        if (answer.isEmpty()) {
-            replaceWarden();
-            answer = question.to(warden);
-        }
-        if (lost == null && warden.hasExpired()) {
-            lost = "its lease was not renewed in time, because this process was frozen or very slow";
-            messages.accept("lock lost: " + lost);
-        }
-        return answer.orElseThrow(() -> new IOException("the warden process does not answer"));
-    }
-
-    private void replaceWarden() throws IOException, InterruptedException {
-        warden.close();
-        warden = wardens.start();
-        warden.awaitReady();
-        instructWarden();
-        messages.accept("the warden process was killed; a new one was started");
-    }
-
-    @Override
-    public void close() {
-        warden.close();
+    private static String describe(List<Long> processes) {
+        int more = processes.size() - MAX_NAMED_PROCESSES;
+        return processes.stream()
+                        .limit(MAX_NAMED_PROCESSES)
+                        .map(ProcessTable::describe)
+                        .collect(Collectors.joining(", "))
+                + (more > 0 ? " and " + more + " more" : "");
     }
 }

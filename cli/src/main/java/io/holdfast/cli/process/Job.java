@@ -1,96 +1,217 @@
 package io.holdfast.cli.process;
 
-import java.io.IOException;
-import java.nio.file.Path;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+
+import io.holdfast.cli.process.Supervisor.Event;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
-import java.util.function.IntConsumer;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A running command. It leads a session of its own, whose id is its pid, unless it needs the terminal of this session.
+ * A running command, and all processes that come from it. Used by one thread.
+ *
+ * <p>On Linux, this JVM is a subreaper and has no other children. So the job is its descendants, and is over when
+ * {@code waitpid} finds no child. One rule makes an exception: a process that has lost its parent and leads a session
+ * is a server, which does not belong to the job, and neither do its session and its descendants.
+ *
+ * <p>On other systems, and in a JVM that the launcher has not started, the job is the command with its process group
+ * and its present descendants.
  */
 final class Job {
-    /** Stands for the exit code of a command whose parent has not reported it. */
-    static final int UNKNOWN_EXIT_CODE = -1;
+    private static final int WNOHANG = 1;
+    private static final int SIGNAL_BITS = 0x7f;
 
-    /**
-     * Waits until the warden knows the pid, and then becomes the command. So the command never runs without its warden.
-     */
-    private static final String WAIT_FOR_START = "read -r go <\"$0\" && exec \"$@\"";
+    /** For this long, only servers must be left. The shell of an ending su can look like one for a moment. */
+    private static final long SETTLE_NANOS = 100_000_000;
 
-    private final ProcessHandle process;
-    private final boolean leadsSession;
-    private final End end;
+    private final long self = ProcessHandle.current().pid();
+    private final int pid;
+    private final boolean hasOwnGroup;
+    private final boolean adoptsOrphans;
 
-    // A descendant can leave the session or lose its parent; then it can no longer be found.
-    private final Set<ProcessHandle> descendants = new LinkedHashSet<>();
+    // Written by the thread that waits for children.
+    private volatile boolean hasEnded;
+    private volatile boolean hasNoChild;
 
-    /** Waits for the end of a command. */
-    interface End {
-        /** {@return the exit code; 128 + n if signal n ended the command} */
-        int await() throws InterruptedException;
+    // Null while the rule decides at each look. A stop can end the parent of a session, which must not make it a
+    // server.
+    private @Nullable Set<Long> fixedServers;
+
+    private Set<Long> settling = Set.of();
+    private long settlingSince;
+
+    // Without a subreaper, a process cannot be found again after a stop has ended its parent.
+    private final Set<ProcessHandle> remembered = new HashSet<>();
+
+    private Job(int pid, boolean hasOwnGroup, boolean adoptsOrphans) {
+        this.pid = pid;
+        this.hasOwnGroup = hasOwnGroup;
+        this.adoptsOrphans = adoptsOrphans;
     }
 
-    Job(ProcessHandle process, boolean leadsSession, End end) {
-        this.process = process;
-        this.leadsSession = leadsSession;
-        this.end = end;
-    }
-
     /**
-     * Starts a command as a child of this JVM, in a session of its own. It waits at the start pipe.
+     * Starts a command. At a terminal, it stays in the process group of {@code holdfast}, so that job control works.
      *
-     * @param command the program and its arguments
-     * @param environment variables to add; an empty value removes a variable
+     * @param events gets the end of the command, and the ends of its orphans
      */
-    static Job start(List<String> command, Map<String, String> environment, Path startPipe) throws IOException {
-        List<String> words = new ArrayList<>(Warden.ownSession());
-        words.addAll(List.of("sh", "-c", WAIT_FOR_START, startPipe.toString()));
-        words.addAll(command);
-        ProcessBuilder builder = new ProcessBuilder(words).inheritIO();
-        environment.forEach((name, value) -> {
-            if (value.isEmpty()) {
-                builder.environment().remove(name);
-            } else {
-                builder.environment().put(name, value);
-            }
-        });
-        Process process = builder.start();
-        return new Job(process.toHandle(), true, process::waitFor);
+    static Job start(Supervisor.Order order, Optional<JobWatchdog> watchdog, Consumer<Event> events)
+            throws Spawn.Failure {
+        boolean hasOwnGroup = watchdog.isEmpty() || !watchdog.get().hasTerminal();
+        // This JVM must survive the signals for the group of holdfast, such as Ctrl-Z and SIGKILL. In another group of
+        // the same session, it would keep that group from being orphaned.
+        if (watchdog.isPresent() && hasOwnGroup) {
+            Libc.call("setsid");
+        }
+        Inheritance inherited = watchdog.map(JobWatchdog::inheritance).orElseGet(Inheritance::ofThisJvm);
+        int pid = Spawn.start(order.command(), order.environment(), inherited, hasOwnGroup);
+        if (!hasOwnGroup) {
+            Libc.call("setsid");
+        }
+        Job job = new Job(pid, hasOwnGroup, watchdog.isPresent() && Libc.IS_LINUX);
+        Thread.ofPlatform().daemon().name("holdfast-job").start(() -> job.awaitChildren(events));
+        return job;
     }
 
     long pid() {
-        return process.pid();
+        return pid;
     }
 
-    boolean leadsSession() {
-        return leadsSession;
-    }
-
-    /** Calls a listener with the exit code when the command has ended. */
-    void onEnd(IntConsumer listener) {
-        // Its own thread: onExit() uses the common pool, which other code may keep busy.
-        Thread.ofPlatform().daemon().name("holdfast-job").start(() -> {
-            try {
-                listener.accept(end.await());
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt(); // does not happen
+    /** {@return the processes of the job that run now} */
+    List<Long> members() {
+        Set<Long> servers = servers();
+        Set<Long> seen = new LinkedHashSet<>();
+        Deque<Long> open = new ArrayDeque<>(roots());
+        for (Long next = open.poll(); next != null; next = open.poll()) {
+            long session = ProcessTable.session(next);
+            if (session >= 0 && !servers.contains(session) && seen.add(next)) {
+                open.addAll(ProcessTable.children(next));
             }
-        });
+        }
+        seen.removeIf(ProcessTable::isZombie);
+        return List.copyOf(seen);
     }
 
-    /** Remembers all present descendants, to kill them later even if their parents have ended. */
-    void findDescendants() {
-        process.descendants().forEach(descendants::add);
+    /**
+     * {@return whether no process of the job is left}. Unlike {@link #members}, this cannot miss a process whose parent
+     * is just ending: that parent, or an ancestor of it, stays a child of this JVM until its children have become one.
+     */
+    boolean isOver() {
+        if (!hasEnded) {
+            return false;
+        }
+        if (!adoptsOrphans) {
+            return members().isEmpty();
+        }
+        if (hasNoChild) {
+            return true;
+        }
+        Set<Long> sessions = new HashSet<>();
+        ProcessTable.children(self).forEach(child -> sessions.add(ProcessTable.session(child)));
+        boolean hasOnlyServers = servers().containsAll(sessions);
+        if (!hasOnlyServers || !sessions.equals(settling)) {
+            settling = hasOnlyServers ? sessions : Set.of();
+            settlingSince = System.nanoTime();
+        }
+        return !settling.isEmpty() && System.nanoTime() - settlingSince >= SETTLE_NANOS;
     }
 
-    /** Sends SIGKILL to the command and to all its descendants, also outside its session. */
-    void killTree() {
-        findDescendants();
-        process.destroyForcibly();
-        descendants.forEach(ProcessHandle::destroyForcibly);
+    /** {@return the pids of the servers, which are also the ids of their sessions} */
+    Set<Long> servers() {
+        if (fixedServers != null) {
+            return fixedServers;
+        }
+        Set<Long> servers = new HashSet<>();
+        for (long child : adoptsOrphans ? roots() : List.<Long>of()) {
+            if (child != pid && ProcessTable.session(child) == child && !ProcessTable.isZombie(child)) {
+                servers.add(child);
+            }
+        }
+        return servers;
+    }
+
+    /** Makes these the only servers from now on. */
+    void fixServers(Set<Long> servers) {
+        fixedServers = Set.copyOf(servers);
+    }
+
+    /** {@return whether a process has left the session of the command, as under su, so that it may be a server} */
+    boolean isDetached(long member) {
+        // At a terminal, the watchdog is still in the session in which the command was started.
+        long session = hasOwnGroup ? pid : ProcessTable.session(Libc.call("getppid"));
+        return adoptsOrphans && ProcessTable.session(member) != session;
+    }
+
+    /** Sends a signal to the process group of the command, or to the command if it shares its group. */
+    void passOn(String signal) {
+        if (!hasEnded) { // afterwards, its pid can belong to another process
+            Libc.call("kill", hasOwnGroup ? -pid : pid, Signals.number(signal));
+        }
+    }
+
+    /** Sends signals to all processes of the job, and returns these processes. */
+    List<Long> signalAll(String... signals) {
+        List<Long> members = members();
+        if (!adoptsOrphans) {
+            members.forEach(member -> ProcessHandle.of(member).ifPresent(remembered::add));
+        }
+        for (String signal : signals) {
+            members.forEach(member -> Libc.call("kill", member, Signals.number(signal)));
+        }
+        return members;
+    }
+
+    /** {@return the processes whose descendants are the job} */
+    private List<Long> roots() {
+        if (adoptsOrphans) {
+            return hasNoChild ? List.of() : ProcessTable.children(self);
+        }
+        List<Long> roots = new ArrayList<>(hasEnded ? List.of() : List.of((long) pid));
+        remembered.stream().filter(ProcessHandle::isAlive).forEach(it -> roots.add(it.pid()));
+        if (hasOwnGroup && Libc.call("kill", -pid, 0) == 0) {
+            ProcessHandle.allProcesses()
+                    .map(ProcessHandle::pid)
+                    .filter(it -> Libc.call("getpgid", it) == pid)
+                    .forEach(roots::add);
+        }
+        return roots;
+    }
+
+    private void awaitChildren(Consumer<Event> events) {
+        MemorySegment status = Arena.ofAuto().allocate(JAVA_INT);
+        long wanted = adoptsOrphans ? -1 : pid;
+        while (true) {
+            int child = Libc.call("waitpid", wanted, status.address(), 0);
+            if (child < 0) { // a signal has interrupted the call, or no child is left
+                child = Libc.call("waitpid", wanted, status.address(), WNOHANG);
+            }
+            if (child < 0) {
+                hasNoChild = true;
+                events.accept(new Event.Changed());
+                return;
+            }
+            if (child == pid && !hasEnded) {
+                hasEnded = true;
+                events.accept(ended(Libc.intIn(status)));
+            } else if (hasEnded) {
+                events.accept(new Event.Changed());
+            }
+        }
+    }
+
+    private static Event ended(int status) {
+        int signal = status & SIGNAL_BITS;
+        return signal == 0
+                ? new Event.Ended((status >> Byte.SIZE) & 0xff, OptionalInt.empty())
+                : new Event.Ended(128 + signal, OptionalInt.of(signal));
     }
 }

@@ -13,11 +13,14 @@ import org.slf4j.LoggerFactory;
  *
  * <p>This uses {@code sun.misc.Signal}, because Java has no other way. It uses reflection, because javac reports each
  * direct use with a warning that cannot be suppressed. SIGQUIT is not available: the JVM prints its threads then. So
- * the launcher passes SIGQUIT to the command.
+ * the {@link JobWatchdog} reports SIGQUIT.
  */
 public final class Signals {
     /** The signals that a supervisor passes to the command. */
     public static final List<String> PASSED_ON = List.of("TERM", "INT", "HUP", "USR1", "USR2", "ALRM", "WINCH");
+
+    private static final long SIG_DFL = 0;
+    private static final long SIG_IGN = 1;
 
     private static final Logger LOG = LoggerFactory.getLogger(Signals.class);
 
@@ -60,17 +63,42 @@ public final class Signals {
 
     /** {@return whether a signal normally stops the process that receives it} */
     public static boolean stopsProcess(String name) {
-        return name.equals("TERM") || name.equals("INT") || name.equals("HUP");
+        return name.equals("TERM") || name.equals("INT") || name.equals("HUP") || name.equals("QUIT");
     }
 
     /** {@return the exit code of a process that a signal has stopped: 128 + the number of the signal} */
     public static int exitCode(String name) {
+        return 128 + number(name);
+    }
+
+    static int number(String name) {
+        boolean isLinux = "Linux".equals(System.getProperty("os.name")); // or macOS
         return switch (name) {
-            case "HUP" -> 129;
-            case "INT" -> 130;
-            case "QUIT" -> 131;
-            case "KILL" -> 137;
-            default -> 143;
+            case "HUP" -> 1;
+            case "INT" -> 2;
+            case "QUIT" -> 3;
+            case "KILL" -> 9;
+            case "ALRM" -> 14;
+            case "TERM" -> 15;
+            case "WINCH" -> 28;
+            case "USR1" -> isLinux ? 10 : 30;
+            case "USR2" -> isLinux ? 12 : 31;
+            case "CHLD" -> isLinux ? 17 : 20;
+            case "CONT" -> isLinux ? 18 : 19;
+            default -> throw new IllegalArgumentException("unknown signal " + name);
         };
+    }
+
+    /**
+     * Keeps the JVM from printing its threads at SIGQUIT, and makes the kernel keep the exit status of a child even if
+     * the caller has ignored SIGCHLD.
+     */
+    static void prepareForChildren() {
+        ignore(number("QUIT"));
+        Libc.call("signal", number("CHLD"), SIG_DFL);
+    }
+
+    static void ignore(int signal) {
+        Libc.call("signal", signal, SIG_IGN);
     }
 }

@@ -12,8 +12,8 @@ import java.util.OptionalLong;
 
 /**
  * Renews the lease of a command that cannot be stopped, in case the holdfast process is killed or frozen, or gives up
- * the lease. The {@link Warden} starts this in a second JVM, with the command line of the first one, and kills it when
- * the command has ended.
+ * the lease. The {@link JobWatchdog} starts this in a second JVM, with the command line of the first one, and kills it
+ * when the command has ended.
  *
  * @param token the fencing token of the hold
  * @param owner the id of its owner
@@ -23,10 +23,10 @@ public record StandbyRenewal(long token, String owner) {
 
     /** {@return one word that describes a hold; empty if this JVM cannot be started again} */
     public static Optional<String> describe(long token, String owner) {
-        return ParentShell.current().map(shell -> token + ":" + HexFormat.of().formatHex(owner.getBytes(UTF_8)));
+        return JobWatchdog.current().map(it -> token + ":" + HexFormat.of().formatHex(owner.getBytes(UTF_8)));
     }
 
-    /** {@return the renewal for which a warden has started this JVM} */
+    /** {@return the renewal for which a watchdog has started this JVM} */
     public static Optional<StandbyRenewal> ofThisProcess() {
         return Optional.ofNullable(System.getenv(VARIABLE))
                 .map(hold -> hold.split(":", -1))
@@ -34,10 +34,10 @@ public record StandbyRenewal(long token, String owner) {
                         Long.parseLong(parts[0]), new String(HexFormat.of().parseHex(parts[1]), UTF_8)));
     }
 
-    /** Renews the lease until the hold or the warden has ended. */
+    /** Renews the lease until the hold or the watchdog has ended. */
     public void run(HoldfastClient client, String name, Duration ttl) throws InterruptedException {
-        Optional<ProcessHandle> warden = ProcessHandle.current().parent();
-        while (ProcessHandle.current().parent().equals(warden)) {
+        Optional<ProcessHandle> watchdog = ProcessHandle.current().parent();
+        while (ProcessHandle.current().parent().equals(watchdog)) {
             try {
                 if (client.renew(name, owner, OptionalLong.of(token), Optional.empty()) instanceof Renewal.NotHeld) {
                     return;

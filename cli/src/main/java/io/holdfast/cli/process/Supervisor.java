@@ -1,10 +1,12 @@
 package io.holdfast.cli.process;
 
+import io.holdfast.protocol.InvisibleCharacters;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Consumer;
@@ -13,13 +15,13 @@ import java.util.function.Consumer;
  * Runs a command under a lease, and stops all its processes before another client can get the lock.
  *
  * <p>The thread that calls {@link #run} does the work. Other threads report events with {@link #renewed}, {@link #lost}
- * and {@link #signalled}. A {@link Warden} stops the command if this process dies or is frozen.
+ * and {@link #signalled}. A {@link JobWatchdog} stops the command if this process dies or is frozen.
  */
 public final class Supervisor implements AutoCloseable {
     private final String lock;
     private final Consumer<String> messages;
     private final BootClock clock;
-    private final Warden warden;
+    private final Optional<JobWatchdog> watchdog;
     private final BlockingQueue<Event> events = new LinkedBlockingQueue<>();
     private boolean hasStarted;
 
@@ -54,9 +56,19 @@ public final class Supervisor implements AutoCloseable {
      * How the processes that a command leaves behind are treated.
      *
      * @param time how long they may continue under the lock
-     * @param coversAll whether those that su or sudo has left are always awaited and stopped too
+     * @param servers which of them are servers, and so continue without the lock
      */
-    public record Linger(Duration time, boolean coversAll) {}
+    public record Linger(Duration time, Servers servers) {}
+
+    /** Which of the processes that outlive a command are servers. */
+    public enum Servers {
+        /** Each that has lost its parent and leads a session, with what belongs to it. */
+        SESSION_LEADERS,
+        /** None. */
+        NONE,
+        /** Also all others that are left after their time. */
+        ALL
+    }
 
     /**
      * What to run, and how.
@@ -85,7 +97,14 @@ public final class Supervisor implements AutoCloseable {
 
         /** Creates an order without a time limit, whose leftover processes are stopped at once. */
         public Order(List<String> command, Map<String, String> environment, OnLost onLost, Duration grace) {
-            this(command, environment, onLost, grace, Optional.empty(), new Linger(Duration.ZERO, false), false);
+            this(
+                    command,
+                    environment,
+                    onLost,
+                    grace,
+                    Optional.empty(),
+                    new Linger(Duration.ZERO, Servers.SESSION_LEADERS),
+                    false);
         }
     }
 
@@ -94,19 +113,23 @@ public final class Supervisor implements AutoCloseable {
      *
      * @param exitCode its exit code; 128 + n if signal n stopped it
      * @param lost why the lease was lost, if the command was stopped for that reason
-     * @param isOverTime whether it was stopped because of its time limit
+     * @param isOverTime whether it, or what it had left after a success, was stopped because of a time limit
+     * @param signal the number of the signal that has ended the command; empty if it has exited, even with 128 + n
      */
-    public record Outcome(int exitCode, Optional<String> lost, boolean isOverTime) {
-        /** Creates the outcome of a command that has not reached a time limit. */
+    public record Outcome(int exitCode, Optional<String> lost, boolean isOverTime, OptionalInt signal) {
+        /** Creates the outcome of a command that neither a time limit nor a signal has ended. */
         public Outcome(int exitCode, Optional<String> lost) {
-            this(exitCode, lost, false);
+            this(exitCode, lost, false, OptionalInt.empty());
         }
     }
 
     /** An event that another thread reports. */
     sealed interface Event {
         /** The command has ended. */
-        record Ended(int exitCode) implements Event {}
+        record Ended(int exitCode, OptionalInt signal) implements Event {}
+
+        /** A process that the command had left has ended. */
+        record Changed() implements Event {}
 
         /** The lease was renewed. */
         record Renewed() implements Event {}
@@ -124,11 +147,11 @@ public final class Supervisor implements AutoCloseable {
         record Noticed(String name) implements Event {}
     }
 
-    private Supervisor(String lock, Consumer<String> messages, BootClock clock, Warden warden) {
+    private Supervisor(String lock, Consumer<String> messages, BootClock clock, Optional<JobWatchdog> watchdog) {
         this.lock = lock;
         this.messages = messages;
         this.clock = clock;
-        this.warden = warden;
+        this.watchdog = watchdog;
     }
 
     /**
@@ -137,10 +160,11 @@ public final class Supervisor implements AutoCloseable {
      * @param lock the name of the lock, for messages
      * @param messages gets messages for people
      * @return the supervisor, which the caller closes
-     * @throws IOException if this machine has no shell, no {@code setsid} or no temporary folder
+     * @throws IOException if this machine cannot watch a command
+     * @throws InterruptedException if interrupted
      */
-    public static Supervisor prepare(String lock, Consumer<String> messages) throws IOException {
-        return new Supervisor(lock, messages, BootClock.system(), Warden.start(lock));
+    public static Supervisor prepare(String lock, Consumer<String> messages) throws IOException, InterruptedException {
+        return new Supervisor(lock, messages, BootClock.system(), JobWatchdog.awaitReady());
     }
 
     /** {@return the default time between SIGTERM and SIGKILL: a tenth of the TTL, within limits} */
@@ -160,10 +184,9 @@ public final class Supervisor implements AutoCloseable {
      * @param lease the lease, which is held now
      * @param order what to run
      * @return how the command ended
-     * @throws IOException if the command or its warden cannot be started
      * @throws InterruptedException if interrupted; the command is stopped then
      */
-    public Outcome run(Lease lease, Order order) throws IOException, InterruptedException {
+    public Outcome run(Lease lease, Order order) throws InterruptedException {
         for (Event event = events.poll(); event != null; event = events.poll()) {
             if (event instanceof Event.Signalled signal && Signals.stopsProcess(signal.name())) {
                 return new Outcome(Signals.exitCode(signal.name()), Optional.empty());
@@ -172,16 +195,25 @@ public final class Supervisor implements AutoCloseable {
                 return new Outcome(Signals.exitCode("TERM"), Optional.empty());
             }
         }
-        warden.awaitReady();
-        Optional<ParentShell> parent = ParentShell.current();
-        Job job = parent.isPresent()
-                ? parent.get().start(order.command(), order.environment(), warden)
-                : Job.start(order.command(), order.environment(), warden.startPipe());
+        StopTimes times = StopTimes.of(lease, order.grace(), clock);
+        if (order.onLost() == OnLost.KILL && clock.now() >= times.termAt()) {
+            messages.accept("lock lost before the start of the command");
+            return new Outcome(Signals.exitCode("TERM"), Optional.of("its lease ended before the start"));
+        }
+        watchdog.ifPresent(it -> {
+            if (order.onLost() == OnLost.KILL) {
+                it.lease(times);
+                lease.forStandby().ifPresent(it::allowStandby);
+            }
+            it.start(InvisibleCharacters.showName(lock));
+        });
         hasStarted = true;
-        job.onEnd(code -> events.add(new Event.Ended(code)));
-        try (CommandWatch watch =
-                new CommandWatch(job, lease, order, clock, warden, () -> Warden.start(lock), messages)) {
-            return watch.awaitEnd(events);
+        try {
+            Job job = Job.start(order, watchdog, events::add);
+            return new CommandWatch(job, lease, order, times, clock, watchdog, events, messages).awaitEnd();
+        } catch (Spawn.Failure e) {
+            messages.accept(String.valueOf(e.getMessage()));
+            return new Outcome(e.exitCode(), Optional.empty());
         }
     }
 
@@ -220,6 +252,6 @@ public final class Supervisor implements AutoCloseable {
 
     @Override
     public void close() {
-        warden.close();
+        watchdog.ifPresent(JobWatchdog::end);
     }
 }

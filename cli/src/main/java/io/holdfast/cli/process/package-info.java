@@ -1,4 +1,6 @@
-/** Processes: a command under a lock and its warden, and the nodes that {@code up} and {@code down} start and stop. */
+/**
+ * Processes: a command under a lock and its watchdog, and the nodes that {@code up} and {@code down} start and stop.
+ */
 @NullMarked
 package io.holdfast.cli.process;
 

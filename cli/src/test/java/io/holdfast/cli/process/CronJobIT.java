@@ -17,7 +17,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.LocalDate;
 import java.time.LocalTime;
-import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.util.ArrayList;
@@ -54,8 +53,8 @@ final class CronJobIT {
     private final List<Process> started = new ArrayList<>();
 
     /** A zone in which it is about noon, so that no day ends during a test. */
-    private final String zone =
-            "GMT%+d".formatted(12 - ZonedDateTime.now(ZoneOffset.UTC).getHour());
+    private final ZoneOffset zone =
+            ZoneOffset.ofHours(12 - ZonedDateTime.now(ZoneOffset.UTC).getHour());
 
     private final int minuteOfDay = LocalTime.now(ZoneOffset.UTC).toSecondOfDay() / 60;
 
@@ -302,7 +301,7 @@ final class CronJobIT {
     }
 
     private String marker(String job) {
-        return job + "@1d@" + LocalDate.now(ZoneId.of(zone)).atStartOfDay();
+        return job + "@1d@" + LocalDate.now(zone).atStartOfDay();
     }
 
     private Duration ttlOfMarker(String job) throws InterruptedException {
@@ -316,7 +315,12 @@ final class CronJobIT {
     /** {@return a command that sets a zone in which it was that many minutes after midnight when the test began} */
     private String zoneWithTime(int minutes) {
         int offset = Math.floorMod(720 - minuteOfDay, 1_440) - 720 + minutes;
-        return "export TZ=GMT" + (offset == 0 ? "" : ZoneOffset.ofTotalSeconds(offset * 60)) + "; ";
+        return "export TZ=" + variableFor(offset * 60) + "; ";
+    }
+
+    /** TZ counts to the west. */
+    private static String variableFor(int secondsEast) {
+        return "GMT" + (secondsEast == 0 ? "" : ZoneOffset.ofTotalSeconds(-secondsEast));
     }
 
     private Process holdfast(String arguments) throws IOException {
@@ -325,7 +329,7 @@ final class CronJobIT {
 
     private Process shell(TestNodes cluster, String script) throws IOException {
         ProcessBuilder builder = new ProcessBuilder("sh", "-c", script).directory(folder.toFile());
-        builder.environment().put("TZ", zone);
+        builder.environment().put("TZ", variableFor(zone.getTotalSeconds()));
         builder.environment().put("HOLDFAST_ENDPOINTS", cluster.endpoints());
         builder.environment().put("HOLDFAST_JAVA_HOME", System.getProperty("java.home"));
         started.add(builder.start());

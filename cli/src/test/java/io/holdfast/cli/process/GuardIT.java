@@ -28,9 +28,6 @@ final class GuardIT {
     /** Long enough that the safety margin, a tenth of this time, is sufficient on a busy machine. */
     private static final Duration TTL = Duration.ofSeconds(4);
 
-    /** This process has left the session, so only a running supervisor can find it. */
-    private static final String OUTSIDE = "session.beat";
-
     @TempDir
     private Path folder;
 
@@ -46,14 +43,14 @@ final class GuardIT {
     }
 
     @Test
-    void if_the_supervisor_is_killed_no_member_of_the_session_runs_at_the_deadline() throws Exception {
+    void if_the_supervisor_is_killed_no_process_of_the_job_runs_at_the_deadline() throws Exception {
         Process supervisor = supervise(TTL, FOR_EVER, Heartbeat.FAMILY);
         Heartbeat.awaitAll(folder);
 
-        Proc.signal("KILL", supervisor.pid());
+        Proc.signal("KILL", jvm(supervisor));
 
-        Heartbeat.awaitSilence(folder, OUTSIDE);
-        assertThat(Heartbeat.last(folder, OUTSIDE)).isLessThan(deadline());
+        Heartbeat.awaitSilence(folder);
+        assertThat(Heartbeat.last(folder)).isLessThan(deadline());
         assertThat(Proc.session(leader())).isEmpty();
     }
 
@@ -67,8 +64,8 @@ final class GuardIT {
 
         Proc.signalGroup("KILL", supervisor.pid());
 
-        Heartbeat.awaitSilence(folder, OUTSIDE);
-        assertThat(Heartbeat.last(folder, OUTSIDE)).isLessThan(deadline());
+        Heartbeat.awaitSilence(folder);
+        assertThat(Heartbeat.last(folder)).isLessThan(deadline());
     }
 
     @Test
@@ -77,9 +74,9 @@ final class GuardIT {
                 Duration.ofMinutes(5),
                 FOR_EVER,
                 "trap 'echo bye > ${0}.bye; exit' TERM; echo $$ > ${0%/*}/leader; while :; do sleep 0.01; done");
-        await().until(() -> Files.exists(file("leader")));
+        await().atMost(Duration.ofSeconds(30)).until(() -> Files.exists(file("leader")));
 
-        Proc.signal("KILL", supervisor.pid());
+        Proc.signal("KILL", jvm(supervisor));
 
         await().atMost(Duration.ofSeconds(5)).until(() -> Files.exists(file("out.bye")));
         await().atMost(Duration.ofSeconds(5)).until(() -> Proc.session(leader()).isEmpty());
@@ -87,17 +84,17 @@ final class GuardIT {
 
     @Test
     @Tag("faults")
-    void if_the_supervisor_is_frozen_nothing_in_the_session_runs_at_the_deadline() throws Exception {
+    void if_the_supervisor_is_frozen_no_process_of_the_job_runs_at_the_deadline() throws Exception {
         Process supervisor = supervise(TTL, FOR_EVER, Heartbeat.FAMILY);
         Heartbeat.awaitAll(folder);
 
-        Proc.signal("STOP", supervisor.pid());
+        Proc.signal("STOP", jvm(supervisor));
 
-        await().until(() -> Proc.isStopped(supervisor.pid()));
-        Heartbeat.awaitSilence(folder, OUTSIDE);
-        assertThat(Heartbeat.last(folder, OUTSIDE)).isLessThan(deadline());
+        await().until(() -> Proc.isStopped(jvm(supervisor)));
+        Heartbeat.awaitSilence(folder);
+        assertThat(Heartbeat.last(folder)).isLessThan(deadline());
 
-        Proc.signal("CONT", supervisor.pid());
+        Proc.signal("CONT", jvm(supervisor));
         assertThat(supervisor.waitFor(20, TimeUnit.SECONDS)).isTrue();
         assertThat(supervisor.exitValue()).as(Files.readString(file("log"))).isEqualTo(4);
     }
@@ -114,13 +111,34 @@ final class GuardIT {
     }
 
     @Test
+    void after_a_kill_of_the_supervisor_an_orphan_of_another_session_ends_but_a_server_survives() throws Exception {
+        Process supervisor = supervise(
+                Duration.ofMinutes(5),
+                FOR_EVER,
+                "cd ${0%/*}; setsid -w sh -c 'env -i sleep 100 & echo $! >orphan';"
+                        + " read -r server < <(setsid -f sh -c 'echo $$; exec sleep 100'); wait $!;"
+                        + " echo $server >server; echo $$ >leader; exec sleep 100");
+        await().atMost(Duration.ofSeconds(30)).until(() -> Files.exists(file("leader")));
+        ProcessHandle server = ProcessHandle.of(pidIn("server")).orElseThrow();
+        try {
+            Proc.signal("KILL", jvm(supervisor));
+
+            assertThat(supervisor.waitFor()).isEqualTo(4);
+            assertThat(Proc.isAlive(pidIn("orphan"))).isFalse();
+            assertThat(Proc.isAlive(server.pid())).isTrue();
+        } finally {
+            server.destroyForcibly();
+        }
+    }
+
+    @Test
     void signals_of_the_supervisor_reach_the_command() throws Exception {
         Process supervisor = supervise(
                 Duration.ofMinutes(5),
                 FOR_EVER,
                 "for s in " + String.join(" ", Signals.PASSED_ON) + "; do trap \"echo $s >> $0\" $s; done; "
                         + "trap 'exit 77' TERM; echo $$ > ${0%/*}/leader; while :; do sleep 0.01; done");
-        await().until(() -> Files.exists(file("leader")));
+        await().atMost(Duration.ofSeconds(30)).until(() -> Files.exists(file("leader")));
         for (String signal : List.of("INT", "HUP", "USR1", "USR2", "ALRM", "WINCH")) {
             if (isIgnored(signal)) {
                 continue;
@@ -171,11 +189,31 @@ final class GuardIT {
         return process;
     }
 
-    private List<String> line(Duration ttl, int renewals, String script) {
+    private static long jvm(Process watchdog) {
+        return watchdog.children()
+                .filter(it -> it.info().command().orElse("").endsWith("/java"))
+                .findFirst()
+                .orElseThrow()
+                .pid();
+    }
+
+    /** {@return the words with which the launcher would start the watchdog} */
+    private List<String> line(Duration ttl, int renewals, String script) throws IOException {
+        Path files = Files.createDirectory(file("run"));
+        Files.writeString(files.resolve("status"), "");
+        Files.writeString(files.resolve("environment"), "PATH=" + System.getenv("PATH") + "\0");
         return List.of(
+                "bash",
+                "-p",
+                "target/classes/io/holdfast/cli/process/watchdog.sh",
+                "start",
+                files.toString(),
+                "target/classes",
+                file("no-archive").toString(),
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
                 "-XX:+UseSerialGC",
+                "--enable-native-access=ALL-UNNAMED",
                 "-cp",
                 System.getProperty("java.class.path"),
                 SupervisorMain.class.getName(),
@@ -189,7 +227,11 @@ final class GuardIT {
     }
 
     private long leader() throws IOException {
-        return Long.parseLong(Files.readString(file("leader")).strip());
+        return pidIn("leader");
+    }
+
+    private long pidIn(String name) throws IOException {
+        return Long.parseLong(Files.readString(file(name)).strip());
     }
 
     private double deadline() throws IOException {

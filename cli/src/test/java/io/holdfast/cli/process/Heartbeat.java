@@ -31,9 +31,8 @@ final class Heartbeat {
     }
 
     /** When the last of them was alive, in seconds since boot. */
-    static double last(Path folder, String... without) {
+    static double last(Path folder) {
         return files(folder).stream()
-                .filter(file -> !List.of(without).contains(file.getFileName().toString()))
                 .mapToDouble(file -> {
                     List<String> lines = lines(file);
                     return Double.parseDouble(lines.get(lines.size() - 1));
@@ -42,18 +41,18 @@ final class Heartbeat {
                 .orElseThrow();
     }
 
-    static void awaitSilence(Path folder, String... without) {
+    static void awaitSilence(Path folder) {
         double[] seen = {0};
         await().pollInterval(Duration.ofMillis(150))
                 .atMost(Duration.ofSeconds(20))
                 .until(() -> {
                     double before = seen[0];
-                    seen[0] = last(folder, without);
+                    seen[0] = last(folder);
                     return seen[0] == before;
                 });
     }
 
-    /** Kills the processes that the supervisor and the warden could not find. */
+    /** Kills the processes that the supervisor and the watchdog could not find. */
     static void endAll(Path folder) {
         ProcessHandle.allProcesses()
                 .filter(it -> it.info().commandLine().orElse("").endsWith(".beat"))

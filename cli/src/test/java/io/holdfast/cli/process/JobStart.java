@@ -51,19 +51,12 @@ enum JobStart {
     /**
      * Starts the script {@code job} in a folder. Its lock has the name of that folder, which gets the files {@code log}
      * and {@code run.pid}.
+     *
+     * @param wrapper words before the usual ones, such as {@code timeout 3}
      */
-    Process start(Path launcher, String endpoints, Path folder, String options) throws IOException {
-        return start(launcher, endpoints, folder, options, command);
-    }
-
-    /** Starts the script {@code job} with a program such as {@code timeout} before the usual words. */
     Process startUnder(String wrapper, Path launcher, String endpoints, Path folder, String options)
             throws IOException {
-        return start(launcher, endpoints, folder, options, wrapper + " " + command);
-    }
-
-    private Process start(Path launcher, String endpoints, Path folder, String options, String words)
-            throws IOException {
+        String words = wrapper + " " + command;
         Path sudoers = Files.writeString(folder.resolve("sudoers"), "Defaults use_pty\nALL ALL=(ALL) NOPASSWD: ALL\n");
         Files.setPosixFilePermissions(sudoers, PosixFilePermissions.fromString("r--r-----"));
         Files.writeString(folder.resolve("pam"), PAM);

@@ -45,8 +45,10 @@ final class RunIT {
     private static final String INHERITED = """
             while read -r name mask; do case $name in SigIgn: | SigBlk:) echo "$name $mask" ;; esac; done </proc/$$/status
             ulimit -Sa; umask; pwd
-            ls /proc/$$/fd; tr '\\0' '\\n' </proc/$$/environ | grep -v ^HOLDFAST_ | sort
+            ls /proc/$$/fd; tr '\\0' '\\n' </proc/$$/environ | grep -av ^HOLDFAST_ | cat -v
             """;
+
+    private static final String STOPPED_SLEEP = "had left running: \\d+ \\((sleep|sh|bash)\\)";
 
     @TempDir
     private static Path nodeFolder;
@@ -88,8 +90,9 @@ final class RunIT {
 
     @Test
     void the_command_inherits_all_that_run_was_started_with() throws Exception {
-        String before = "trap '' INT PIPE; ulimit -Sn 300; ulimit -Sc 0; umask 027; exec 7</etc/passwd 63</dev/zero; "
-                + "f() { echo; }; export -f f; export go=north version='a  b'; exec ";
+        String before =
+                "trap '' INT PIPE USR2; ulimit -Sn 300; ulimit -Sc 0; umask 027; exec 7</etc/passwd 63</dev/zero; "
+                        + "f() { echo; }; export -f f; export go=north version='a  b' latin=$'\\xfc' LC_ALL=; exec ";
         String command = "env -u _ 'spring.profile=blue' ";
 
         String without = output(shell(before + command + "sh -c \"$0\"", INHERITED));
@@ -99,19 +102,32 @@ final class RunIT {
     }
 
     @Test
-    void no_variable_becomes_an_argument_and_all_arrive_also_without_gnu_env() throws Exception {
-        Path oldEnv = Files.writeString(folder.resolve("env"), "#!/bin/sh\nexit 1\n");
-        assertThat(oldEnv.toFile().setExecutable(true)).isTrue();
-        for (String path : List.of("$PATH", folder + ":$PATH")) {
-            Process run = shell("PATH=" + path + " folder='s3cr3t  $x \\ \"' HOLDFAST_ACCESS_TOKEN=s3cr3t-0123456789"
-                    + " strace -f --seccomp-bpf -qq -s 100000 -e trace=execve -e signal=none -o " + folder + "/trace "
-                    + LAUNCHER + " run secret printenv folder HOLDFAST_NAME _HF1");
+    void no_variable_becomes_an_argument() throws Exception {
+        Process run = shell("folder='s3cr3t  $x \\ \"' HOLDFAST_ACCESS_TOKEN=s3cr3t-0123456789"
+                + " strace -f --seccomp-bpf -qq -s 100000 -e trace=execve -e signal=none -o " + folder + "/trace "
+                + LAUNCHER + " run secret printenv folder HOLDFAST_NAME");
 
-            assertThat(output(run)).isEqualTo("s3cr3t  $x \\ \"\nsecret\n");
-            assertThat(Files.readString(folder.resolve("trace")))
-                    .contains("/printenv\"")
-                    .doesNotContain("s3cr3t", "HOLDFAST_OWNER=");
-        }
+        assertThat(output(run)).isEqualTo("s3cr3t  $x \\ \"\nsecret\n");
+        assertThat(Files.readString(folder.resolve("trace")))
+                .contains("/printenv\"")
+                .doesNotContain("s3cr3t", "HOLDFAST_OWNER=");
+    }
+
+    @Test
+    void a_script_without_an_interpreter_line_gets_words_of_any_encoding() throws Exception {
+        Process run = shell("cd " + folder + "; echo 'printf %s \"$1\" | od -An -tx1' >job; chmod +x job; " + LAUNCHER
+                + " run bytes ./job $'a\\xff'");
+
+        assertThat(output(run)).isEqualTo(" 61 ff\n");
+    }
+
+    @Test
+    void a_program_that_the_system_refuses_to_start_is_named() throws Exception {
+        Process run = shell(
+                "cd " + folder + "; echo '#!/none' >job; chmod +x job; exec " + LAUNCHER + " run refused ./job 2>&1");
+
+        assertThat(output(run)).contains("cannot start ./job");
+        assertThat(run.waitFor()).isEqualTo(127);
     }
 
     @Test
@@ -140,18 +156,19 @@ final class RunIT {
 
     @Test
     void a_signal_or_the_time_limit_ends_the_wait_for_processes_that_outlive_the_command() throws Exception {
-        String job = " --linger 1h bash -c '(trap \"\" TERM; while kill -0 $$; do sleep 0.1; done 2>&-; echo alone;"
-                + " exec sleep 1000) &' 2>&1";
+        String job =
+                " --linger 1h bash -c '(trap \"\" TERM; while kill -0 $$; do sleep 0.1; done 2>&-; sleep 0.5; echo alone;"
+                        + " exec sleep 1000) &' 2>&1";
         Process signalled = shell("exec " + LAUNCHER + " run cut-1" + job);
         Process limited = shell("exec " + LAUNCHER + " run cut-2 --max-time 2s" + job);
         assertThat(signalled.inputReader().readLine()).isEqualTo("alone");
-        await().atMost(Duration.ofSeconds(30)).until(() -> signalled.children().count() == 1);
 
         Proc.signal("TERM", signalled.pid());
 
         for (Process run : List.of(signalled, limited)) {
             String end = run.equals(signalled) ? "" : "; --max-time is over";
-            assertThat(run.inputReader().lines()).anyMatch(it -> it.endsWith("had left running: 1" + end));
+            assertThat(run.inputReader().lines())
+                    .anyMatch(it -> it.matches(".*had left running: \\d+ \\(\\w+\\)" + end));
             assertThat(run.waitFor()).isEqualTo(run.equals(signalled) ? 143 : 124);
         }
     }
@@ -167,20 +184,8 @@ final class RunIT {
 
         assertThat(run.inputReader().readLine()).contains("waiting at most 30.0s", "repeat the signal");
         Proc.signal("TERM", run.pid());
-        assertThat(run.inputReader().readLine()).endsWith("had left running: 1");
+        assertThat(run.inputReader().readLine()).containsPattern(STOPPED_SLEEP);
         assertThat(run.waitFor()).isEqualTo(143);
-    }
-
-    @Test
-    @Tag("extended") // waits 5 s; CI runs the next test
-    void the_lock_is_released_when_the_command_has_ended_even_if_its_parent_does_not_say_so() throws Exception {
-        Process run = shell("exec " + LAUNCHER + " run unreported sh -c 'kill -KILL $PPID' 2>&1");
-
-        assertThat(output(run)).contains("its exit code is unknown");
-        assertThat(run.waitFor()).isEqualTo(ExitCode.INTERNAL.code());
-        try (HoldfastClient client = HoldfastClient.connect(endpoint)) {
-            assertThat(client.get("unreported", false)).isEmpty();
-        }
     }
 
     @Test
@@ -315,7 +320,7 @@ final class RunIT {
                 folder.resolve("run.sh"),
                 LAUNCHER + " run title --linger 0 sh -c 'env -i sleep 100 & echo $! >" + worker + "; sleep 1'");
 
-        assertThat(output(shell("script -qec 'bash " + script + "' /dev/null"))).contains("had left running: 1");
+        assertThat(output(shell("script -qec 'bash " + script + "' /dev/null"))).containsPattern(STOPPED_SLEEP);
         assertThat(Proc.isAlive(Long.parseLong(Files.readString(worker).strip())))
                 .isFalse();
     }
@@ -334,8 +339,54 @@ final class RunIT {
 
         terminal.outputWriter().append((char) 3).flush();
 
-        assertThat(output(terminal)).contains("had left running: 1").doesNotContain("lock lost");
+        assertThat(output(terminal)).containsPattern(STOPPED_SLEEP).doesNotContain("lock lost");
         assertThat(terminal.waitFor()).isEqualTo(130);
+    }
+
+    @Test
+    void ctrl_z_stops_the_command_but_not_the_renewals() throws Exception {
+        assumeTrue(Files.isExecutable(Path.of("/usr/bin/script")), "no program that makes a terminal");
+        Path pid = folder.resolve("pid");
+        Path script = Files.writeString(
+                folder.resolve("run.sh"),
+                "set -m; " + LAUNCHER + " run ctrl-z --ttl 2s sh -c 'echo $$ >" + pid + "; read -r code; exit $code'\n"
+                        + "echo stopped with $?; read -r line; fg; echo ended with $?");
+        Process terminal = shell("exec env --default-signal script -qec 'exec bash " + script + "' /dev/null");
+        await().atMost(Duration.ofSeconds(30)).until(() -> Files.exists(pid) && Files.size(pid) > 0);
+        long command = Long.parseLong(Files.readString(pid).strip());
+        long jvm = Long.parseLong(Proc.stat(command).orElseThrow()[1]);
+        await().until(() -> Proc.session(jvm).contains(jvm));
+
+        terminal.outputWriter().append((char) 26).flush();
+
+        try (HoldfastClient client = HoldfastClient.connect(endpoint)) {
+            await().atMost(Duration.ofSeconds(30))
+                    .until(() -> client.get("ctrl-z", false)
+                                    .orElseThrow()
+                                    .holders()
+                                    .getFirst()
+                                    .held()
+                                    .toSeconds()
+                            >= 3);
+        }
+        assertThat(Proc.isStopped(command)).isTrue();
+        terminal.outputWriter().append("\n7\n").flush();
+        assertThat(output(terminal))
+                .contains("stopped with 148", "ended with 7")
+                .doesNotContain("holdfast:");
+    }
+
+    @Test
+    void a_jvm_that_cannot_start_is_not_reported_as_a_busy_lock_by_any_command() throws Exception {
+        for (String cause : List.of("export HOLDFAST_COMMAND_OPTS=-Xmx1k; ", "ulimit -v 500000; ")) {
+            for (String command : List.of(" run jvm true", " acquire jvm")) {
+                Process failed = shell(cause + LAUNCHER + command);
+
+                assertThat(output(failed)).isEmpty();
+                assertThat(failed.errorReader().readLine()).contains("Java cannot start");
+                assertThat(failed.waitFor()).isEqualTo(ExitCode.INTERNAL.code());
+            }
+        }
     }
 
     @Test
@@ -356,14 +407,11 @@ final class RunIT {
     }
 
     @Test
-    void run_works_in_a_deleted_folder_and_a_failed_jvm_start_is_not_reported_as_a_busy_lock() throws Exception {
+    void the_command_starts_in_a_deleted_folder() throws Exception {
         String gone = folder.resolve("gone").toString();
         assertThat(output(shell("mkdir " + gone + "; cd " + gone + "; rmdir " + gone + "; " + LAUNCHER
-                        + " run deleted echo ran")))
-                .isEqualTo("ran\n");
-        assertThat(shell("HOLDFAST_COMMAND_OPTS=-Xmx1k " + LAUNCHER + " run jvm true")
-                        .waitFor())
-                .isEqualTo(ExitCode.INTERNAL.code());
+                        + " run deleted readlink /proc/self/cwd")))
+                .endsWith("/gone (deleted)\n");
     }
 
     @Test

@@ -11,25 +11,26 @@ import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** Ordinary jobs have the same output, files and exit code under {@code holdfast run} as under {@code flock}. */
-@Tag("nightly")
+@Tag("slow")
 @Timeout(600)
 final class SameAsFlockIT {
-    private static final String LAUNCHER =
-            Path.of("..", "holdfast").toAbsolutePath().normalize().toString();
-    private static final int ROUNDS = 20;
+    private static final int ROUNDS = Boolean.getBoolean("holdfast.nightly") ? 20 : 1;
 
     /** The runs load the machine for each other. */
     private static final int AT_ONCE = 4;
+
+    private static final ExecutorService THREADS = Executors.newFixedThreadPool(AT_ONCE);
 
     /** Prints the exit code and all files, as they are when the lock is free. */
     private static final String RESULT = """
@@ -43,18 +44,21 @@ final class SameAsFlockIT {
     private static Path folder;
 
     private static TestNodes node;
+    private static Path launcher;
 
     @BeforeAll
     static void startNode() throws Exception {
         node = new TestNodes(folder.resolve("node"), 1);
+        launcher = InstalledCommand.in(folder, node);
     }
 
     @AfterAll
     static void stopNode() {
+        THREADS.shutdownNow();
         node.close();
     }
 
-    static Stream<String> jobs() {
+    private static Stream<String> jobs() {
         return Stream.of(
                 "echo out; echo err >&2; exit 3",
                 "exec > >(while read -r line; do sleep 0.01; echo \"> $line\"; done >log) 2>&1; seq 100",
@@ -79,19 +83,18 @@ final class SameAsFlockIT {
                         + " print(p.map(abs, [-1, -2])); p.close(); p.join()'");
     }
 
-    @ParameterizedTest
-    @MethodSource("jobs")
-    void a_job_cannot_tell_run_from_flock(String job) throws Exception {
-        try (ExecutorService threads = Executors.newFixedThreadPool(AT_ONCE)) {
-            List<Future<?>> rounds = new ArrayList<>();
+    @TestFactory
+    Stream<DynamicTest> a_job_cannot_tell_run_from_flock() {
+        List<DynamicTest> tests = new ArrayList<>();
+        for (String job : jobs().toList()) {
             for (int round = 0; round < ROUNDS; round++) {
-                rounds.add(threads.submit(() -> assertThat(result(LAUNCHER + " run --ttl 1m --timeout 1m $0", job))
-                        .isEqualTo(result("flock ../$0.lock", job))));
-            }
-            for (Future<?> round : rounds) {
-                round.get();
+                Future<?> comparison =
+                        THREADS.submit(() -> assertThat(result(launcher + " run --ttl 1m --timeout 1m $0", job))
+                                .isEqualTo(result("flock ../$0.lock", job)));
+                tests.add(DynamicTest.dynamicTest(job, () -> comparison.get(5, TimeUnit.MINUTES)));
             }
         }
+        return tests.stream();
     }
 
     private static String result(String lock, String job) throws IOException, InterruptedException {
@@ -101,7 +104,6 @@ final class SameAsFlockIT {
                 new ProcessBuilder("bash", "-c", script, files.getFileName().toString(), job);
         builder.environment().put("HOLDFAST_ENDPOINTS", node.endpoints());
         builder.environment().put("HOLDFAST_JAVA_HOME", System.getProperty("java.home"));
-        builder.environment().put("HOLDFAST_BUILD", "never");
         Process process =
                 builder.directory(files.toFile()).redirectErrorStream(true).start();
         String output = new String(process.getInputStream().readAllBytes(), UTF_8);

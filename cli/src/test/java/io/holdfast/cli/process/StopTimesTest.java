@@ -18,10 +18,10 @@ final class StopTimesTest {
         StopTimes times = StopTimes.before(deadline, ttl, StopTimes.usualGrace(ttl));
 
         assertThat(times.termAt()).isGreaterThan(sent + ttl.toNanos() / 2);
-        assertThat(times.wardenTermAt()).isGreaterThan(times.termAt());
-        assertThat(times.killAt()).isGreaterThan(times.wardenTermAt());
-        assertThat(times.wardenKillAt()).isGreaterThan(times.killAt());
-        assertThat(times.wardenKillAt()).isLessThanOrEqualTo(deadline - 10_000_000);
+        assertThat(times.watchdogTermAt()).isGreaterThan(times.termAt());
+        assertThat(times.killAt()).isGreaterThan(times.watchdogTermAt());
+        assertThat(times.watchdogKillAt()).isGreaterThan(times.killAt());
+        assertThat(times.watchdogKillAt()).isLessThanOrEqualTo(deadline - 10_000_000);
     }
 
     @Test

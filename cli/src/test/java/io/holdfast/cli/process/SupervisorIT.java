@@ -14,6 +14,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -24,7 +25,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** A command under a lease, in real processes. Commands write to files: our own output belongs to the test runner. */
+/**
+ * A command under a lease, in real processes. This JVM has no watchdog, so it follows process groups, as on macOS.
+ * Commands write to files: our own output belongs to the test runner.
+ */
 @Isolated("measures when a command ends")
 @Timeout(60)
 final class SupervisorIT {
@@ -37,7 +41,7 @@ final class SupervisorIT {
     private Supervisor supervisor;
 
     @BeforeEach
-    void prepare() throws IOException {
+    void prepare() throws IOException, InterruptedException {
         supervisor = Supervisor.prepare("orders/42", messages::add);
     }
 
@@ -53,7 +57,13 @@ final class SupervisorIT {
 
     @Test
     void a_command_ended_by_a_signal_reports_the_signal() throws Exception {
-        assertThat(run(LONG, "kill -s USR2 $$").exitCode()).isEqualTo(128 + 12);
+        assertThat(run(LONG, "kill -s USR2 $$"))
+                .isEqualTo(new Outcome(128 + 12, java.util.Optional.empty(), false, OptionalInt.of(12)));
+    }
+
+    @Test
+    void an_exit_code_above_128_is_no_signal() throws Exception {
+        assertThat(run(LONG, "exit 140").signal()).isEmpty();
     }
 
     @Test
@@ -176,7 +186,7 @@ final class SupervisorIT {
 
     @Test
     void remaining_child_processes_end_before_the_lock_is_released() throws Exception {
-        Outcome outcome = run(LONG, "echo $$ > $0; sleep 100 & timeout 100 sleep 100 & exit 3");
+        Outcome outcome = run(LONG, "echo $$ > $0; sleep 100 & (sleep 100 &); exit 3");
 
         assertThat(outcome.exitCode()).isEqualTo(3);
         assertThat(Proc.session(awaitPid())).isEmpty();
@@ -184,41 +194,9 @@ final class SupervisorIT {
     }
 
     @Test
-    void a_killed_warden_is_replaced_and_the_command_lives() throws Exception {
-        TestLease lease = new TestLease(Duration.ofSeconds(2));
-        CompletableFuture<Outcome> outcome =
-                inBackground(lease, "trap '' TERM; echo $$ > $0; while :; do sleep 0.01; done");
-        long pid = awaitPid();
-        long first = warden();
-
-        Proc.signal("KILL", first);
-
-        await().atMost(Duration.ofSeconds(5)).until(() -> messages.toString().contains("new one was started"));
-        assertThat(Proc.isAlive(pid)).isTrue();
-        assertThat(outcome.get(10, TimeUnit.SECONDS).lost()).isPresent();
-        assertThat(Proc.session(pid)).isEmpty();
-    }
-
-    @Test
-    void the_warden_exits_and_leaves_nothing_behind() throws Exception {
-        CompletableFuture<Outcome> outcome =
-                inBackground(new TestLease(LONG), "echo $$ > $0; read -r line < " + fifo());
-        awaitPid();
-        long warden = warden();
-        Path temporary = Path.of(ProcessHandle.of(warden)
-                        .orElseThrow()
-                        .info()
-                        .arguments()
-                        .orElseThrow()[0])
-                .getParent();
-        assertThat(temporary).exists();
-
-        Files.writeString(fifo(), "on\n");
-        outcome.get(10, TimeUnit.SECONDS);
-        supervisor.close();
-
-        await().atMost(Duration.ofSeconds(5)).until(() -> !Proc.isAlive(warden));
-        assertThat(temporary).doesNotExist();
+    void a_command_whose_lease_has_ended_is_not_started() throws Exception {
+        assertThat(run(Duration.ofMillis(1), "echo started > $0").lost()).isPresent();
+        assertThat(supervisor.hasStarted()).isFalse();
     }
 
     private Outcome run(Duration ttl, String script) throws Exception {
@@ -253,23 +231,6 @@ final class SupervisorIT {
         } catch (IOException e) {
             throw new java.io.UncheckedIOException(e);
         }
-    }
-
-    private static long warden() {
-        return ProcessHandle.current()
-                .children()
-                .filter(it -> it.info().commandLine().orElse("").contains("warden.sh"))
-                .findFirst()
-                .orElseThrow()
-                .pid();
-    }
-
-    private Path fifo() throws IOException, InterruptedException {
-        Path fifo = file("fifo");
-        if (!Files.exists(fifo)) {
-            new ProcessBuilder("mkfifo", fifo.toString()).start().waitFor();
-        }
-        return fifo;
     }
 
     private Path file(String name) {

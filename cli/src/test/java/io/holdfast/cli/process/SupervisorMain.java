@@ -21,7 +21,7 @@ final class SupervisorMain {
         int renewals = Integer.parseInt(arguments[2]);
         List<String> command = Arrays.asList(arguments).subList(3, arguments.length);
         Supervisor supervisor = Supervisor.prepare("orders/42", System.err::println);
-        Signals.handle(Signals.PASSED_ON, supervisor::signalled);
+        var unused = new CommandSignals(supervisor);
         TestLease lease = new TestLease(ttl);
         note(folder, lease);
         Thread renewing = new Thread(() -> renew(folder, lease, renewals, supervisor));
@@ -30,7 +30,8 @@ final class SupervisorMain {
         Supervisor.Outcome outcome = supervisor.run(
                 lease, new Supervisor.Order(command, Map.of(), Supervisor.OnLost.KILL, Supervisor.usualGrace(ttl)));
         supervisor.close();
-        System.exit(outcome.lost().isPresent() ? 4 : outcome.exitCode());
+        JobWatchdog.current().orElseThrow().exit(outcome.lost().isPresent() ? 4 : outcome.exitCode());
+        System.exit(0);
     }
 
     private static void renew(Path folder, TestLease lease, int renewals, Supervisor supervisor) {
