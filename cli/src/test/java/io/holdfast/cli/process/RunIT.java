@@ -427,6 +427,14 @@ final class RunIT {
     }
 
     @Test
+    void a_locale_that_is_not_installed_reaches_the_job_and_causes_no_output() throws Exception {
+        Process run = shell("exec env LC_ALL=xx_XX.UTF-8 " + LAUNCHER + " run locale printenv LC_ALL 2>&1");
+
+        assertThat(output(run)).isEqualTo("xx_XX.UTF-8\n");
+        assertThat(run.waitFor()).isZero();
+    }
+
+    @Test
     void a_command_whose_lock_was_taken_before_the_next_renewal_is_no_success() throws Exception {
         Process run = shell("exec " + LAUNCHER + " run freed --ttl 1h sh -c 'echo $HOLDFAST_OWNER; read -r line' 2>&1");
         Owner owner = new Owner.OneShot(run.inputReader().readLine());
