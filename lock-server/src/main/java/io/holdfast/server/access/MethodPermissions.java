@@ -57,6 +57,7 @@ public final class MethodPermissions {
             LockServiceGrpc.getGiveUpMethod(),
             LockServiceGrpc.getGiveUpAllMethod(),
             SessionServiceGrpc.getCloseSessionMethod(),
+            JobServiceGrpc.getReportJobMethod(), // the release of a job waits for it
             CallServiceGrpc.getCarryCallsMethod()); // its calls are classified one by one
 
     /** A method between nodes, which is not in the table. */

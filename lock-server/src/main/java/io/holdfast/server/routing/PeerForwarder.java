@@ -33,6 +33,7 @@ import io.holdfast.v1.ClusterServiceGrpc;
 import io.holdfast.v1.ErrorReason;
 import io.holdfast.v1.GetNodeStatusRequest;
 import io.holdfast.v1.GetNodeStatusResponse;
+import io.holdfast.v1.JobServiceGrpc;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import java.io.IOException;
@@ -203,7 +204,7 @@ public final class PeerForwarder implements AutoCloseable {
         ForwardRoute route = request.route();
         ForwardPeer peer = peer(member);
         ForwardConnections.Connection connection = peer.connections(route).enter();
-        Forwarded<A> forwarded = new Forwarded<>("the leader", member);
+        Forwarded<A> forwarded = new Forwarded<>("the leader", member, request.method());
         ClientCall<Q, A> call = newCall(
                 marker(
                         member,
@@ -265,7 +266,7 @@ public final class PeerForwarder implements AutoCloseable {
     /** Like {@link #forward}, for a request to this very member. A change of leader does not cancel it. */
     <Q, A> CompletionStage<A> ask(
             Cluster.Member member, MethodDescriptor<Q, A> method, Q request, Duration timeLeft, CallOptions options) {
-        Forwarded<A> asked = new Forwarded<>("node", member);
+        Forwarded<A> asked = new Forwarded<>("node", member, method);
         ClientCalls.asyncUnaryCall(
                 newCall(
                         marker(member, null, false, ""),
@@ -309,7 +310,8 @@ public final class PeerForwarder implements AutoCloseable {
     }
 
     private CompletionStage<GetNodeStatusResponse> askForStatus(Cluster.Member member, ForwardRoute route) {
-        Forwarded<GetNodeStatusResponse> status = new Forwarded<>("node", member);
+        Forwarded<GetNodeStatusResponse> status =
+                new Forwarded<>("node", member, ClusterServiceGrpc.getGetNodeStatusMethod());
         Metadata fromNode = new Metadata(); // so that the member does not list this connection as a client
         fromNode.put(AccessControl.FORWARDED_BY, nodeId);
         ClientCalls.asyncUnaryCall(
@@ -384,6 +386,7 @@ public final class PeerForwarder implements AutoCloseable {
         final CompletableFuture<A> response = new CompletableFuture<>();
         private final String role;
         private final Cluster.Member member;
+        private final MethodDescriptor<?, A> method;
         private @Nullable A value;
 
         // Written by the thread of the connection, read by the one that ends the call.
@@ -393,9 +396,10 @@ public final class PeerForwarder implements AutoCloseable {
         volatile long receivedNanos = System.nanoTime();
 
         /** Creates it for a member whose role in messages is "the leader" or "node". */
-        Forwarded(String role, Cluster.Member member) {
+        Forwarded(String role, Cluster.Member member, MethodDescriptor<?, A> method) {
             this.role = role;
             this.member = member;
+            this.method = method;
         }
 
         @Override
@@ -435,6 +439,13 @@ public final class PeerForwarder implements AutoCloseable {
         }
 
         private Throwable connectionFailure(Throwable failure) {
+            // During an upgrade, the leader keeps the old version longest. A retry would get the same answer.
+            if (Status.fromThrowable(failure).getCode() == Status.Code.UNIMPLEMENTED
+                    && JobServiceGrpc.SERVICE_NAME.equals(method.getServiceName())) {
+                return ApiException.because(
+                        ErrorReason.FEATURE_LEVEL_TOO_LOW,
+                        role + " " + member.id() + " runs a version without the record of jobs; upgrade all nodes");
+            }
             if (!wasSent) {
                 return ApiException.because(
                         ErrorReason.NO_LEADER,
