@@ -221,7 +221,8 @@ func (u *update) checkSnapshot(ctx context.Context, newest int64) error {
 	if isMySQLError(err, unknownVariable) {
 		seen, err = queryNumbers(ctx, u.db, u.Name, unchecked, s.values...)
 	}
-	if slices.Contains(seen, newest) || err != nil && !isMySQLError(err, changedSinceSnapshot) {
+	// Without a transaction, the row is not locked, and can have a newer token by now.
+	if len(seen) > 0 && seen[0] >= newest || err != nil && !isMySQLError(err, changedSinceSnapshot) {
 		return err
 	}
 	return &holdfast.Error{Err: ErrStale, Reason: "STALE", Message: "the write to " + u.Name + " was refused, because the row" +

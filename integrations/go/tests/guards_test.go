@@ -165,6 +165,30 @@ func TestGuardsRefuseAnAdditionAfterAnOldSnapshotAndValuesAlsoWithOtherServers(t
 	}
 }
 
+// overtaken runs a function before each check of the snapshot.
+type overtaken struct {
+	*sql.DB
+	write func()
+}
+
+func (o overtaken) QueryContext(ctx context.Context, query string, args ...any) (*sql.Rows, error) {
+	if strings.Contains(query, "snapshot_") {
+		o.write()
+	}
+	return o.DB.QueryContext(ctx, query, args...)
+}
+
+func TestGuardsTakeAConcurrentWriteOfTheSameHolderForNoOldSnapshot(t *testing.T) {
+	db, dialect := open(t, "MYSQL_URL")
+	must(db.Exec("CREATE TABLE go_both (id int PRIMARY KEY) SELECT 1 AS id, 0 AS n, 1 AS last_fencing_token"))
+	defer db.Exec("DROP TABLE go_both")
+	write := func(db guard.Handle) {
+		table := guard.Table{Dialect: dialect, Name: "go_both"}
+		expect(t, table.Update(t.Context(), db, guard.BareToken(2), guard.Where{"id": 1}, guard.Set{"n": guard.Add(1)}), nil, "")
+	}
+	write(overtaken{db, func() { write(db) }})
+}
+
 func TestGuardsKeepALockUntilTheEndOfASlowCommit(t *testing.T) {
 	db, dialect := open(t, "DATABASE_URL")
 	ctx, locks := t.Context(), holdfasttest.NewCluster().NewClient()

@@ -101,6 +101,18 @@ test("an old snapshot also prevents an addition, and new values if the server ca
   }
 });
 
+test("without a transaction, a concurrent write of the same holder is no old snapshot", async (context) => {
+  const connection = await mysql.createConnection(uri);
+  context.after(() => connection.end());
+  const core = (connection as unknown as { connection: { query(...values: unknown[]): unknown } }).connection;
+  const send = core.query.bind(core);
+  await query("CREATE TABLE twice (id int PRIMARY KEY) SELECT 1 AS id, 0 AS n, 1 AS last_fencing_token");
+  const write = (handle: Handle) => fencedUpdate(handle, 2n, "twice", { add: { n: 1 }, where: { id: 1 } });
+  core.query = (it, ...rest) =>
+    JSON.stringify(it).includes("snapshot_") ? write(pool).then(() => void send(it, ...rest)) : send(it, ...rest);
+  await write(connection);
+});
+
 test("a token cannot be presented to MySQL", async () => {
   const refusal = { name: "InvalidArgument", message: /use fencedUpdate/ };
   await assert.rejects(

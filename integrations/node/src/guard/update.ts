@@ -155,7 +155,8 @@ class RowUpdate {
       if (errno !== UNKNOWN_VARIABLE) throw error;
       return this.#read(where, locking);
     });
-    if (seen[0] === newest) return;
+    // Without a transaction, the row is not locked, and can have a newer token by now.
+    if ((seen[0] ?? 0n) >= newest) return;
     const problem = `the write to ${this.table} was refused, because the row has changed since the snapshot of this`;
     const remedy = "Roll back and try again, and claim the row before you read it";
     throw new StaleToken(`${problem} transaction. ${remedy}`, "STALE", false, this.fence.token);

@@ -240,7 +240,8 @@ class Update:
             if self.fence.hold:
                 yield Query("DO 0")  # PyMySQL notices the transaction only after a statement without rows
             raise
-        if not self.is_claim and 0 < newest < self.fence.token and newest != (yield from self._token_in_snapshot()):
+        # Without a transaction, the row is not locked, and can have a newer token by now.
+        if not self.is_claim and 0 < newest < self.fence.token and newest > (yield from self._token_in_snapshot()):
             raise old_read(self.table, "the row has changed since the snapshot of this transaction")
         self.fence.check()
         if (yield from self._write()):

@@ -287,7 +287,8 @@ public final class FencedUpdate {
                 }
                 seen = e.getErrorCode() == UNKNOWN_VARIABLE ? newest("", locking) : OptionalLong.empty();
             }
-            if (seen.orElse(0) != newest) {
+            // Without a transaction, the row is not locked, and can have a newer token by now.
+            if (seen.orElse(0) < newest) {
                 throw oldRead();
             }
         }

@@ -46,6 +46,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -841,6 +842,23 @@ class JavaGuardsIT {
                 set.execute(other, token + 2).orElseThrow();
             }
         }
+    }
+
+    @Test
+    void without_a_transaction_a_concurrent_write_of_the_same_holder_is_no_old_snapshot() throws SQLException {
+        add(Server.MARIADB, FencingHold.unchecked(1)).orElseThrow();
+        try (Connection connection = pool(Server.MARIADB).getConnection()) {
+            Connection overtaken = (Connection) Proxy.newProxyInstance(
+                    getClass().getClassLoader(), new Class<?>[] {Connection.class}, (proxy, method, arguments) -> {
+                        if (Arrays.toString(arguments).contains("snapshot_")) {
+                            add(Server.MARIADB, FencingHold.unchecked(2)).orElseThrow();
+                        }
+                        return method.invoke(connection, arguments);
+                    });
+
+            ADD.execute(overtaken, 2).orElseThrow();
+        }
+        assertThat(value(Server.MARIADB, "balance")).isEqualTo(73);
     }
 
     @ParameterizedTest
