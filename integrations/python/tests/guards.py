@@ -5,6 +5,7 @@ It needs the PostgreSQL of DATABASE_URL with its schema `holdfast`, and the Mari
 
 import asyncio
 import contextlib
+import datetime
 import gc
 import importlib.util
 import os
@@ -269,6 +270,59 @@ class MariaDb(Updates, unittest.TestCase):
             session.rollback()
             debit()
         self.assertEqual(self.admin("SELECT n FROM items"), ((40,),))
+
+    @contextlib.contextmanager
+    def with_item(self):
+        class Item(sqlalchemy.orm.declarative_base()):
+            __tablename__ = "items"
+            id, seen = sqlalchemy.Column(sqlalchemy.Integer, primary_key=True), sqlalchemy.Column(sqlalchemy.DateTime)
+            price, data = sqlalchemy.Column(sqlalchemy.Numeric(9, 2)), sqlalchemy.Column(sqlalchemy.PickleType)
+
+        self.admin("CREATE OR REPLACE TABLE items (id int PRIMARY KEY, seen datetime, price decimal(9, 2), data blob)")
+        self.admin("INSERT INTO items (id) VALUES (1)")
+        self.database.commit()
+        locks, engine = InMemoryCluster().connect(), sqlalchemy.create_engine("mysql+pymysql://", creator=self.connect)
+        with sqlalchemy.orm.Session(engine, future=True, expire_on_commit=False) as session:
+            yield session, lambda: (locks.lock("a", until=session), session.get(Item, 1))[1]
+
+    def test_a_value_that_the_database_has_rounded_is_not_old(self):
+        with self.with_item() as (session, locked_item):
+            for n in (1, 2, 3):
+                item = locked_item()
+                item.seen, item.price = datetime.datetime(2020, 1, n, microsecond=7), n + 0.111  # noqa: DTZ001
+                session.commit()
+            self.admin("UPDATE items SET price = price + 0.01")
+            self.database.commit()
+            locked_item().price = 1
+            self.assertRaisesRegex(StaleToken, "old value of price", session.commit)
+
+    def test_a_value_without_equality_that_was_loaded_under_the_lock_is_not_old(self):
+        with self.with_item() as (session, locked_item):
+            for n in range(2):
+                locked_item().data = ValueError(n)
+                session.commit()
+                session.expunge_all()
+
+    def test_a_flush_locks_no_row_that_it_does_not_write(self):
+        with self.with_item() as (session, locked_item):
+            item = locked_item()
+            item.price = None  # dirty without a change of its row, like the parent of a new object
+            session.flush()
+            self.assertEqual(self.admin("SELECT id FROM items FOR UPDATE NOWAIT"), ((1,),))
+
+    def test_without_a_transaction_a_concurrent_write_of_the_same_holder_is_no_old_snapshot(self):
+        def query_after_a_write(sql):
+            if "snapshot_" in sql:
+                fenced_update(other, 2, TABLE, add={"stock": -1}, where={"id": 1})
+                other.commit()
+            return query(sql)
+
+        query = self.database.query
+        self.database.autocommit(True)
+        self.update(1)
+        with self.connect() as other, mock.patch.object(self.database, "query", query_after_a_write):
+            self.update(2, add={"stock": -1})
+        self.assertEqual(self.row()[1], 3)
 
     def test_a_server_that_cannot_check_its_snapshot_also_refuses_values_from_an_old_one(self):
         query = self.database.query

@@ -561,6 +561,45 @@ class Objects(WithLocks, unittest.TestCase):
             self.session.flush()
         self.assertEqual(self.committed("n"), 10)
 
+    def test_an_object_that_an_earlier_transaction_has_inserted_can_be_old(self):
+        with sqlalchemy.orm.Session(ENGINE, future=True, expire_on_commit=False) as session:
+            order = Order(id="new", n=100)
+            session.add(order)
+            session.commit()
+            admin("UPDATE orders SET n = 70")
+            with self.locks.lock("a") as held, self.assertRaisesRegex(StaleToken, "old value of n"):
+                fenced_update(session, held, "orders", {"n": order.n - 30}, where={"id": "new"})
+            self.locks.lock("a", until=session)
+            order.n -= 30
+            self.assertRaisesRegex(StaleToken, "old value of n", session.commit)
+
+    def test_an_object_stays_old_if_one_other_column_is_loaded_under_the_lock(self):
+        order = self.session.get(Order, "1")
+        admin("UPDATE orders SET n = 70")
+        self.locks.lock("a", until=self.session)
+        self.session.refresh(order, ["seen"])  # as for a deferred column
+        order.n -= 30
+        self.assertRaisesRegex(StaleToken, "old value of n", self.session.commit)
+
+    def test_an_object_stays_old_if_one_other_column_was_written_before_the_lock(self):
+        order = self.session.get(Order, "1")
+        admin("UPDATE orders SET n = 70")
+        order.items = ["own"]
+        self.session.flush()
+        self.locks.lock("a", until=self.session)
+        order.n -= 30
+        self.assertRaisesRegex(StaleToken, "old value of n", self.session.commit)
+
+    def test_an_early_object_can_be_changed_after_a_refresh_under_the_lock(self):
+        order = self.session.get(Order, "1")
+        admin("UPDATE orders SET n = 70")
+        self.locks.lock("a", until=self.session)
+        self.session.refresh(order)
+        order.n -= 30
+        order.items.append("own")
+        flag_modified(order, "items")
+        self.assertEqual((self.committed("n"), self.committed("items")), (40, ["own"]))
+
     def test_an_update_reads_only_its_own_row_and_only_once(self):
         orders, statements = self.session.query(Order).all(), []
         admin("UPDATE orders SET n = 7 WHERE id <> '1'")

@@ -1,15 +1,16 @@
 """Protects a guard or a named transaction from the objects that a session of SQLAlchemy has loaded before the lock.
 
 A difference between an object and its row can also come from the program: from a JSON value that it has changed in
-place, or from a time that the database has rounded. So it causes a refusal only for an object that is older than the
-grant, and a value that can be changed in place is never replaced.
+place, or from a time that the database has rounded. So it causes a refusal only for an object that can be older than
+the grant, and a value that can be changed in place is never replaced.
 """
 
 from __future__ import annotations
 
 import sys
-from collections.abc import Collection
-from datetime import date, time, timedelta
+from collections.abc import Collection, MutableSet
+from datetime import date, datetime, time, timedelta
+from decimal import Decimal
 from enum import Enum
 from numbers import Number
 from typing import Any
@@ -34,7 +35,16 @@ def is_compared(state: Any, grant: int) -> bool:
 
 
 def _is_old(state: Any, grant: int) -> bool:
-    return (state.runid or grant) < grant and not is_compared(state, grant)
+    """An object that the program has inserted has no `runid`. It is current only until the end of its transaction."""
+    if state.runid is None:
+        transactions = state.session.get_transaction(), state.session.get_nested_transaction()
+        if any(it is not None and state in it._new for it in transactions):
+            return False
+    return (state.runid or 0) < grant and not is_compared(state, grant)
+
+
+def loaded_objects(session: Any) -> list[Any]:
+    return [it for it in session.identity_map.all_states() if not it.expired]
 
 
 def selected(session: Any, update: Any, grant: int) -> list[Any]:
@@ -62,17 +72,21 @@ def check(session: Any, states: list[Any], grant: int, written: Collection[str] 
         _check_old_values(state, written)
 
 
-def refresh(session: Any, states: list[Any], grant: int, written: Collection[str] = ()) -> None:
+def refresh(
+    session: Any, states: list[Any], grant: int, written: Collection[str] = (), can_be_old: bool = False
+) -> None:
     """Reads the loaded columns again. Expiring them would be simpler, but asyncio cannot load an attribute later."""
     by_mapper: dict[Any, list[Any]] = {}
     for state in states:
         by_mapper.setdefault(state.mapper, []).append(state)
     for mapper, own in by_mapper.items():
         for start in range(0, len(own), _ROWS_PER_QUERY):
-            _refresh(session, mapper, own[start : start + _ROWS_PER_QUERY], grant, written)
+            _refresh(session, mapper, own[start : start + _ROWS_PER_QUERY], grant, written, can_be_old)
 
 
-def _refresh(session: Any, mapper: Any, states: list[Any], grant: int, written: Collection[str]) -> None:
+def _refresh(
+    session: Any, mapper: Any, states: list[Any], grant: int, written: Collection[str], can_be_old: bool
+) -> None:
     sql, by_key, keys = sys.modules["sqlalchemy"], {it.identity: it for it in states}, mapper.primary_key
     columns = [it for it in mapper.column_attrs if isinstance(it.columns[0], sql.Column)]
     loaded = [it for it in columns if any(it.key in state.dict for state in states)]
@@ -81,8 +95,29 @@ def _refresh(session: Any, mapper: Any, states: list[Any], grant: int, written: 
     for row in _read(session, mapper, query) if loaded else ():
         state = by_key.get(tuple(row[: len(keys)]))
         if state is not None:
-            _compare(session, state, dict(zip(loaded, row[len(keys) :])), _is_old(state, grant), written)
+            is_old, values = _is_old(state, grant), dict(zip(loaded, row[len(keys) :]))
+            if not is_old:  # a value without equality differs after each read
+                values = {key: it for key, it in values.items() if _has_equality(it)}
+            _compare(session, state, values, is_old or can_be_old, written)
             state.info[_COMPARED] = next_orm_query()
+
+
+def _has_equality(value: object) -> bool:
+    return isinstance(value, _IMMUTABLE) or type(value).__eq__ is not object.__eq__
+
+
+def _is_rounded(own: object, stored: object, column: Any) -> bool:
+    """Tells whether a column stores this for a value that the program has written."""
+    if isinstance(own, datetime) and isinstance(stored, datetime):
+        if (own.tzinfo is None) != (stored.tzinfo is None):
+            own, stored = own.replace(tzinfo=None), stored.replace(tzinfo=None)
+        has_lost_fraction = own.microsecond > 0 and stored.microsecond == 0
+        return own == stored or (has_lost_fraction and abs(own - stored) < timedelta(seconds=1))
+    scale = getattr(column.type, "scale", None)
+    if isinstance(own, (float, Decimal)) and isinstance(stored, Decimal) and scale is not None:
+        exact = Decimal(str(own))
+        return exact.is_finite() and stored.is_finite() and abs(exact - stored) <= Decimal("0.5").scaleb(-scale)
+    return False
 
 
 def _is_mysql(session: Any, mapper: Any) -> bool:
@@ -102,7 +137,9 @@ def _compare(session: Any, state: Any, row: dict[Any, object], is_old: bool, wri
         known = history.deleted or history.unchanged
         if not known or column.type.compare_values(known[0], value):
             continue
-        if is_old and (history.has_changes() or column.name in written):
+        if state.runid is None and not (history.has_changes() or isinstance(known[0], _IMMUTABLE)):
+            continue  # a later query can have loaded it under the lock, without setting `runid`
+        if is_old and (history.has_changes() or column.name in written) and not _is_rounded(known[0], value, column):
             raise _old_value(state, attribute.key)
         if isinstance(known[0], _IMMUTABLE):
             if not history.has_changes():
@@ -120,12 +157,25 @@ def _load(session: Any, state: Any, key: str, value: object) -> None:
             session.refresh(it, [key], with_for_update=_is_mysql(session, state.mapper) or None)
 
 
-def check_flush(session: Any, grant: int) -> None:
-    """Refuses to store a change of an old value. A row that the transaction has written is locked, and so current."""
+def check_flush(session: Any, grant: int, early: MutableSet[Any]) -> None:
+    """Refuses to store a change of an old value.
+
+    `early` has the objects from before the first lock that no flush has compared. Their `runid` proves nothing,
+    because the load of one column sets it. For other objects, a row that the transaction has written is current.
+    """
+
+    def can_be_old(state: Any) -> bool:
+        # In MySQL, an object that was loaded under the lock can come from an older snapshot.
+        is_written = state in session.get_transaction()._dirty
+        return state in early or (not is_written and (_is_old(state, grant) or _is_mysql(session, state.mapper)))
+
     states = [sys.modules["sqlalchemy"].inspect(it) for it in session.dirty]
-    unseen = [it for it in states if grant and not is_compared(it, grant) and it not in session.get_transaction()._dirty]
-    # In MySQL, an object that was loaded under the lock can come from an older snapshot.
-    refresh(session, [it for it in unseen if _is_old(it, grant) or _is_mysql(session, it.mapper)], next_orm_query())
+    unseen = [it for it in states if grant and not is_compared(it, grant) and can_be_old(it)]
+    # The comparison locks the row in MySQL, which a mere change of a collection does not.
+    changed = [it for it in unseen if session.is_modified(it.obj(), include_collections=False)]
+    refresh(session, changed, grant, can_be_old=True)
+    for state in changed:
+        early.discard(state)
     for state in states:
         _check_old_values(state, ())
 

@@ -14,7 +14,7 @@ from typing import Any
 from ._drivers import describe, is_async, packages_of
 from ._errors import InvalidArgument, LockLost, UsageError
 from ._leases import RELEASED, Lease, Use
-from ._objects import check_flush
+from ._objects import check_flush, loaded_objects
 from ._timing import now
 from ._workers import as_task, current_worker, log
 
@@ -308,6 +308,8 @@ class _SessionTransaction(Transaction):
         super().__init__(self._is_open)
         self._root = weakref.ref(root)
         self.is_checked = False
+        self.early_objects: weakref.WeakSet[Any] = weakref.WeakSet()
+        """The objects that the session had loaded before the first call with `until`."""
 
     def _entries(self) -> list[Any]:
         """Each begins with a connection, its transaction or savepoint, and whether the session commits that."""
@@ -356,8 +358,11 @@ def _after_begin(session: Any, transaction: Any, connection: Any) -> None:
 def _before_flush(session: Any, *_: object) -> None:
     """The option `until` does not say which rows its lock covers, so all changed objects count."""
     root = session.get_transaction()
-    leases = list(_known[root].leases) if root in _known and _known[root].is_checked else []
-    check_flush(session, max((it.orm_query for it in leases), default=0))
+    if root in _known and _known[root].is_checked:
+        grant = max((it.orm_query for it in list(_known[root].leases)), default=0)
+        check_flush(session, grant, _known[root].early_objects)
+    else:
+        check_flush(session, 0, set())
 
 
 def _after_end(session: Any, transaction: Any) -> None:
@@ -384,5 +389,7 @@ def _required_in_session(session: Any) -> Transaction:
         bind = session.get_bind()
         if hasattr(bind, "in_transaction") and bind.in_transaction() and not transaction.commits(bind):
             return _required_in_connection(bind)  # the session has joined an outer transaction
+    if not transaction.is_checked:
+        transaction.early_objects.update(loaded_objects(session))
     transaction.check_at_commit()
     return transaction
