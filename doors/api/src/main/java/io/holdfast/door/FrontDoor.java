@@ -64,6 +64,8 @@ public interface FrontDoor {
         /** The command does not fit into a log entry, or its client has sent too many. */
         OVER_LIMIT,
         /** The cluster has no leader, is overloaded, or is being upgraded. The client can try again. */
-        UNAVAILABLE
+        UNAVAILABLE,
+        /** The requests under way fill the memory of this node. The client can try again. */
+        OVERLOADED
     }
 }

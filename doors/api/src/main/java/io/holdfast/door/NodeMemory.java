@@ -426,6 +426,11 @@ public final class NodeMemory {
             return counted;
         }
 
+        /** {@return the limit for all connections of its port} */
+        public long portBytes() {
+            return maxBytes;
+        }
+
         /** {@return the passing memory of the connection} */
         public long held() {
             return own + ofShared;

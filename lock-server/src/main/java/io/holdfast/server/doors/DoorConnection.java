@@ -232,8 +232,8 @@ final class DoorConnection implements DoorClient {
                     .requestMemory()
                     .reserve(connection.key(), requestClass.name(), isRenewal, PENDING_BYTES + encoded.length());
             if (memory == null) {
-                reply.complete(refuse(
-                        Refusal.UNAVAILABLE, "requests under way fill the memory of this node; try again later"));
+                reply.complete(
+                        refuse(Refusal.OVERLOADED, "requests under way fill the memory of this node; try again later"));
                 return;
             }
             var unused = reply.whenComplete((any, unknown) -> memory.release());

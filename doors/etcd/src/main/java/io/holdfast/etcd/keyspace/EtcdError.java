@@ -44,6 +44,10 @@ public record EtcdError(EtcdCode code, String text) {
     public static final EtcdError NOT_ELECTED = new EtcdError(EtcdCode.UNKNOWN, "election: not leader");
     public static final EtcdError NO_LEADER_KEY = new EtcdError(EtcdCode.UNKNOWN, "\"leader\" field must be provided");
 
+    /** Libraries treat its code as in {@link #NO_LEADER}. */
+    public static final EtcdError OVERLOADED =
+            own(EtcdCode.UNAVAILABLE, "requests under way fill the memory of this node; try again later");
+
     /** The reply to a query that would change the state. The door then submits it as a command. */
     public static final EtcdError NEEDS_ENTRY = own(EtcdCode.INTERNAL, "the request needs a log entry");
 

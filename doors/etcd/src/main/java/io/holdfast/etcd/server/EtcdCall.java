@@ -394,6 +394,7 @@ final class EtcdCall {
     boolean isCausedByLoad(EtcdError error) {
         DoorCluster cluster = connection.node().cluster();
         return error.equals(EtcdError.TOO_MANY_REQUESTS)
+                || error.equals(EtcdError.OVERLOADED)
                 || (error.equals(EtcdError.NO_LEADER) && cluster.leaderId().isPresent() && cluster.isServing());
     }
 

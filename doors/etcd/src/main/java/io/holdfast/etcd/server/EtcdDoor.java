@@ -40,6 +40,7 @@ public final class EtcdDoor implements FrontDoor {
         EtcdError error = switch (refusal) {
             case NOT_AUTHENTICATED -> EtcdError.INVALID_TOKEN;
             case OVER_LIMIT -> message.contains("too large") ? EtcdError.TOO_LARGE : EtcdError.TOO_MANY_REQUESTS;
+            case OVERLOADED -> EtcdError.OVERLOADED;
             case UNAVAILABLE ->
                 message.contains("upgraded") ? EtcdError.own(EtcdCode.UNAVAILABLE, message) : EtcdError.NO_LEADER;
         };

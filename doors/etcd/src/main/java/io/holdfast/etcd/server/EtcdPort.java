@@ -19,6 +19,7 @@ final class EtcdPort implements OpenDoor {
     private final DoorContext node;
     private final LongSupplier nanoTime;
     private final ClusterAnswers cluster;
+    private final LargeRequests largeRequests = new LargeRequests();
     private final Map<EventLoop, KeyWatches> watchesByThread = new ConcurrentHashMap<>();
 
     /** Each open connection, and what completes when it is closed. */
@@ -49,7 +50,7 @@ final class EtcdPort implements OpenDoor {
             connections.remove(connection);
             closed.complete(null);
         });
-        channel.pipeline().addLast(new ProtocolDetector(connection));
+        channel.pipeline().addLast(new ProtocolDetector(connection, largeRequests));
     }
 
     @Override

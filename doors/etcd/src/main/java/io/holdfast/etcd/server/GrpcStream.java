@@ -7,6 +7,7 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
+import io.holdfast.door.NodeMemory;
 import io.holdfast.etcd.keyspace.EtcdCode;
 import io.holdfast.etcd.keyspace.EtcdError;
 import io.netty.buffer.ByteBuf;
@@ -24,11 +25,13 @@ import io.netty.handler.codec.http2.Http2DataFrame;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2HeadersFrame;
+import io.netty.handler.codec.http2.Http2ResetFrame;
 import io.netty.handler.codec.http2.Http2StreamFrameToHttpObjectCodec;
 import io.netty.util.AsciiString;
 import io.netty.util.ReferenceCountUtil;
 import java.util.HexFormat;
 import java.util.Objects;
+import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
 /** Carries one gRPC call over an HTTP/2 stream. Each message follows a flag byte and its length in four bytes. */
@@ -46,7 +49,14 @@ final class GrpcStream extends ChannelInboundHandlerAdapter {
     /** Trailers that have not left keep their stream in memory, also after the client has reset it. */
     private static final int ENDED_STREAM_BYTES = 2048;
 
+    /** A large request keeps its turn for at most this time, so that a slow client does not stop the others. */
+    private static final int MAX_TURN_MILLIS = 5_000;
+
+    /** This leaves a request that has waited enough of the time in which it must arrive. */
+    private static final int MAX_WAIT_MILLIS = 15_000;
+
     private final EtcdConnection connection;
+    private final LargeRequests largeRequests;
     private @Nullable EtcdCall call;
 
     /** What has arrived of the next requests. On the heap, so that it needs no release. */
@@ -54,9 +64,11 @@ final class GrpcStream extends ChannelInboundHandlerAdapter {
 
     private boolean hasStarted;
     private boolean haveRequestsEnded;
+    private boolean hasAskedForTurn;
 
-    GrpcStream(EtcdConnection connection) {
+    GrpcStream(EtcdConnection connection, LargeRequests largeRequests) {
         this.connection = connection;
+        this.largeRequests = largeRequests;
     }
 
     @Override
@@ -73,10 +85,10 @@ final class GrpcStream extends ChannelInboundHandlerAdapter {
                 if (!hasStarted) {
                     start(context.channel(), headers.headers());
                 }
-                read(Unpooled.EMPTY_BUFFER);
+                read(context.channel(), Unpooled.EMPTY_BUFFER);
             } else if (frame instanceof Http2DataFrame data) {
                 haveRequestsEnded = data.isEndStream();
-                read(data.content());
+                read(context.channel(), data.content());
             }
         } finally {
             ReferenceCountUtil.release(frame);
@@ -106,7 +118,7 @@ final class GrpcStream extends ChannelInboundHandlerAdapter {
         }
     }
 
-    private void read(ByteBuf content) {
+    private void read(Channel stream, ByteBuf content) {
         EtcdCall open = call;
         if (open == null) {
             return;
@@ -114,7 +126,7 @@ final class GrpcStream extends ChannelInboundHandlerAdapter {
         open.runIfOpen(() -> {
             // A frame usually contains whole requests, which are parsed without passing through the buffer.
             ByteBuf input = unread.isReadable() ? unread.writeBytes(content) : content;
-            while (!open.isClosed() && hasRequest(open, input)) {
+            while (!open.isClosed() && hasRequest(stream, open, input)) {
                 int length = input.skipBytes(1).readInt();
                 open.onRequest(parse(open.method(), ByteBufUtil.getBytes(input.readSlice(length))));
             }
@@ -133,7 +145,7 @@ final class GrpcStream extends ChannelInboundHandlerAdapter {
         });
     }
 
-    private boolean hasRequest(EtcdCall call, ByteBuf input) {
+    private boolean hasRequest(Channel stream, EtcdCall call, ByteBuf input) {
         if (input.readableBytes() < PREFIX_BYTES) {
             return false;
         }
@@ -145,7 +157,59 @@ final class GrpcStream extends ChannelInboundHandlerAdapter {
         long length = input.getUnsignedInt(input.readerIndex() + 1);
         // Checked before the request has arrived, so that an oversized one is never buffered.
         call.checkSize(length);
+        if (length > NodeMemory.LARGE_BYTES
+                && !hasAskedForTurn
+                && !call.method().streamsRequests()) {
+            hasAskedForTurn = true;
+            readInTurn(stream, call, length);
+        }
         return input.readableBytes() - PREFIX_BYTES >= length;
+    }
+
+    private void readInTurn(Channel stream, EtcdCall call, long length) {
+        LargeRequests.Turn turn = largeRequests
+        .new Turn(
+                length,
+                connection.limits().buffers().portBytes(),
+                started -> connection
+                        .thread()
+                        .execute(() -> call.runIfOpen(() -> {
+                            call.count(-started.bytesWhileWaiting());
+                            limitTime(call, started);
+                            stream.config().setAutoRead(true);
+                        })));
+        call.whenClosed(turn::end);
+        if (turn.begin()) {
+            limitTime(call, turn);
+        } else {
+            call.count(turn.bytesWhileWaiting());
+            stream.config().setAutoRead(false);
+            Future<?> limit = call.after(MAX_WAIT_MILLIS, () -> {
+                if (!stream.config().isAutoRead()) {
+                    throw EtcdError.OVERLOADED.exception();
+                }
+            });
+            call.whenClosed(() -> {
+                limit.cancel(false);
+                // Netty frees a stream only after its frames were read.
+                connection.thread().execute(() -> stream.config().setAutoRead(true));
+            });
+        }
+    }
+
+    /** A stream that is not read gets no other notice that its client has cancelled the call. */
+    @Override
+    public void userEventTriggered(ChannelHandlerContext context, Object event) {
+        if (event instanceof Http2ResetFrame
+                && call != null
+                && !context.channel().config().isAutoRead()) {
+            call.close();
+        }
+    }
+
+    private static void limitTime(EtcdCall call, LargeRequests.Turn turn) {
+        Future<?> limit = call.after(MAX_TURN_MILLIS, turn::end);
+        call.whenClosed(() -> limit.cancel(false));
     }
 
     /** Drops unknown fields, because a later version could find a meaning in them when it replays the log. */

@@ -13,6 +13,7 @@ import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.codec.http.HttpServerExpectContinueHandler;
 import io.netty.handler.codec.http2.DefaultHttp2GoAwayFrame;
 import io.netty.handler.codec.http2.DefaultHttp2PingFrame;
+import io.netty.handler.codec.http2.DefaultHttp2WindowUpdateFrame;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2FrameCodec;
 import io.netty.handler.codec.http2.Http2FrameCodecBuilder;
@@ -48,10 +49,15 @@ final class ProtocolDetector extends ByteToMessageDecoder {
     /** The content of the ping that follows a GOAWAY. */
     private static final long LAST_PING = 1;
 
-    private final EtcdConnection connection;
+    /** The flow control of a connection never stops it, so that a stream that waits for its turn delays no other. */
+    private static final int CONNECTION_WINDOW_BYTES = 1 << 30;
 
-    ProtocolDetector(EtcdConnection connection) {
+    private final EtcdConnection connection;
+    private final LargeRequests largeRequests;
+
+    ProtocolDetector(EtcdConnection connection, LargeRequests largeRequests) {
         this.connection = connection;
+        this.largeRequests = largeRequests;
     }
 
     @Override
@@ -113,10 +119,11 @@ final class ProtocolDetector extends ByteToMessageDecoder {
                         connection.limits().add(STREAM_BYTES);
                         var unused = stream.closeFuture()
                                 .addListener(closed -> connection.limits().add(-STREAM_BYTES));
-                        stream.pipeline().addLast(new GrpcStream(connection));
+                        stream.pipeline().addLast(new GrpcStream(connection, largeRequests));
                     }
                 }),
                 new Pings());
+        var unusedWindow = pipeline.writeAndFlush(new DefaultHttp2WindowUpdateFrame(CONNECTION_WINDOW_BYTES));
         // The first GOAWAY still allows the calls that are on their way. They arrive before the answer to the ping.
         var unused = connection.whenStopping(() -> {
             var unusedGoAway = pipeline.write(

@@ -81,6 +81,36 @@ class EtcdPortTest {
         assertThat(node.door().hasSubscribers()).isFalse();
     }
 
+    @Test
+    void a_burst_of_large_requests_is_served_in_turn_and_its_rest_is_refused_with_the_cause() {
+        var large = put("key", "v".repeat(200_000));
+        JsonObject overloaded = EtcdTestClient.error(EtcdError.OVERLOADED.code().number(), EtcdError.OVERLOADED.text());
+        List<Responses> calls =
+                Stream.generate(() -> client.open("kv/put", large)).limit(400).toList();
+
+        List<JsonObject> errors = calls.stream()
+                .map(Responses::next)
+                .filter(it -> !it.has("header"))
+                .toList();
+
+        assertThat(errors).hasSizeLessThan(200).allMatch(overloaded::equals);
+    }
+
+    @Test
+    void a_large_request_that_times_out_before_its_turn_leaves_no_memory() throws IOException {
+        node.buffers = new NodeMemory(512 << 10);
+        byte[] request = Http2Frames.framed(put("key", "v".repeat(100_000)));
+        try (Http2Frames second = new Http2Frames(node.port)) {
+            try (Http2Frames first = new Http2Frames(node.port)) {
+                first.begin("/etcdserverpb.KV/Put", request);
+                until(() -> node.buffers.bytes() > 4000);
+                second.begin("/etcdserverpb.KV/Put", request, "grpc-timeout", "200m");
+                assertThat(second.status()).isEqualTo("4");
+            }
+            until(() -> node.buffers.bytes() == 0);
+        }
+    }
+
     // ---- locks and elections
 
     @ParameterizedTest

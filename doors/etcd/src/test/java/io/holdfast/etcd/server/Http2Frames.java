@@ -15,6 +15,7 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 
 /** Makes one gRPC call frame by frame, for what a library would not send or would not show. */
@@ -42,6 +43,18 @@ final class Http2Frames implements AutoCloseable {
 
     /** Sends a whole call. Each name of a header is followed by its value. */
     void call(String path, byte[] body, String... headers) throws IOException {
+        sendHeaders(path, headers);
+        send(Http2FrameTypes.DATA, Http2Flags.END_STREAM, 1, body);
+    }
+
+    /** Sends only the first two frames of a request. */
+    void begin(String path, byte[] body, String... headers) throws IOException {
+        sendHeaders(path, headers);
+        send(Http2FrameTypes.DATA, 0, 1, Arrays.copyOfRange(body, 0, 1000));
+        send(Http2FrameTypes.DATA, 0, 1, Arrays.copyOfRange(body, 1000, 2000));
+    }
+
+    private void sendHeaders(String path, String... headers) throws IOException {
         List<String> all = new ArrayList<>(
                 List.of(":method", "POST", ":scheme", "http", ":path", path, "content-type", "application/grpc"));
         all.addAll(List.of(headers));
@@ -54,7 +67,6 @@ final class Http2Frames implements AutoCloseable {
             block.writeBytes(all.get(i).getBytes(US_ASCII));
         }
         send(Http2FrameTypes.HEADERS, Http2Flags.END_HEADERS, 1, block.toByteArray());
-        send(Http2FrameTypes.DATA, Http2Flags.END_STREAM, 1, body);
     }
 
     private void send(byte type, int flags, int stream, byte[] payload) throws IOException {

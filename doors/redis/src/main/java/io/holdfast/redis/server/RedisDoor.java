@@ -72,7 +72,7 @@ public final class RedisDoor implements FrontDoor {
                     case NOT_AUTHENTICATED -> "NOAUTH Authentication required.";
                     case OVER_LIMIT -> "ERR " + message;
                     // Redis replies with the same code while it starts, so clients know that they can try again.
-                    case UNAVAILABLE -> "LOADING " + message;
+                    case UNAVAILABLE, OVERLOADED -> "LOADING " + message;
                 }));
     }
 
