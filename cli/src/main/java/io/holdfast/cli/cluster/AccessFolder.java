@@ -8,7 +8,6 @@ import io.holdfast.cli.output.Printer;
 import io.holdfast.cli.process.SecretFiles;
 import io.holdfast.cli.process.TemporaryFolder;
 import io.holdfast.client.HoldfastClient;
-import io.holdfast.client.MemberInfo;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -80,11 +79,7 @@ final class AccessFolder {
             throws InterruptedException {
         Path target = Objects.requireNonNull(folder);
         Map<String, String> variables = new LinkedHashMap<>();
-        variables.put(
-                "HOLDFAST_ENDPOINTS",
-                client.admin().members().members().stream()
-                        .map(MemberInfo::endpoint)
-                        .collect(Collectors.joining(",")));
+        variables.put("HOLDFAST_ENDPOINTS", ApplicationEndpoints.of(client));
         Optional.ofNullable(System.getenv("HOLDFAST_HTTP_ENDPOINTS"))
                 .ifPresent(it -> variables.put("HOLDFAST_HTTP_ENDPOINTS", it));
         try {

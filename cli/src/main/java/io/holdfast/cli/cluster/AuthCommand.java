@@ -33,6 +33,7 @@ import picocli.CommandLine.Parameters;
             AuthCommand.Allow.class,
             AuthCommand.AddToken.class,
             AuthCommand.RemoveToken.class,
+            ApplicationEndpoints.class,
             AuthCommand.Delete.class,
             AuthCommand.ListPrincipals.class,
             AuthCommand.WhoAmI.class,
@@ -442,7 +443,7 @@ public final class AuthCommand {
     /** {@code holdfast auth unbind}. */
     @Command(
             name = "unbind",
-            description = "Lets principals share owners and sessions, within their permissions.",
+            description = "Lets principals share owners and sessions, as permissions allow.",
             footer = {"", "Examples:", "  holdfast auth unbind"})
     static final class Unbind extends ClientCommand {
         @Override

@@ -98,9 +98,10 @@ public final class CertificateFiles {
      * Renews certificates with the authority in their folder. Changes no file unless all can be signed.
      *
      * @param names the names of the certificates; empty for all that the authority has signed
+     * @param addedHosts DNS names that each certificate of a node gets in addition
      * @return the files that were replaced, and when each certificate expires now
      */
-    public static Map<Path, Instant> renew(Path folder, List<String> names) {
+    public static Map<Path, Instant> renew(Path folder, List<String> names, List<String> addedHosts) {
         Path authority = folder.resolve("ca.pem");
         Path key = folder.resolve("ca.key");
         List<Path> named =
@@ -115,7 +116,7 @@ public final class CertificateFiles {
             }
         }
         try (Stream<Path> all = Files.list(folder)) {
-            CertificateRenewal renewal = new CertificateRenewal(authority, key);
+            CertificateRenewal renewal = new CertificateRenewal(authority, key, addedHosts);
             List<Path> files = named.isEmpty()
                     ? all.filter(file -> file.toString().endsWith(".pem") && !file.equals(authority))
                             .sorted()

@@ -97,7 +97,7 @@ public final class CertsCommand implements Callable<ExitCode> {
         names.addAll(clients);
         List<JsonObject> json = new ArrayList<>();
         StringBuilder text = new StringBuilder();
-        CertificateFiles.renew(folder, names).forEach((file, expires) -> {
+        CertificateFiles.renew(folder, names, List.of()).forEach((file, expires) -> {
             json.add(new JsonObject().put("certificate", file.toString()).put("expires", expires.toString()));
             text.append("renewed ")
                     .append(file)

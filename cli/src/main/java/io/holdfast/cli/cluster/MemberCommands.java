@@ -219,6 +219,10 @@ final class MemberCommands {
     private static void remindOfConfigurations() {
         Printer.note("next: list the same members in the configuration file of each node; a node that loses its disk"
                 + " relies on that list");
+        Printer.note(
+                System.getenv(ApplicationEndpoints.VARIABLE) == null
+                        ? "next: renew the files of applications with 'holdfast auth endpoints FILE…', because they name the old members"
+                        : "next: let the shared name have the addresses of these members");
     }
 
     private static String text(String change, String id, List<MemberInfo> members) {

@@ -9,6 +9,7 @@ import java.util.Map;
 public final class VariablesFile {
     /** A shell can keep these from another file. They would take precedence, or name another principal. */
     private static final List<String> OTHERS = List.of(
+            ApplicationEndpoints.VARIABLE,
             "HOLDFAST_HTTP_ENDPOINTS",
             "HOLDFAST_TLS_CA",
             "HOLDFAST_TLS_CERTIFICATE",

@@ -13,4 +13,5 @@ record ClusterOptions(
         List<String> doors,
         boolean isDistant,
         Optional<Integer> clientPort,
-        Optional<String> data) {}
+        Optional<String> data,
+        Optional<String> sharedName) {}

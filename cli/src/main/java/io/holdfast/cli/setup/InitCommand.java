@@ -43,6 +43,13 @@ public final class InitCommand implements Callable<ExitCode> {
     @Option(names = "--cluster", paramLabel = "NAME", description = "The name of the cluster (default: prod).")
     private @Nullable String cluster;
 
+    @Option(
+            names = "--shared-name",
+            paramLabel = "NAME",
+            description =
+                    "A DNS name with the addresses of all hosts. Applications then need no change when a host does.")
+    private @Nullable String sharedName;
+
     @Option(names = "--redis", description = "Also serve Redis clients, on port 7421.")
     private boolean hasRedis;
 
@@ -101,7 +108,8 @@ public final class InitCommand implements Callable<ExitCode> {
                 doors,
                 isDistant,
                 Optional.ofNullable(clientPort),
-                Optional.ofNullable(data));
+                Optional.ofNullable(data),
+                Optional.ofNullable(sharedName));
         OperatorFolder.Result result =
                 new OperatorFolder(folder).update(hosts, options, added, removed, isRenewing, isHardening);
         return output.print(json(result), text(result));
@@ -119,7 +127,8 @@ public final class InitCommand implements Callable<ExitCode> {
                                         .put("host", it.name())
                                         .put("file", it.file().toString()))
                                 .toList())
-                .put("removed", result.removedIds());
+                .put("removed", result.removedIds())
+                .put("outdated", result.outdated().stream().map(Path::toString).toList());
     }
 
     private String text(OperatorFolder.Result result) {
@@ -145,6 +154,18 @@ public final class InitCommand implements Callable<ExitCode> {
         } else {
             lines.add("\nThen become the administrator, and give an application its access:");
             lines.add("  " + load + "\n  " + program + " auth create shop --allow acquire=orders/ --dir shop");
+        }
+        result.sharedName()
+                .ifPresent(
+                        it -> lines.add("\nLet " + it.name() + " have the addresses of these hosts, and no others."));
+        if (!result.outdated().isEmpty()) {
+            lines.add("\nThese files have old addresses. Then renew them, and give them to their applications again:");
+            lines.add("  " + program + " auth endpoints "
+                    + String.join(
+                            " ",
+                            result.outdated().stream()
+                                    .map(it -> ShellWords.quoted(it.toString()))
+                                    .toList()));
         }
         return String.join("\n", lines);
     }

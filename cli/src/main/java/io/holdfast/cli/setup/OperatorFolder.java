@@ -2,6 +2,7 @@ package io.holdfast.cli.setup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.holdfast.cli.cluster.ApplicationEndpoints;
 import io.holdfast.cli.cluster.CertificateFiles;
 import io.holdfast.cli.cluster.VariablesFile;
 import io.holdfast.cli.output.CommandFailure;
@@ -59,8 +60,19 @@ final class OperatorFolder {
     /** A member, and the file for its host. */
     record Host(String id, String name, Path file) {}
 
-    /** What the folder contains after an update, and which members it has lost. */
-    record Result(String cluster, List<Host> hosts, Path variables, List<String> removedIds, boolean isNewCluster) {}
+    /**
+     * What the folder contains after an update, and which members it has lost.
+     *
+     * @param outdated the files of applications that have other endpoints than they should
+     */
+    record Result(
+            String cluster,
+            List<Host> hosts,
+            Path variables,
+            List<String> removedIds,
+            boolean isNewCluster,
+            Optional<SharedName> sharedName,
+            List<Path> outdated) {}
 
     OperatorFolder(Path folder) {
         this.folder = folder;
@@ -102,7 +114,9 @@ final class OperatorFolder {
                 }
             }
             List<ServerConfig> wanted = checked(texts);
-            requireAuthority(wanted, isRenewing);
+            Optional<SharedName> sharedName = SharedName.find(
+                    folder, options.sharedName(), hostsOf(wanted.getFirst().members()));
+            requireAuthority(wanted, isRenewing || options.sharedName().isPresent());
             boolean isExposed = !present.isEmpty() && hasTokens(present.getFirst()) && tokens.canBeExposed();
             if (isExposed && !gone.isEmpty() && !isHardening) {
                 throw CommandFailure.usage(
@@ -123,6 +137,7 @@ final class OperatorFolder {
             return complete(
                     present.isEmpty(),
                     isRenewing,
+                    sharedName,
                     gone.stream().map(ServerConfig::node).toList());
         } catch (CharacterCodingException e) {
             throw CommandFailure.usage(
@@ -375,7 +390,9 @@ final class OperatorFolder {
         }
     }
 
-    private Result complete(boolean isNewCluster, boolean isRenewing, List<String> removedIds) throws IOException {
+    private Result complete(
+            boolean isNewCluster, boolean isRenewing, Optional<SharedName> sharedName, List<String> removedIds)
+            throws IOException {
         List<ServerConfig> configs = configurations("");
         Map<String, List<String>> missing = new LinkedHashMap<>();
         for (ServerConfig it : configs) {
@@ -388,10 +405,14 @@ final class OperatorFolder {
         if (!missing.isEmpty()) {
             CertificateFiles.make(tls, List.copyOf(missing.keySet()), missing);
         }
+        if (sharedName.isPresent()) {
+            addToCertificates(sharedName.get(), configs);
+        }
         if (isRenewing) {
             CertificateFiles.renew(
                             tls,
-                            configs.stream().map(OperatorFolder::certificateOf).toList())
+                            configs.stream().map(OperatorFolder::certificateOf).toList(),
+                            List.of())
                     .forEach((file, end) -> Printer.note("renewed " + file + " until " + end));
         }
         ServerConfig first = configs.getFirst();
@@ -411,7 +432,29 @@ final class OperatorFolder {
         for (ServerConfig it : configs) {
             hosts.add(new Host(it.node(), it.self().client().host(), pack(it, made)));
         }
-        return new Result(first.cluster(), hosts, writeVariables(configs), removedIds, isNewCluster);
+        Optional<String> shared =
+                sharedName.map(it -> it.name() + ":" + first.self().client().port());
+        return new Result(
+                first.cluster(),
+                hosts,
+                writeVariables(first, shared),
+                removedIds,
+                isNewCluster,
+                sharedName,
+                ApplicationEndpoints.outdatedIn(folder, shared.orElse(endpointsOf(first))));
+    }
+
+    private void addToCertificates(SharedName shared, List<ServerConfig> configs) throws IOException {
+        shared.save(folder);
+        for (ServerConfig it : configs) {
+            if (shared.isMissingIn(tls.resolve(certificateOf(it) + ".pem"))) {
+                CertificateFiles.renew(tls, List.of(certificateOf(it)), List.of(shared.name()));
+            }
+        }
+    }
+
+    private static String endpointsOf(ServerConfig config) {
+        return config.members().stream().map(it -> it.client().toString()).collect(Collectors.joining(","));
     }
 
     private Path hostFileOf(ServerConfig config) {
@@ -516,14 +559,12 @@ final class OperatorFolder {
         return file;
     }
 
-    private Path writeVariables(List<ServerConfig> configs) throws IOException {
+    private Path writeVariables(ServerConfig first, Optional<String> sharedEndpoint) throws IOException {
         Path root = folder.toAbsolutePath().normalize();
-        ServerConfig first = configs.getFirst();
         Map<String, String> variables = new LinkedHashMap<>();
         variables.put("HOSTS", String.join(" ", hostsOf(first.members())));
-        variables.put(
-                "HOLDFAST_ENDPOINTS",
-                first.members().stream().map(it -> it.client().toString()).collect(Collectors.joining(",")));
+        variables.put("HOLDFAST_ENDPOINTS", endpointsOf(first));
+        sharedEndpoint.ifPresent(it -> variables.put(ApplicationEndpoints.VARIABLE, it));
         variables.put("HOLDFAST_TLS_CA", root.resolve("tls/ca.pem").toString());
         if (first.get(ConfigKeys.TLS_CLIENT_CA).isPresent()) {
             // The nodes accept each other's certificates at the ports for clients.

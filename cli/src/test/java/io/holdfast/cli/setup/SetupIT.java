@@ -19,6 +19,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.security.PublicKey;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -513,6 +516,36 @@ class SetupIT {
     }
 
     @Test
+    void a_shared_name_enters_old_and_new_certificates_and_makes_the_files_of_applications_outdated() throws Exception {
+        Path shop = Files.createDirectory(operator().resolve("shop")).resolve("shop.env");
+        Files.copy(operator().resolve("ops.env"), shop);
+        assertThat(init(operator()).out()).doesNotContain("auth endpoints");
+        assertRefused(() -> init(operator(), "--shared-name", NET + 9), "it must be a DNS name");
+        PublicKey key = certificate(1).getPublicKey();
+
+        assertThat(succeeds(init(operator(), "--shared-name", "Locks.invalid.")).out())
+                .contains("auth endpoints " + shop);
+        succeeds(init(operator(), "--add", NET + 4));
+
+        for (int host : List.of(1, 4)) {
+            assertThat(certificate(host).getSubjectAlternativeNames().stream()
+                            .map(it -> it.get(1).toString()))
+                    .contains(NET + host)
+                    .containsOnlyOnce("locks.invalid");
+        }
+        assertThat(certificate(1).getPublicKey()).isEqualTo(key);
+        assertThat(operator().resolve("ops.env"))
+                .content()
+                .contains("HOLDFAST_APPLICATION_ENDPOINTS=locks.invalid:" + PORT);
+    }
+
+    private X509Certificate certificate(int host) throws Exception {
+        return (X509Certificate) CertificateFactory.getInstance("X.509")
+                .generateCertificate(
+                        new ByteArrayInputStream(read(fileOf(host)).files().get(NET + host + ".pem")));
+    }
+
+    @Test
     void setup_refuses_the_file_of_another_node_or_cluster() throws Exception {
         succeeds(setup(fileOf(1), 1));
         Path other = folder.resolve("other");
@@ -570,6 +603,14 @@ class SetupIT {
 
         assertThat(succeeds(setup(fileOf(4), 4)).out()).contains("n4 serves. Cluster prod is complete.");
         assertThat(as(shop.resolve("token"), "acquire", "orders/1").code()).isEqualTo(1);
+
+        Path variables = shop.resolve("shop.env");
+        String before = Files.readString(variables);
+        succeeds(as(operator().resolve("ops-token"), "auth", "endpoints", variables.toString()));
+        assertThat(variables)
+                .hasContent(before.replace(NET + "3:", NET + "4:"))
+                .content()
+                .isNotEqualTo(before);
     }
 
     /** Starts a node as {@code setup} says, and returns what the next {@code setup} reports. */

@@ -33,6 +33,11 @@ public final class CertificateRenewal {
     private static final String USAGE_OF_NODE =
             "301d" + "0603551d25" + "0416" + "3014" + "06082b06010505070301" + "06082b06010505070302";
 
+    /** The encoded identifier 2.5.29.17 of the extension with the hosts (RFC 5280, section 4.2.1.6). */
+    private static final byte[] HOSTS = HexFormat.of().parseHex("0603551d11");
+
+    private static final int DNS_NAME = 0x82;
+    private static final int OCTET_STRING = 0x04;
     private static final int INTEGER = 0x02;
     private static final int BIT_STRING = 0x03;
     private static final int UTC_TIME = 0x17;
@@ -41,6 +46,7 @@ public final class CertificateRenewal {
 
     private final List<X509Certificate> authorities;
     private final PrivateKey key;
+    private final List<String> addedHosts;
 
     /**
      * A renewed certificate.
@@ -58,6 +64,12 @@ public final class CertificateRenewal {
      * @throws IOException if a file cannot be read, or the key fits no certificate
      */
     public CertificateRenewal(Path certificate, Path key) throws IOException {
+        this(certificate, key, List.of());
+    }
+
+    /** Like {@link #CertificateRenewal(Path, Path)}. Each certificate of a node also gets these DNS names. */
+    public CertificateRenewal(Path certificate, Path key, List<String> addedHosts) throws IOException {
+        this.addedHosts = List.copyOf(addedHosts);
         try {
             this.key = PrivateKeys.read(Files.readAllBytes(key));
             this.authorities = Arrays.stream(Pem.certificates(Files.readAllBytes(certificate)))
@@ -146,6 +158,9 @@ public final class CertificateRenewal {
                 && old.getExtendedKeyUsage() == null) {
             fields.add(withUsageOfNode(fields.removeLast()));
         }
+        if (old.getSubjectAlternativeNames() != null && !addedHosts.isEmpty()) {
+            fields.add(withAddedHosts(fields.removeLast()));
+        }
         byte[] content = Der.value(Der.SEQUENCE, fields.toArray(byte[][]::new));
         Signature signature = Signature.getInstance(old.getSigAlgName());
         signature.initSign(key);
@@ -158,6 +173,21 @@ public final class CertificateRenewal {
         List<byte[]> extensions =
                 new ArrayList<>(Der.children(Der.children(extensionsField).getFirst()));
         extensions.add(HexFormat.of().parseHex(USAGE_OF_NODE));
+        return Der.value(EXTENSIONS, Der.value(Der.SEQUENCE, extensions.toArray(byte[][]::new)));
+    }
+
+    private byte[] withAddedHosts(byte[] extensionsField) throws GeneralSecurityException {
+        List<byte[]> extensions = new ArrayList<>();
+        for (byte[] extension : Der.children(Der.children(extensionsField).getFirst())) {
+            List<byte[]> parts = new ArrayList<>(Der.children(extension));
+            if (Arrays.equals(parts.getFirst(), HOSTS)) {
+                List<byte[]> hosts = new ArrayList<>(
+                        Der.children(Der.children(parts.removeLast()).getFirst()));
+                addedHosts.forEach(it -> hosts.add(Der.value(DNS_NAME, it.getBytes(StandardCharsets.US_ASCII))));
+                parts.add(Der.value(OCTET_STRING, Der.value(Der.SEQUENCE, hosts.toArray(byte[][]::new))));
+            }
+            extensions.add(Der.value(Der.SEQUENCE, parts.toArray(byte[][]::new)));
+        }
         return Der.value(EXTENSIONS, Der.value(Der.SEQUENCE, extensions.toArray(byte[][]::new)));
     }
 

@@ -1,0 +1,108 @@
+package io.holdfast.cli.cluster;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.holdfast.cli.options.ClientCommand;
+import io.holdfast.cli.output.CommandFailure;
+import io.holdfast.cli.output.ExitCode;
+import io.holdfast.cli.output.JsonObject;
+import io.holdfast.cli.output.ShellWords;
+import io.holdfast.client.HoldfastClient;
+import io.holdfast.client.MemberInfo;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** {@code holdfast auth endpoints}: the endpoints in the files of applications. */
+@Command(
+        name = "endpoints",
+        description = "Renews the addresses of the cluster in the files of applications.",
+        footer = {
+            "",
+            "Run it after a change of the hosts, and give each application its file again. Its token stays valid.",
+            "It writes the members, or $HOLDFAST_APPLICATION_ENDPOINTS, which 'holdfast init --shared-name' sets.",
+            "With -o json: endpoints, files[].",
+            "",
+            "Examples:",
+            "  holdfast auth endpoints shop/shop.env"
+        })
+public final class ApplicationEndpoints extends ClientCommand {
+    /** The operator's variable for addresses that applications use instead of those of the members. */
+    public static final String VARIABLE = "HOLDFAST_APPLICATION_ENDPOINTS";
+
+    private static final Pattern LINE = Pattern.compile("(?m)^((?:export +)?HOLDFAST_ENDPOINTS=)(.*)$");
+    private static final Pattern HTTP_LINE = Pattern.compile("(?m)^(export +)?HOLDFAST_HTTP_ENDPOINTS=");
+
+    @Parameters(arity = "1..*", paramLabel = "FILE", description = "A file NAME.env of 'holdfast auth create --dir'.")
+    private List<Path> files = List.of();
+
+    /** {@return the endpoints that applications should have} */
+    static String of(HoldfastClient client) throws InterruptedException {
+        String given = System.getenv().getOrDefault(VARIABLE, "").strip();
+        return given.isEmpty()
+                ? client.admin().members().members().stream()
+                        .map(MemberInfo::endpoint)
+                        .collect(Collectors.joining(","))
+                : given;
+    }
+
+    /** {@return the files of applications in the folders of a folder, if they have other endpoints than these} */
+    public static List<Path> outdatedIn(Path folder, String endpoints) throws IOException {
+        List<Path> outdated = new ArrayList<>();
+        try (Stream<Path> all = Files.list(folder.toAbsolutePath())) {
+            for (Path name : all.map(Path::getFileName).sorted().toList()) {
+                Path file = folder.resolve(name).resolve(name + ".env");
+                Matcher line = LINE.matcher(Files.isReadable(file) ? Files.readString(file, ISO_8859_1) : "");
+                if (line.find() && !line.group(2).equals(ShellWords.quoted(endpoints))) {
+                    outdated.add(file);
+                }
+            }
+        }
+        return outdated;
+    }
+
+    @Override
+    protected ExitCode run(HoldfastClient client) throws InterruptedException {
+        try {
+            Map<Path, String> texts = new LinkedHashMap<>();
+            for (Path file : files) {
+                texts.put(file, read(file));
+            }
+            String endpoints = of(client);
+            String replacement = "$1" + Matcher.quoteReplacement(ShellWords.quoted(endpoints));
+            for (Map.Entry<Path, String> it : texts.entrySet()) {
+                Files.writeString(it.getKey(), LINE.matcher(it.getValue()).replaceAll(replacement), ISO_8859_1);
+            }
+            List<String> names = files.stream().map(Path::toString).toList();
+            return print(
+                    new JsonObject().put("endpoints", endpoints).put("files", names),
+                    "wrote " + endpoints + " into " + String.join(" ", names));
+        } catch (IOException e) {
+            throw CommandFailure.usage("file", "cannot change a file: " + e);
+        }
+    }
+
+    /** ISO 8859-1 keeps each byte, so the rest of the file stays as it is. */
+    private static String read(Path file) throws IOException {
+        String text = Files.readString(file, ISO_8859_1);
+        if (!LINE.matcher(text).find()) {
+            throw CommandFailure.usage("file", file + " has no line HOLDFAST_ENDPOINTS=, so nothing was changed");
+        }
+        if (HTTP_LINE.matcher(text).find()) {
+            throw CommandFailure.usage(
+                    "file",
+                    file + " also sets HOLDFAST_HTTP_ENDPOINTS, so nothing was changed; edit both lines yourself");
+        }
+        return text;
+    }
+}
