@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"net"
 	"sync"
 )
 
@@ -26,6 +27,11 @@ func New(config Config) (*Client, error) {
 		return nil, err
 	}
 	var c *Client
+	if s.DialContext == nil {
+		s.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
+			return c.nodes.names.dial(ctx, network, address)
+		}
+	}
 	d := dialer{s, func(message string, attributes ...any) { c.warn(message, attributes...) }}
 	c = newClient(s, d.newTransport)
 	return c, nil
@@ -33,9 +39,9 @@ func New(config Config) (*Client, error) {
 
 func newClient(s settings, transport transportMaker) *Client {
 	c := &Client{lateRequests: make(chan struct{}, maxLateRequests)}
+	c.life, c.endLife = context.WithCancelCause(context.Background())
 	c.nodes = newNodes(c, s, transport)
 	c.holds = holds{client: c, transport: transport, all: map[*Held]*renewer{}, renewers: map[int]*renewer{}}
-	c.life, c.endLife = context.WithCancelCause(context.Background())
 	return c
 }
 

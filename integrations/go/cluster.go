@@ -3,6 +3,7 @@ package holdfast
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -16,8 +17,8 @@ const lastOpinion = 500 * time.Millisecond
 type clusterIdentity struct {
 	own        atomic.Pointer[string]
 	mu         sync.Mutex
-	ofNode     []string    // what each address has last shown since the own cluster has answered
-	comparison *comparison // while one runs
+	ofNode     map[int]string // what each address has last shown since the own cluster has answered
+	comparison *comparison    // while one runs
 }
 
 // noCluster stands for an address whose last request has failed.
@@ -58,8 +59,9 @@ func otherCluster(problem string, mayHaveHappened bool) *Error {
 	return &Error{Err: ErrUnavailable, Reason: "OTHER_CLUSTER", Message: problem, MayHaveHappened: mayHaveHappened}
 }
 
-// noteCluster reports whether an address leads to the client's cluster. If most addresses lead to the same other
-// cluster and the rest have failed, the client's was restored or replaced, and the client continues there.
+// noteCluster reports whether an address leads to the client's cluster. If most given addresses lead to the same
+// other cluster and the rest have failed, the client's was restored or replaced, and the client continues there. Learned
+// addresses do not count for it, because the program has not named them.
 func (n *nodes) noteCluster(node int, id string) bool {
 	c := &n.cluster
 	c.mu.Lock()
@@ -67,14 +69,26 @@ func (n *nodes) noteCluster(node int, id string) bool {
 	if id == c.id() {
 		clear(c.ofNode)
 	} else if c.ofNode[node] = id; c.id() != "" {
-		answers := slices.DeleteFunc(slices.Clone(c.ofNode), func(it string) bool { return it == noCluster })
-		if 2*len(answers) > len(c.ofNode) && len(slices.Compact(answers)) == 1 && answers[0] != "" {
-			c.own.Store(&answers[0])
+		others := slices.DeleteFunc(slices.Sorted(maps.Values(c.ofNode)), func(it string) bool { return it == noCluster })
+		current := n.members.inUse()
+		if len(slices.Compact(others)) == 1 && c.areShown(current) && c.isMajority(n.members.given) {
+			c.own.Store(&others[0])
+			n.members.forget()
 			clear(c.ofNode)
 			n.leaseTime.forget()
 		}
 	}
 	return id == c.id()
+}
+
+func (c *clusterIdentity) areShown(nodes []int) bool {
+	return !slices.ContainsFunc(nodes, func(it int) bool { return c.ofNode[it] == "" })
+}
+
+// isMajority reports whether most of some addresses have shown a cluster, and the rest have failed.
+func (c *clusterIdentity) isMajority(nodes []int) bool {
+	answering := slices.DeleteFunc(slices.Clone(nodes), func(it int) bool { return c.ofNode[it] == noCluster })
+	return c.areShown(nodes) && 2*len(answering) > len(nodes)
 }
 
 // adoptCluster takes the cluster of the first answer, unless another address leads to another one.

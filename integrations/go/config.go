@@ -15,7 +15,7 @@ import (
 
 // Config says how to reach a cluster. The zero value reads everything from the environment.
 type Config struct {
-	// Endpoints are the HTTP ports of all nodes, such as "https://lock-1:7431". The default is
+	// Endpoints are the HTTP ports of some nodes, which name the others, such as "https://lock-1:7431". The default is
 	// HOLDFAST_HTTP_ENDPOINTS, else HOLDFAST_ENDPOINTS with 30 added to each port, else the cluster of "holdfast up".
 	Endpoints []string
 
@@ -39,7 +39,7 @@ type Config struct {
 	Logger *slog.Logger
 
 	// DialContext opens each connection to a node, for example through a tunnel. The client adds TLS to it. The default
-	// is a net.Dialer; the client ignores the variables for proxies.
+	// remembers the addresses of each name, and tries all of them. The client ignores the variables for proxies.
 	DialContext func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
@@ -48,6 +48,7 @@ type settings struct {
 	Config
 	token    *tokenSource
 	tlsFiles *tlsFiles // nil unless TLS comes from the environment
+	needsTLS bool      // whether requests without TLS must stay on this host
 }
 
 const (
@@ -78,35 +79,43 @@ func (c Config) complete() (s settings, err *Error) {
 	} else if s.tlsFiles, err = tlsOfEnvironment(); err != nil {
 		return s, err
 	}
-	if c.DialContext == nil {
-		c.DialContext = new(net.Dialer).DialContext
-	}
 	if c.Endpoints, err = parseEndpoints(c.Endpoints, c.TLS != nil || s.tlsFiles != nil); err != nil {
 		return s, err
 	}
 	s.Config = c
-	return s, s.requireEncryption()
+	err = s.requireEncryption()
+	return s, err
 }
 
 // requireEncryption refuses endpoints at which the access token would leave this host in clear text, unless that is
 // allowed.
-func (s settings) requireEncryption() *Error {
+func (s *settings) requireEncryption() *Error {
 	text := variable("ALLOW_UNENCRYPTED_TOKEN")
 	isAllowed := strings.EqualFold(text, "true")
 	if !isAllowed && text != "" && !strings.EqualFold(text, "false") {
 		return invalid("HOLDFAST_ALLOW_UNENCRYPTED_TOKEN is %q; it must be true or false", text)
 	}
-	if isAllowed || s.AllowUnencryptedToken || s.token.get() == "" {
-		return nil
-	}
+	s.needsTLS = !isAllowed && !s.AllowUnencryptedToken && s.token.get() != ""
 	for _, endpoint := range s.Endpoints {
-		if address, err := url.Parse(endpoint); err != nil || address.Scheme == "http" && !isLoopback(address.Hostname()) {
+		if s.needsTLS && isExposed(endpoint) {
 			return invalid("the access token would reach another host without encryption, at %s. Set Config.TLS"+
 				" (HOLDFAST_TLS_CA), or accept that with Config.AllowUnencryptedToken"+
 				" (HOLDFAST_ALLOW_UNENCRYPTED_TOKEN=true)", endpoint)
 		}
 	}
 	return nil
+}
+
+func isExposed(endpoint string) bool {
+	return !strings.HasPrefix(endpoint, "https:") && !isLoopback(hostOf(endpoint))
+}
+
+func hostOf(endpoint string) string {
+	address, err := url.Parse(endpoint)
+	if err != nil {
+		return ""
+	}
+	return address.Hostname()
 }
 
 func isLoopback(host string) bool {

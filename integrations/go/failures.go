@@ -1,6 +1,8 @@
 package holdfast
 
 import (
+	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -15,14 +17,14 @@ const (
 // failures has what the calls of a client have found since a node has last answered one of them. It outlives each
 // caller, so many short calls learn as much as a long one.
 type failures struct {
-	endpoints []string
+	members *members
 
 	mu         sync.Mutex
 	answeredAt time.Time
-	problems   []string // by node
+	problems   map[int]string // by node
 	since      time.Time
 	warnedAt   time.Time
-	silences   []silence // by node
+	silences   map[int]silence // by node
 }
 
 // silence is the time for which at least one caller has waited for an overdue answer of a node, and has then left.
@@ -31,9 +33,8 @@ type silence struct {
 	countedTo time.Time
 }
 
-func newFailures(endpoints []string) *failures {
-	count := len(endpoints)
-	return &failures{endpoints: endpoints, problems: make([]string, count), silences: make([]silence, count)}
+func newFailures(of *members) *failures {
+	return &failures{members: of, problems: map[int]string{}, silences: map[int]silence{}}
 }
 
 func (f *failures) noteAnswer() {
@@ -52,8 +53,8 @@ func (f *failures) noteFailure(node int, problem string) (mustWarn bool) {
 	if f.since.IsZero() {
 		f.since = time.Now()
 	}
-	for _, it := range f.problems {
-		if it == "" {
+	for _, it := range f.members.inUse() {
+		if f.problems[it] == "" {
 			return false
 		}
 	}
@@ -69,9 +70,10 @@ func (f *failures) noteFailure(node int, problem string) (mustWarn bool) {
 func (f *failures) noteSilence(node int, due time.Time) time.Duration {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	s := &f.silences[node]
+	s := f.silences[node]
 	s.sum += max(0, min(time.Since(due), time.Since(s.countedTo), time.Since(f.answeredAt)))
 	s.countedTo = time.Now()
+	f.silences[node] = s
 	return s.sum
 }
 
@@ -87,12 +89,13 @@ func (f *failures) String() string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	var parts []string
-	for node, problem := range f.problems {
+	for _, node := range slices.Sorted(maps.Keys(f.silences)) {
+		problem := f.problems[node]
 		if problem == "" && f.silences[node].sum > 0 {
 			problem = "no answer yet"
 		}
 		if problem != "" {
-			parts = append(parts, f.endpoints[node]+": "+problem)
+			parts = append(parts, f.members.url(node)+": "+problem)
 		}
 	}
 	return strings.Join(parts, "; ")

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
+	"net"
 	"net/http"
 	"os"
 	"slices"
@@ -39,7 +41,8 @@ type nodes struct {
 	limit        *callLimit
 	cluster      clusterIdentity
 	leaseTime    leaseTime
-	shortcut     shortcut
+	members      *members
+	names        *names
 	roundTrip    atomic.Int64 // the shortest time in which a node has answered
 	responseTime atomic.Int64 // the moving average for releases, which each hand-off of a lock needs
 }
@@ -47,12 +50,16 @@ type nodes struct {
 type transportMaker func(connections int) http.RoundTripper
 
 func newNodes(client *Client, config settings, transport transportMaker) *nodes {
-	n := &nodes{client: client, config: config, failures: newFailures(config.Endpoints)}
+	n := &nodes{client: client, config: config, members: newMembers(config.Endpoints)}
+	n.failures = newFailures(n.members)
+	n.names = &names{life: client.life, start: client.tasks.start, hosts: map[string]*knownHost{}}
+	n.names.lookUp = net.DefaultResolver.LookupHost
+	for _, endpoint := range config.Endpoints {
+		n.names.given = append(n.names.given, hostOf(endpoint))
+	}
 	n.limit = newCallLimit(n.failures, min(maxOpenWaits, openFilesLimit()/4))
 	n.calls.transport, n.events.transport = transport(n.limit.maxRequests()), transport(0)
-	n.cluster.ofNode = make([]string, len(config.Endpoints))
-	n.shortcut.nodeIDs = make([]string, len(config.Endpoints))
-	n.shortcut.failedAt = make([]time.Time, len(config.Endpoints))
+	n.cluster.ofNode = map[int]string{}
 	n.leaseTime.asking = make(chan struct{}, 1)
 	return n
 }
@@ -81,7 +88,7 @@ func (n *nodes) send(ctx context.Context, c call) (*answer, *Error) {
 	c.route = cmp.Or(c.route, &n.calls)
 	start := time.Now()
 	end := start.Add(c.timeout)
-	problems := make([]string, len(n.config.Endpoints))
+	problems := map[int]string{}
 	mayHaveHappened := false
 	fail := func(err *Error) (*answer, *Error) {
 		err.MayHaveHappened = mayHaveHappened
@@ -111,12 +118,11 @@ func (n *nodes) send(ctx context.Context, c call) (*answer, *Error) {
 			end = end.Add(min(c.open, time.Since(start)))
 		}
 		n.noteFailure(c.route, node, err)
-		problems[node] = n.config.Endpoints[node] + ": " + err.Message
+		problems[node] = n.members.url(node) + ": " + err.Message
 		c.attempt = min(longest, 2*c.attempt)
 		delay := withJitter(pause)
 		if time.Until(end) <= delay {
-			problems = slices.DeleteFunc(problems, func(it string) bool { return it == "" })
-			return fail(noNodeAnswers(strings.Join(problems, "; ")))
+			return fail(noNodeAnswers(strings.Join(slices.Sorted(maps.Values(problems)), "; ")))
 		}
 		sleep(ctx, delay)
 	}
@@ -207,10 +213,12 @@ func (n *nodes) attempt(ctx context.Context, c call, node int) (*answer, *Error)
 	}
 	if result.Header != nil {
 		n.leaseTime.set(result.Header.LeaseTime, sent)
-		n.shortcut.follow(c.route, node, result.Header.LeaderID)
 	}
-	if c.route == &n.calls && (result.Serving == nil || *result.Serving) {
-		n.failures.noteAnswer()
+	if result.Serving == nil || *result.Serving {
+		if c.route == &n.calls {
+			n.failures.noteAnswer()
+		}
+		n.followCluster(c, node, result.Answer)
 	}
 	return result, nil
 }
@@ -222,15 +230,17 @@ func (n *nodes) exchange(ctx context.Context, c call, node int) (*response, *Err
 	}
 	received, err := c.route.exchange(request, c.attempt)
 	if err == nil && c.path == statusPath {
-		n.shortcut.noteNode(node, received.answer.NodeID)
+		n.members.noteID(node, received.answer.NodeID)
+	} else if err != nil {
+		err.Message = cmp.Or(n.names.problemOf(request.URL.Hostname()), err.Message)
 	}
 	return received, err
 }
 
 func (n *nodes) request(ctx context.Context, node int, path string, body *wire.Request) (*http.Request, *Error) {
-	request, problem := newRequest(ctx, n.config.Endpoints[node]+"/v1/"+path, body)
+	request, problem := newRequest(ctx, n.members.url(node)+"/v1/"+path, body)
 	if problem != nil {
-		return nil, invalid("cannot make a request for %s: %v", n.config.Endpoints[node], problem)
+		return nil, invalid("cannot make a request for %s: %v", n.members.url(node), problem)
 	}
 	request.Header.Set("User-Agent", processName())
 	if token := n.config.token.get(); token != "" {
@@ -272,8 +282,10 @@ func (n *nodes) refusal(r *route, node int, received *response) *Error {
 
 // avoid moves a route to the next node, unless another call has moved it already.
 func (n *nodes) avoid(r *route, node int) {
-	n.shortcut.noteFailure(node)
-	r.node.CompareAndSwap(int32(node), int32((node+1)%len(n.config.Endpoints)))
+	if r.node.CompareAndSwap(int32(node), int32(n.members.afterFailure(node))) &&
+		n.names.takesNextAddress(hostOf(n.members.url(node))) {
+		r.closeIdleConnections()
+	}
 }
 
 func (n *nodes) allowForDistance(limit time.Duration) time.Duration {

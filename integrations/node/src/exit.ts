@@ -4,7 +4,7 @@ import type { ChildProcess } from "node:child_process";
 import { subscribe } from "node:diagnostics_channel";
 import { constants } from "node:os";
 import { Worker } from "node:worker_threads";
-import { Nodes, type Transport } from "./nodes.js";
+import { Nodes, serverName, type Transport } from "./nodes.js";
 import { warn, type Request } from "./request.js";
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
@@ -26,8 +26,9 @@ subscribe("child_process", (message) => {
 /** The program of the thread. It is a text, because a bundler would leave out a file and rewrite a function. */
 const ABANDON = `
 const { clients, done } = require("node:worker_threads").workerData;
-const post = (client, url, body) => new Promise((resolve, reject) => {
-  const options = { ...client.tls, method: "POST", headers: client.headers, signal: AbortSignal.timeout(3000) };
+const post = (client, { url: api, ...name }, path, body) => new Promise((resolve, reject) => {
+  const [url, signal] = [api + path, AbortSignal.timeout(3000)];
+  const options = { ...client.tls, ...name, method: "POST", headers: client.headers, signal };
   require(url.split(":")[0]).request(url, options, (answer) => {
     if ([200, 409].includes(answer.statusCode)) resolve(require("node:stream/consumers").json(answer));
     else reject(answer.resume());
@@ -35,7 +36,7 @@ const post = (client, url, body) => new Promise((resolve, reject) => {
 });
 async function call(client, path, body) {
   for (const api of client.apis) {
-    const answer = await post(client, api + path, body).catch(() => {});
+    const answer = await post(client, api, path, body).catch(() => {});
     if (answer) return answer;
     client.apis = [...client.apis.filter((it) => it !== api), api];
   }
@@ -87,7 +88,10 @@ function sendNow(all: { nodes: Nodes; request: Request; token?: string }[]): voi
   if (all.length === 0) return;
   try {
     const clients = [...new Set(all.map((it) => it.nodes))].map((nodes) => ({
-      apis: nodes.urls.map((_, i) => nodes.apiOf(nodes.route.node + i)),
+      apis: [...new Set([nodes.route.node, ...nodes.members.current])].map((it) => ({
+        url: nodes.apiOf(it),
+        ...serverName(nodes.urls[it]!.hostname),
+      })),
       headers: nodes.headers(),
       tls: nodes.tls.current().pem,
       requests: all.filter((it) => it.nodes === nodes).map(({ request, token }) => ({ ...request, token })),

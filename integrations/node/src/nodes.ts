@@ -9,6 +9,8 @@ import { AccessToken, TlsFiles } from "./credentials.js";
 import { Denied, HoldfastError, InvalidArgument, Unavailable, checkKeys, millis, warn } from "./errors.js";
 import { Failures } from "./failures.js";
 import { LateRequests } from "./late-requests.js";
+import { Members, type Addresses } from "./members.js";
+import { Names } from "./names.js";
 import { MAX_OPEN_WAITS } from "./open-waits.js";
 import * as timing from "./timing.js";
 import { TlsAgent, type TlsRequestOptions } from "./tls-agent.js";
@@ -52,7 +54,7 @@ export interface WireNotice {
 
 /** The fields of all answers that this client reads. */
 export interface Body {
-  header?: { leaseTime?: string; clusterId?: string; appliedIndex?: string };
+  header?: { leaseTime?: string; clusterId?: string; appliedIndex?: string; nodeId?: string };
   nodeId?: string;
   leaseTime?: string;
   clusterId?: string;
@@ -130,6 +132,7 @@ export function callWithPermit(nodes: Transport, path: string, body: object | nu
 /** @internal At the same time in one client; each has a connection. */
 export const MAX_CALLS = 64;
 const LAST_OPINION_MS = 500; // for the id of a node, after most addresses have agreed
+const MAX_PROOF_MS = 1000;
 const LEASE_TIME_MAX_AGE_MS = 10_000;
 const MAX_EVENT_WAIT_MS = 5000;
 const TICKS_PER_TIMEOUT = 8;
@@ -174,9 +177,11 @@ function allowsUnencryptedToken(given: boolean | undefined): boolean {
   throw new InvalidArgument(`${name} is "${text}"; it must be true or false`);
 }
 
+const isExposed = (url: URL) => url.protocol === "http:" && !LOOPBACK.test(url.hostname);
+
 /** Refuses endpoints at which an access token would leave this host in clear text. */
 function requireEncryption(urls: URL[]): void {
-  const exposed = urls.filter((it) => it.protocol === "http:" && !LOOPBACK.test(it.hostname)).map((it) => it.host);
+  const exposed = urls.filter(isExposed).map((it) => it.host);
   if (exposed.length === 0) return;
   throw new InvalidArgument(
     `the access token would reach another host without encryption, at ${exposed.join(", ")}.` +
@@ -198,22 +203,31 @@ class Retry extends Error {
 /** @internal The preferred node and the open connections for one kind of requests. */
 export class Route {
   readonly agents: Record<string, http.Agent>;
+  readonly closing = new AbortController();
 
   constructor(
     tls: TlsFiles,
+    names: Names,
     public node: number,
   ) {
-    const pool = { keepAlive: true, maxFreeSockets: MAX_OPEN_WAITS };
+    const pool = { keepAlive: true, maxFreeSockets: MAX_OPEN_WAITS, lookup: names.lookup };
     this.agents = { "http:": new http.Agent(pool), "https:": new TlsAgent(pool, tls) };
   }
 
+  closeIdleConnections(): void {
+    const pools = Object.values(this.agents).flatMap((agent) => Object.values(agent.freeSockets));
+    pools.flat().forEach((socket) => socket?.destroy());
+  }
+
   close(): void {
+    this.closing.abort();
     Object.values(this.agents).forEach((agent) => agent.destroy());
   }
 }
 
 /** @internal */
 export class Nodes implements Transport {
+  readonly members: Members;
   readonly urls: URL[];
   readonly settings: Required<Settings>;
   readonly tls: TlsFiles;
@@ -228,6 +242,9 @@ export class Nodes implements Transport {
   /** One caller at a time asks for the lease time, and the others use its result. */
   readonly #discovery = new CallLimit(1, this.failures);
   readonly #token: AccessToken;
+  readonly #names: Names;
+  /** Whether requests without TLS must stay on this host. */
+  readonly #needsTls: boolean;
   /** What each address has last shown since the own cluster has answered. */
   readonly #clusterOf = new Map<number, string>();
   #comparison?: Promise<void>;
@@ -248,13 +265,16 @@ export class Nodes implements Transport {
     const files = [this.settings.tlsCa, this.settings.tlsCertificate, this.settings.tlsKey];
     this.tls = new TlsFiles(files);
     this.urls = parseEndpoints(endpoints, files.some(Boolean));
-    this.route = new Route(this.tls, 0);
+    this.members = new Members(this.urls);
+    this.#names = new Names(this.urls.map((it) => it.hostname));
+    this.route = new Route(this.tls, this.#names, 0);
     this.#token = new AccessToken(this.settings.accessToken, this.settings.accessTokenFile);
-    if (this.#token.get() && !this.settings.allowUnencryptedToken) requireEncryption(this.urls);
+    this.#needsTls = Boolean(this.#token.get()) && !this.settings.allowUnencryptedToken;
+    if (this.#needsTls) requireEncryption(this.urls);
   }
 
   newRoute(): Route {
-    return new Route(this.tls, this.route.node);
+    return new Route(this.tls, this.#names, this.route.node);
   }
 
   /** Repeats a request at one node after the other, until one answers. */
@@ -291,11 +311,14 @@ export class Nodes implements Transport {
   }
 
   #noteFailure(route: Route, node: number, failure: Retry): void {
-    if (route.node === node) route.node = (node + 1) % this.urls.length;
+    if (route.node === node) {
+      route.node = this.members.afterFailure(node);
+      if (this.#names.takesNextAddress(this.urls[node]!.hostname)) route.closeIdleConnections();
+    }
     if (!failure.isOtherCluster) this.#acceptsCluster(node, NO_CLUSTER);
     if (route !== this.route) return;
     this.failures.noteFailure(this.urls[node]!.origin, failure.message);
-    const addresses = new Set(this.urls.map((it) => it.origin)).size;
+    const addresses = new Set(this.members.current.map((it) => this.urls[it]!.origin)).size;
     if (this.failures.takesWarning(addresses)) warn(`No node answers (${this.failures})`);
   }
 
@@ -309,7 +332,8 @@ export class Nodes implements Transport {
 
   async #attempt(route: Route, node: number, path: string, data: object | null, ms: number, signal?: AbortSignal) {
     const sent = readClocks();
-    const { status, body: whole } = await this.#exchange(route, node, path, data, ms, signal).catch((error: unknown) => {
+    const exchange = this.#exchange(route, node, path, data, ms, signal);
+    const { status, body: whole } = await exchange.catch((error: unknown) => {
       const blockMs = (data as { blockMs?: number } | null)?.blockMs ?? 0;
       if (signal?.aborted) this.#noteCallerLeft(route, node, sent.monotonic + blockMs);
       throw error;
@@ -327,8 +351,51 @@ export class Nodes implements Transport {
       throw new Retry(`it belongs to the cluster ${clusterId}, not to ${this.clusterId}`, false, true);
     }
     if (body.header) this.#leaseTime = { value: body.header.leaseTime ?? "0", seenAt: sent.monotonic };
-    if (route === this.route && body.serving !== false) this.failures.noteAnswer();
+    if (body.serving !== false) {
+      if (route === this.route) this.failures.noteAnswer();
+      this.#followCluster(route, node, path, body);
+    }
     return { body, sent, clusterId };
+  }
+
+  /** Moves a route to the leader, and learns the members in the background. */
+  #followCluster(route: Route, node: number, path: string, body: Body): void {
+    if (path === "node") void this.#learn(this.members.namedIn(node, body));
+    const leader = this.members.afterAnswer(node, body.header?.nodeId);
+    if (route.node === node) route.node = leader;
+    if (!this.members.takesRefresh()) return;
+    void this.#exchange(route, node, "node", null, timing.MAX_ATTEMPT_MS).then(
+      async ({ body: status }) => {
+        const isOwn = status.serving && status.clusterId === this.clusterId;
+        if (isOwn) await this.#learn(this.members.namedIn(node, status));
+      },
+      () => {}, // the next call finds out whether that node has failed
+    );
+  }
+
+  async #learn(named: Addresses): Promise<void> {
+    const unknown = [...named].filter(([id, url]) => url && !this.members.trusts(id, url));
+    const isMember = (id: string, url: URL) => this.#isMember(id, url).catch(() => false);
+    await Promise.all(unknown.map(async ([id, url]) => (await isMember(id, url!)) || named.set(id, undefined)));
+    if (named.size > 0) this.members.use(named);
+  }
+
+  /** Tells whether an address leads to a member of the own cluster. It asks without the access token. */
+  #isMember(id: string, url: URL): Promise<boolean> {
+    return new Promise((resolve) => {
+      if (this.#needsTls && isExposed(url)) return resolve(false);
+      const limit = AbortSignal.timeout(Math.ceil(timing.allowForDistance(MAX_PROOF_MS, this.roundTripMs)));
+      const signal = AbortSignal.any([limit, this.route.closing.signal]);
+      const options = { agent: false, signal, lookup: this.#names.lookup };
+      const secure = () => ({ ...options, ...this.tls.current().pem, ...serverName(url.hostname) });
+      (url.protocol === "http:" ? http.get(`${url.origin}/livez`, options) : https.get(`${url.origin}/livez`, secure()))
+        .on("error", () => resolve(false))
+        .on("response", (response) => {
+          const isOwn = (page: { node?: string; clusterId?: string }) =>
+            page.node === id && page.clusterId === this.clusterId;
+          void (json(response) as Promise<object>).then(isOwn).then(resolve, () => resolve(false));
+        });
+    });
   }
 
   #failure(route: Route, node: number, status: number, problem: Body): Error {
@@ -339,7 +406,7 @@ export class Nodes implements Transport {
     }
     if (status >= 500 || TEMPORARY.includes(reason)) return new Retry(detail, mayHaveHappened);
     // The fault can be that of this address alone.
-    if ([401, 403, 404].includes(status)) route.node = (node + 1) % this.urls.length;
+    if ([401, 403, 404].includes(status)) route.node = this.members.afterFailure(node);
     if (reason === "TOO_LATE") this.#leaseTime = undefined;
     return new (ERRORS[status] ?? HoldfastError)(detail, reason, mayHaveHappened);
   }
@@ -347,10 +414,10 @@ export class Nodes implements Transport {
   /** Adopts the cluster of the first answer, unless another address leads to another one. */
   async #compareClusters(first: number, cluster: string): Promise<void> {
     let agreeing = 1;
-    const all = [...this.urls.entries()];
+    const all = [...this.urls.entries()].slice(0, this.members.given.length);
     // The addresses before the first have just failed.
     for (const [node, url] of [...all.slice(first + 1), ...all.slice(0, first)]) {
-      const limitMs = 2 * agreeing > this.urls.length ? LAST_OPINION_MS : timing.MAX_ATTEMPT_MS;
+      const limitMs = 2 * agreeing > all.length ? LAST_OPINION_MS : timing.MAX_ATTEMPT_MS;
       const ms = timing.allowForDistance(limitMs, this.roundTripMs);
       const other = (await this.#exchange(this.route, node, "node", null, ms).catch(() => {}))?.body.clusterId;
       if (other && other !== cluster) {
@@ -364,12 +431,18 @@ export class Nodes implements Transport {
 
   #acceptsCluster(node: number, cluster: string): boolean {
     if (cluster === this.clusterId) this.#clusterOf.clear();
-    else if (this.clusterId && this.#clusterOf.set(node, cluster).size === this.urls.length) {
-      const others = [...this.#clusterOf.values()].filter((it) => it !== NO_CLUSTER);
-      // If most addresses lead to one other cluster and the rest fail, the own one was restored or replaced.
-      if (2 * others.length > this.urls.length && new Set(others).size === 1) {
-        [this.clusterId, this.#leaseTime] = [others[0]!, undefined];
-        this.#clusterOf.clear();
+    else if (this.clusterId) {
+      const shown = this.#clusterOf.set(node, cluster);
+      const others = new Set([...shown.values()].filter((it) => it !== NO_CLUSTER));
+      const { current, given } = this.members;
+      const areShown = [...given, ...current].every((it) => shown.has(it));
+      const isMajority = 2 * given.filter((it) => others.has(shown.get(it)!)).length > given.length;
+      // If most given addresses lead to one other cluster and the rest fail, the own one was restored or replaced.
+      // Learned addresses do not count for it, because the program has not named them.
+      if (others.size === 1 && areShown && isMajority) {
+        [this.clusterId, this.#leaseTime] = [[...others][0]!, undefined];
+        shown.clear();
+        this.members.forget();
       }
     }
     return cluster === this.clusterId;
@@ -421,17 +494,17 @@ export class Nodes implements Transport {
   }
 
   apiOf(node: number): string {
-    const url = this.urls[node % this.urls.length]!;
+    const url = this.urls[node]!;
     return `${url.origin}${url.pathname.replace(/\/+$/, "")}/v1/`;
   }
 
   #request(route: Route, node: number, method: string, path: string, signal?: AbortSignal): http.ClientRequest {
-    const { protocol } = this.urls[node]!;
+    const { protocol, hostname: host } = this.urls[node]!;
     const options = { method, agent: route.agents[protocol], headers: this.headers(), signal };
     if (protocol === "http:") return http.request(this.apiOf(node) + path, options);
     // A request that has no connection yet emits no event when it is destroyed, so its agent must be told.
     const abandoned = new AbortController();
-    const withSignal: TlsRequestOptions = { ...options, abandoned: abandoned.signal };
+    const withSignal: TlsRequestOptions = { ...options, ...serverName(host), abandoned: abandoned.signal };
     const request = https.request(this.apiOf(node) + path, withSignal);
     const destroy = request.destroy.bind(request);
     request.destroy = (error) => (destroy(error), abandoned.abort(), request);
@@ -449,7 +522,8 @@ export class Nodes implements Transport {
         if (hasProgressed()) ticks = TICKS_PER_TIMEOUT;
         else if (--ticks === 0) request.destroy(new Error("timed out"));
       }, ms / TICKS_PER_TIMEOUT);
-      request.on("close", () => clearInterval(timer)).on("error", (error) => reject(explain(error, request)));
+      request.on("close", () => clearInterval(timer));
+      request.on("error", (error) => reject(explain(error, request, this.#names.problemOf(this.urls[node]!.hostname))));
       let sentAt = performance.now();
       request.on("finish", () => (sentAt = performance.now())); // the time to connect does not count
       request.on("response", (response) => {
@@ -466,13 +540,22 @@ export class Nodes implements Transport {
           return received > before;
         };
         json(response).then(
-          (body) => resolve({ status, body: (body ?? {}) as Body }),
+          (parsed) => {
+            const body = (parsed ?? {}) as Body;
+            if (path === "node" && body.nodeId) this.members.noteId(node, body.nodeId);
+            resolve({ status, body });
+          },
           () => reject(new Retry(`the answer with HTTP status ${status} is incomplete or not from Holdfast`, true)),
         );
       });
       request.end(text);
     });
   }
+}
+
+/** @internal TLS forbids the final dot of an absolute name. */
+export function serverName(host: string): { servername?: string } {
+  return host.endsWith(".") ? { servername: host.slice(0, -1) } : {};
 }
 
 /** Stops waiting for work that continues without its caller. */
@@ -485,7 +568,8 @@ function untilAborted(work: Promise<void>, signal?: AbortSignal): Promise<void> 
   });
 }
 
-function explain({ code = "", message }: NodeJS.ErrnoException, request: http.ClientRequest): Retry {
+function explain({ code = "", message }: NodeJS.ErrnoException, request: http.ClientRequest, ofName?: string): Retry {
+  if (ofName) return new Retry(ofName, false);
   if (code === "HPE_INVALID_CONSTANT") {
     return new Retry("this port does not speak HTTP/1; use the HTTP port of the node, such as 7431", true);
   }

@@ -1,6 +1,7 @@
 // Tests with fake nodes, for faults that real nodes do not show on demand.
 import assert from "node:assert/strict";
 import { execFileSync, spawn } from "node:child_process";
+import dns from "node:dns";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, type IncomingMessage } from "node:http";
@@ -53,6 +54,19 @@ async function endings(code: string): Promise<string[]> {
   await holder(`await fetch("http://${await endpoint}/asked").then((it) => it.text()); ${code}`, endpoint);
   return calls.filter((it) => /^(give-up|release)/.test(it));
 }
+
+test("a known node is reached at each of its addresses while no name server answers", async (context) => {
+  const port = (await node(200, GRANT)).split(":")[1];
+  const addresses = ["127.0.0.2", "127.0.0.1"].map((address) => ({ address, family: 4 }));
+  const lookup = context.mock.method(dns, "lookup", () => {});
+  lookup.mock.mockImplementationOnce(((_name: string, _options: object, done: (...all: unknown[]) => void) =>
+    done(null, addresses)) as never);
+
+  const known = connect(`known.invalid:${port}`, { timeoutMs: 60_000 });
+  while (lookup.mock.callCount() < 2) assert.equal(await known.check("a", 7n), true);
+  const unknown = connect(`new.invalid:${port}`, { timeoutMs: 1000 });
+  await assert.rejects(unknown.check("a", 7n), /no name server has answered for new.invalid/);
+});
 
 test("an exit releases the grants that no block has entered, and leaves the queues", async () => {
   for (const code of [

@@ -16,6 +16,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from unittest.mock import patch
+from urllib.parse import urlsplit
 
 import holdfast
 import holdfast.aio
@@ -96,6 +97,41 @@ class Faults(unittest.TestCase):
             with self.assertLogs("holdfast"):
                 acquire.cancel()
             self.assertFalse(held.is_held)
+
+    def test_a_known_node_is_reached_at_each_of_its_addresses_while_no_name_server_answers(self):
+        port, look_up = self.node(lambda _: GRANT).split(":")[1], socket.getaddrinfo
+        answers, ended = threading.Semaphore(1), threading.Event()
+        self.addCleanup(ended.set)
+
+        def name_server(name, *arguments, **options):
+            if not name.endswith(".invalid"):
+                return look_up(name, *arguments, **options)
+            if not answers.acquire(blocking=False):
+                ended.wait()
+            return [*look_up("127.0.0.2", None), *look_up("127.0.0.1", None)]
+
+        with patch("socket.getaddrinfo", name_server), patch("holdfast._names._MAX_AGE", 0):
+            known = holdfast.connect(f"known.invalid:{port}", timeout=60)
+            self.assertEqual([known.lease(it, ttl=600) for it in "ab"], [7, 7])
+            with self.assertRaisesRegex(holdfast.Unavailable, "no name server has answered for new.invalid"):
+                holdfast.connect(f"new.invalid:{port}", timeout=1).leader("a")
+
+    def test_a_client_stays_with_its_cluster_when_only_learned_addresses_lead_to_another(self):
+        cluster_of_members = ["own"]
+
+        def answer(cluster):
+            return 200, {**GRANT[1], "header": {"nodeId": "n2", "clusterId": cluster}}
+
+        given = self.node(lambda _: answer("own"))
+        learned = self.node(lambda _: answer(cluster_of_members[0]))
+        with holdfast.connect(given, timeout=60) as locks:
+            nodes = locks._process().nodes
+            locks.leader("a")
+            nodes._members.use({"n2": urlsplit(f"http://{learned}")})
+            locks.leader("a")
+            cluster_of_members[0] = "other"
+            locks.leader("a")
+            self.assertEqual(nodes.cluster_id, "own")
 
     def test_the_success_of_another_service_is_not_an_answer(self):
         other, node = self.node(lambda _: (200, {})), self.node(lambda _: (200, {"header": {}, "current": {}}))

@@ -72,6 +72,15 @@ type Status struct {
 	LeaseTime int64  `json:"leaseTime,string,omitempty"`
 	Serving   *bool  `json:"serving,omitempty"`
 	Term      int64  `json:"term,string,omitempty"`
+
+	LeaderID string   `json:"leaderId,omitempty"`
+	Members  []Member `json:"members,omitempty"`
+}
+
+type Member struct {
+	NodeID   string `json:"nodeId"`
+	Endpoint string `json:"endpoint"` // of its client port
+	HTTPPort int    `json:"httpPort"` // 0 if it is not known
 }
 
 type Header struct {

@@ -20,7 +20,7 @@ from ._errors import LockLost, NotAcquired, Unavailable, UsageError
 from ._held import Held
 from ._kept import warn_unless_released
 from ._mutex import BoundAtEntry, F, MutexState, Owner, is_attempt, too_late, works_later
-from ._nodes import Json, Nodes, parse_endpoints, require_encryption, setting
+from ._nodes import Json, Nodes, allows_unencrypted_token, parse_endpoints, require_encryption, setting
 from ._transactions import Transaction, transaction_of
 from ._workers import log
 
@@ -72,7 +72,7 @@ def connect(
     ssl_context: ssl.SSLContext | None = None,
     allow_unencrypted_token: bool | None = None,
 ) -> Client:
-    """Creates a client for the HTTP ports of all nodes. It contacts none yet. Use one client for the whole program.
+    """Creates a client for the HTTP ports of some nodes, which name the others. Use one client for the whole program.
 
     `timeout` is how long a call looks for a working node, in seconds. By default, that is 10 s, and a call waits behind
     other calls of this client as long as they are answered. A given timeout limits that time too, unless the call may
@@ -88,8 +88,9 @@ def connect(
     tls = ssl_context or (TlsFiles(*files) if any(it.scheme == "https" for it in urls) else None)
     token_file = "" if access_token and not access_token_file else setting(access_token_file, "ACCESS_TOKEN_FILE")
     token = AccessToken(setting(access_token, "ACCESS_TOKEN"), token_file)
-    require_encryption(urls if token.get() else [], allow_unencrypted_token)
-    nodes = Nodes(urls, tls, token)
+    needs_tls = not allows_unencrypted_token(allow_unencrypted_token) and bool(token.get())
+    require_encryption(urls if needs_tls else [])
+    nodes = Nodes(urls, tls, token, needs_tls)
     return Client(nodes, None if timeout is None else seconds("timeout", timeout, 0.1, 86_400))
 
 

@@ -19,9 +19,12 @@ from urllib.parse import SplitResult, urlencode, urlsplit
 
 from . import _timing as timing
 from ._call_limit import CallLimit
+from ._connections import Connection
 from ._credentials import AccessToken, TlsFiles
 from ._errors import Denied, HoldfastError, InvalidArgument, Unavailable
 from ._failures import Failures
+from ._members import Members
+from ._names import Names
 from ._open_waits import MAX_POLLS
 from ._threads import Pool
 from ._timing import now
@@ -30,6 +33,7 @@ from ._workers import log
 Json = dict[str, Any]
 
 _LAST_OPINION_SECONDS = 0.5  # for the id of a node, after most addresses have agreed
+_MAX_PROOF_SECONDS = 1
 _LEASE_TIME_MAX_AGE = 10
 _MAX_EVENT_WAIT = 5
 _HTTP_PORT_OFFSET = 30
@@ -80,14 +84,22 @@ def parse_endpoints(given: tuple[str, ...], has_tls: bool) -> list[SplitResult]:
     return urls
 
 
-def require_encryption(urls: list[SplitResult], is_allowed: bool | None) -> None:
-    """Refuses endpoints at which an access token would leave this host in clear text, unless that is allowed."""
+def allows_unencrypted_token(is_allowed: bool | None) -> bool:
     text = setting(is_allowed, "ALLOW_UNENCRYPTED_TOKEN")
     if text.lower() not in ("true", "false", ""):
         name = "HOLDFAST_ALLOW_UNENCRYPTED_TOKEN" if is_allowed is None else "allow_unencrypted_token"
         raise InvalidArgument(f"{name} is {text!r}; it must be true or false")
-    exposed = [it.netloc for it in urls if it.scheme == "http" and not _LOOPBACK.fullmatch(it.hostname or "")]
-    if exposed and text.lower() != "true":
+    return text.lower() == "true"
+
+
+def _is_exposed(url: SplitResult) -> bool:
+    return url.scheme == "http" and not _LOOPBACK.fullmatch(url.hostname or "")
+
+
+def require_encryption(urls: list[SplitResult]) -> None:
+    """Refuses endpoints at which an access token would leave this host in clear text."""
+    exposed = [it.netloc for it in urls if _is_exposed(it)]
+    if exposed:
         raise InvalidArgument(
             f"the access token would reach another host without encryption, at {', '.join(exposed)}."
             " Set tls_ca (HOLDFAST_TLS_CA), or accept that with allow_unencrypted_token"
@@ -95,28 +107,13 @@ def require_encryption(urls: list[SplitResult], is_allowed: bool | None) -> None
         )
 
 
-class _TlsConnection(http.client.HTTPSConnection):
-    """A connection whose `connect` continues the handshake if it is called again after a timeout."""
-
-    def __init__(self, address: str, timeout: float, context: ssl.SSLContext) -> None:
-        super().__init__(address, timeout=timeout, context=context)
-        self.created, self._tls = now(), context
-
-    def connect(self) -> None:
-        if not self.sock:
-            http.client.HTTPConnection.connect(self)
-            self.sock = self._tls.wrap_socket(self.sock, server_hostname=self.host, do_handshake_on_connect=False)
-        self.sock.settimeout(self.timeout)
-        self.sock.do_handshake()
-
-
 class Route:
     """The preferred node and the open connections for one kind of requests, in the process that has created it."""
 
     def __init__(self, node: int = 0, warns_of_outage: bool = False) -> None:
         self.node, self.warns_of_outage = node, warns_of_outage
-        self.idle: dict[int, list[http.client.HTTPConnection]] = {}
-        self.opening: dict[int, list[_TlsConnection]] = {}
+        self.idle: dict[int, list[Connection]] = {}
+        self.opening: dict[int, list[Connection]] = {}
         """By node, the connections whose handshake has outlasted an attempt. The next attempt continues it."""
         self.failures = Failures()
         self.calls, self.polls = CallLimit(_MAX_CALLS, self.failures), CallLimit(MAX_POLLS, self.failures)
@@ -126,6 +123,7 @@ class Route:
         self.comparisons = Pool("holdfast-discovery", 1)
         self._log_lines = Pool("holdfast-log", 1)
         self._pid = os.getpid()
+        self.is_closed = False
 
     @property
     def is_inherited(self) -> bool:
@@ -142,6 +140,7 @@ class Route:
             self._log_lines.submit(partial(log.warning, "%s", message))
 
     def close(self) -> None:
+        self.is_closed = True
         _close_all([*self.idle.values(), *self.opening.values()])
 
 
@@ -163,11 +162,20 @@ class _Retry(Exception):
 class Nodes:
     """The nodes of one cluster. Any thread can use it; it needs no lock, so a fork cannot leave one locked."""
 
-    def __init__(self, urls: list[SplitResult], tls: ssl.SSLContext | TlsFiles | None, token: AccessToken) -> None:
+    def __init__(
+        self,
+        urls: list[SplitResult],
+        tls: ssl.SSLContext | TlsFiles | None,
+        token: AccessToken,
+        needs_tls: bool = False,
+    ) -> None:
         self.cluster_id = ""
         self.round_trip: float | None = None
         """The shortest time in which a node has responded."""
-        self._urls, self._tls, self._token = urls, tls, token
+        self._members, self._names = Members(urls), Names([it.hostname or "" for it in urls])
+        self._urls, self._tls, self._token = self._members.urls, tls, token
+        self._needs_tls = needs_tls
+        """Whether requests without TLS must stay on this host."""
         self._cluster_of: dict[int, str] = {}
         """What each address has last shown since the own cluster has answered."""
         self._lease_time = "0", -math.inf
@@ -218,11 +226,14 @@ class Nodes:
 
     def _note_failure(self, route: Route, node: int, failure: _Retry) -> None:
         if route.node == node:
-            route.node = (node + 1) % len(self._urls)
+            route.node = self._members.after_failure(node)
+            if self._names.takes_next_address(self._urls[node].hostname or ""):
+                _close_all([route.idle.get(node, [])])
         if not failure.is_other_cluster:
             self._accepts_cluster(node, _NO_CLUSTER)
         route.failures.note_failure(self._urls[node].geturl(), str(failure))
-        if route.warns_of_outage and route.failures.takes_warning(len(set(self._urls))):
+        addresses = {self._urls[it] for it in self._members.current}
+        if route.warns_of_outage and route.failures.takes_warning(len(addresses)):
             route.warn(f"No node answers ({route.failures})")
 
     def _note_caller_left(self, route: Route, node: int, due: float) -> None:
@@ -253,8 +264,53 @@ class Nodes:
             self._lease_time = answer["header"].get("leaseTime", "0"), sent
         if answer.get("serving") is not False:
             route.failures.note_answer()
+            self._follow_cluster(route, node, path, answer)
         _close_all([pool for other, pool in list(route.opening.items()) if other != node])  # no longer needed
         return Answer(answer, sent, cluster)
+
+    def _follow_cluster(self, route: Route, node: int, path: str, answer: Json) -> None:
+        """Moves a route to the leader, and learns the members in the background."""
+        task = None
+        if path == "node":
+            named = self._members.named_in(node, answer)
+            if all(url is None or self._members.trusts(it, url) for it, url in named.items()):
+                self._learn(route, named)
+            else:
+                task = partial(self._learn, route, named)
+        leader = self._members.after_answer(node, answer.get("header", {}).get("nodeId", ""))
+        if route.node == node:
+            route.node = leader
+        if self._members.takes_refresh():
+            task = partial(self._refresh_members, route, node)
+        if task:
+            with suppress(RuntimeError):  # the program is ending
+                route.comparisons.submit(task)
+
+    def _refresh_members(self, route: Route, node: int) -> None:
+        with suppress(_Retry, HoldfastError):
+            status = self._exchange(route, node, "node", None, timing.MAX_ATTEMPT)[1]
+            if status.get("serving") and status.get("clusterId") == self.cluster_id:
+                self._learn(route, self._members.named_in(node, status))
+        if route.is_closed:
+            route.close()
+
+    def _learn(self, route: Route, named: dict[str, SplitResult | None]) -> None:
+        if named:
+            proved = {it: url for it, url in named.items() if url and self._is_member(route, it, url)}
+            self._members.use({it: proved.get(it) for it in named})
+
+    def _is_member(self, route: Route, node_id: str, url: SplitResult) -> bool:
+        """Tells whether an address leads to a member of the own cluster. It asks without the access token."""
+        if self._members.trusts(node_id, url):
+            return True
+        if self._needs_tls and _is_exposed(url):
+            return False
+        timeout = timing.allow_for_distance(_MAX_PROOF_SECONDS, self.round_trip)
+        with suppress(*_NO_ANSWER), closing(self._connect(route, url, timeout)) as connection:
+            connection.request("GET", "/livez")
+            page = json.loads(connection.getresponse().read())
+            return isinstance(page, dict) and (page.get("node"), page.get("clusterId")) == (node_id, self.cluster_id)
+        return False
 
     def _failure(self, route: Route, node: int, status: int, problem: Json) -> Exception:
         reason, detail = problem.get("reason", ""), problem.get("detail", f"HTTP status {status}")
@@ -265,7 +321,7 @@ class Nodes:
         if status >= 500 or reason in _TEMPORARY:
             return _Retry(detail, may_have_happened)
         if status in (401, 403, 404):  # the fault can be that of this address alone
-            route.node = (node + 1) % len(self._urls)
+            route.node = self._members.after_failure(node)
         if reason == "TOO_LATE":
             self._lease_time = "0", -math.inf
             return HoldfastError(detail, reason, may_have_happened)
@@ -273,7 +329,7 @@ class Nodes:
 
     def _adopt_cluster(self, route: Route, first: int, cluster: str) -> None:
         """Waits for the comparison, which has its own thread so that it continues if its callers leave."""
-        if len(self._urls) == 1:
+        if len(self._members.given) == 1:
             self.cluster_id = cluster
             return
         comparison = route.comparison
@@ -286,9 +342,9 @@ class Nodes:
         """Adopts the cluster of the first answer, unless another address leads to another one."""
         if self.cluster_id:
             return
-        agreeing = 1
-        for node in (*range(first + 1, len(self._urls)), *range(first)):  # those before the first have just failed
-            timeout = _LAST_OPINION_SECONDS if 2 * agreeing > len(self._urls) else timing.MAX_ATTEMPT
+        agreeing, given = 1, self._members.given
+        for node in (*given[first + 1 :], *given[:first]):  # those before the first have just failed
+            timeout = _LAST_OPINION_SECONDS if 2 * agreeing > len(given) else timing.MAX_ATTEMPT
             timeout = timing.allow_for_distance(timeout, self.round_trip)
             with suppress(_Retry):
                 other = self._exchange(route, node, "node", None, timeout)[1].get("clusterId")
@@ -306,10 +362,13 @@ class Nodes:
             self._cluster_of = {}
         elif self.cluster_id:
             shown = self._cluster_of = {**self._cluster_of, node: cluster}
-            others = [it for it in shown.values() if it != _NO_CLUSTER]
-            # If most addresses lead to one other cluster and the rest fail, the own one was restored or replaced.
-            if len(shown) == len(self._urls) and 2 * len(others) > len(shown) and len(set(others)) == 1:
-                self.cluster_id, self._lease_time, self._cluster_of = others[0], ("0", -math.inf), {}
+            others, given = {it for it in shown.values() if it != _NO_CLUSTER}, self._members.given
+            # If most given addresses lead to one other cluster and the rest fail, the own one was restored or replaced.
+            # Learned addresses do not count for it, because the program has not named them.
+            are_shown = shown.keys() >= {*given, *self._members.current}
+            if len(others) == 1 and are_shown and 2 * sum(shown[it] in others for it in given) > len(given):
+                self.cluster_id, self._lease_time, self._cluster_of = others.pop(), ("0", -math.inf), {}
+                self._members.forget()
         return cluster == self.cluster_id
 
     def recent_lease_time(self) -> str | None:
@@ -338,8 +397,9 @@ class Nodes:
     def await_event(self, route: Route, name: str, after_index: int) -> None:
         """Returns when a lock has changed, and otherwise after a few seconds."""
         end, query = now() + _MAX_EVENT_WAIT, urlencode({"name": name, "fromIndex": after_index + 1})
-        with suppress(*_NO_ANSWER), closing(self._connect(route, route.node, _MAX_EVENT_WAIT)) as connection:
-            connection.request("GET", f"{self._urls[route.node].path}/v1/events?{query}", None, self._headers())
+        url = self._urls[route.node]
+        with suppress(*_NO_ANSWER), closing(self._connect(route, url, _MAX_EVENT_WAIT)) as connection:
+            connection.request("GET", f"{url.path}/v1/events?{query}", None, self._headers())
             with connection.getresponse() as lines:
                 if any(b'"kind"' in line or now() > end for line in lines):
                     return
@@ -351,39 +411,29 @@ class Nodes:
         headers["User-Agent"] = re.sub(r"[^ -~]", "?", f"Python process {socket.gethostname()} {os.getpid()}")
         return {name: value for name, value in {**headers, "Holdfast-Cluster-Id": self.cluster_id}.items() if value}
 
-    def _connect(self, route: Route, node: int, timeout: float) -> http.client.HTTPConnection:
-        url = self._urls[node]
+    def _connect(self, route: Route, url: SplitResult, timeout: float) -> Connection:
         if url.scheme != "https":
-            return http.client.HTTPConnection(url.netloc, timeout=timeout)
+            return Connection(url, timeout, self._names, None)
         context = self._tls.context(route.warn) if isinstance(self._tls, TlsFiles) else self._tls
-        # Another kind of context can verify the certificate in `wrap_socket`, so its handshake cannot be deferred.
-        if type(context) is ssl.SSLContext:
-            return _TlsConnection(url.netloc, timeout, context)
-        return http.client.HTTPSConnection(url.netloc, timeout=timeout, context=context)
+        return Connection(url, timeout, self._names, context or ssl.create_default_context())
 
-    def _open(self, route: Route, node: int, timeout: float) -> http.client.HTTPConnection:
+    def _open(self, route: Route, node: int, timeout: float) -> Connection:
         """Opens a connection. It keeps a waiting handshake, because a new one would lengthen the queue at the node."""
         opening = route.opening.setdefault(node, [])
-        connection: http.client.HTTPConnection
         try:
             connection = opening.pop(0)
             connection.timeout = timeout
         except IndexError:
-            connection = self._connect(route, node, timeout)
+            connection = self._connect(route, self._urls[node], timeout)
         try:
             connection.connect()
         except BaseException as e:
-            is_waiting = isinstance(e, socket.timeout) and isinstance(connection.sock, ssl.SSLSocket)
-            if (
-                is_waiting
-                and isinstance(connection, _TlsConnection)
-                and now() - connection.created < timing.MAX_HANDSHAKE
-            ):
+            if connection.can_continue(e) and now() - connection.created < timing.MAX_HANDSHAKE:
                 opening.append(connection)
             else:
                 connection.close()
             if isinstance(e, _NO_ANSWER):
-                raise _Retry(_explain(e, connection), False) from e
+                raise _Retry(connection.explain(e), False) from e
             raise
         return connection
 
@@ -406,7 +456,7 @@ class Nodes:
             connection.close()
             if isinstance(e, _NO_ANSWER):
                 _close_all(list(route.idle.values()))  # the other connections are probably broken too
-                raise _Retry(_explain(e, connection), True) from e
+                raise _Retry(connection.explain(e), True) from e
             raise
         if connection.sock and len(idle) < _MAX_CALLS:
             idle.append(connection)
@@ -417,22 +467,8 @@ class Nodes:
         is_known = isinstance(answer, dict) and (response.status != 200 or answer.keys() & {"header", "nodeId", "term"})
         if answer is None or not is_known:
             raise _Retry(f"the answer with HTTP status {response.status} is not from Holdfast", True)
+        if path == "node" and "nodeId" in answer:
+            self._members.note_id(node, answer["nodeId"])
         took = now() - sent
         self.round_trip = took if self.round_trip is None else min(self.round_trip, took)
         return response.status, answer
-
-
-def _explain(error: BaseException, connection: http.client.HTTPConnection) -> str:
-    if isinstance(error, ssl.SSLCertVerificationError):
-        advice = "check HOLDFAST_TLS_CA or tls_ca, and the host name"
-        if "key usage" in str(error):
-            advice = "`holdfast doctor` shows how to repair the authority"
-        return f"its certificate is not trusted: {error}; {advice}"
-    if isinstance(error, ssl.SSLError) and re.search("ALERT_.*(CERTIFICATE|UNKNOWN_CA)", str(error)):
-        advice = "check HOLDFAST_TLS_CERTIFICATE or tls_certificate"
-        return f"it refuses the certificate of this client: {error}; {advice}"
-    if isinstance(error, ConnectionResetError) and type(connection) is http.client.HTTPConnection:
-        return f"{error}; if this port uses TLS, set HOLDFAST_TLS_CA or tls_ca"
-    if type(error) is http.client.BadStatusLine:
-        return "this port does not speak HTTP/1; use the HTTP port of the node, such as 7431"
-    return str(error) or type(error).__name__

@@ -127,10 +127,9 @@ class AccessIT {
 
     /** Otherwise the connection would be unencrypted, although the user expects encryption. */
     @Test
-    void a_certificate_without_an_authority_is_refused() throws Exception {
-        CommandLineRun run = CommandLineRun.of(
-                "list", "--endpoints", "127.0.0.1:1", "--tls-certificate", "own.pem", "--tls-key", "own.key");
+    void a_key_without_a_certificate_is_refused() throws Exception {
+        CommandLineRun run = CommandLineRun.of("list", "--endpoints", "127.0.0.1:1", "--tls-key", "own.key");
         assertThat(run.code()).isEqualTo(ExitCode.USAGE.code());
-        assertThat(run.err()).contains("give --tls-ca FILE");
+        assertThat(run.err()).contains("--tls-certificate (HOLDFAST_TLS_CERTIFICATE) is not set");
     }
 }

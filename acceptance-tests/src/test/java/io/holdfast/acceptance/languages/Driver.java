@@ -172,6 +172,10 @@ final class Driver implements AutoCloseable {
         return List.copyOf(log);
     }
 
+    long pid() {
+        return process.pid();
+    }
+
     void signal(String name) throws Exception {
         assertThat(new ProcessBuilder("bash", "-c", "kill -" + name + " " + process.pid())
                         .start()

@@ -83,6 +83,7 @@ public final class ServerCommand implements Callable<Integer> {
             return ForegroundNode.prepareRejoin(config, Printer.err());
         }
         ProcessOutput.install();
+        NodeResolver.enable();
         return ForegroundNode.run(
                 config, isRejoining, System.err, handler -> Signals.handle(List.of("TERM", "INT", "HUP"), handler));
     }

@@ -8,7 +8,7 @@ import io.holdfast.client.ClientBuilder;
 import io.holdfast.client.ClientTls;
 import io.holdfast.client.ClusterStatus;
 import io.holdfast.client.HoldfastClient;
-import io.holdfast.protocol.InvisibleCharacters;
+import io.holdfast.protocol.EndpointList;
 import io.holdfast.protocol.Loopback;
 import java.io.IOException;
 import java.io.InputStream;
@@ -21,7 +21,6 @@ import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -214,15 +213,14 @@ public final class ClientOptions {
     private Optional<ClientTls> tls() {
         Optional<Path> certificate = named(tlsCertificate);
         Optional<Path> key = named(tlsKey);
-        if (tlsCa != null && !tlsCa.isBlank()) {
-            return Optional.of(new ClientTls(authorityFile(), certificate, key));
-        }
-        if (certificate.isPresent() || key.isPresent()) {
+        if (key.isPresent() && certificate.isEmpty()) {
             throw CommandFailure.usage(
-                    "tls-ca",
-                    "--tls-ca is missing: without it nothing is encrypted and no certificate is used; give --tls-ca FILE or --tls-ca system");
+                    "tls-certificate",
+                    "--tls-key is " + key.get() + ", but --tls-certificate (HOLDFAST_TLS_CERTIFICATE) is not set");
         }
-        return Optional.empty();
+        return (tlsCa != null && !tlsCa.isBlank()) || certificate.isPresent()
+                ? Optional.of(new ClientTls(authorityFile(), certificate, key.or(() -> certificate)))
+                : Optional.empty();
     }
 
     /** {@return the file, if its name is not empty; it is empty if the variable is set to nothing} */
@@ -255,9 +253,7 @@ public final class ClientOptions {
                             + " is empty: name nodes as HOST:PORT,…, or leave it out to use the cluster that 'holdfast"
                             + " up' started on this machine");
         }
-        return Arrays.stream((given.isEmpty() ? local() : given).split(","))
-                .map(it -> InvisibleCharacters.strip(it).strip())
-                .toList();
+        return EndpointList.split(given.isEmpty() ? local() : given);
     }
 
     /** {@return whether nothing listens on the ports of a cluster on this machine} */

@@ -60,6 +60,23 @@ public interface Endpoints extends AutoCloseable {
      */
     default void noAnswer(String endpoint, long waitedNanos) {}
 
+    /**
+     * Announces an endpoint that calls can need later, so that they will not wait for a name server. Does not block.
+     *
+     * @param endpoint host:port
+     */
+    default void prepare(String endpoint) {}
+
+    /**
+     * Tells whether calls to an endpoint still wait for a name server.
+     *
+     * @param endpoint host:port
+     * @return whether they do
+     */
+    default boolean awaitsName(String endpoint) {
+        return false;
+    }
+
     /** {@return the shortest time in which a node has responded, in ns; 0 if that is not known} */
     default long roundTripNanos() {
         return 0;

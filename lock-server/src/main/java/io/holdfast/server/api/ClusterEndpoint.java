@@ -162,6 +162,7 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
                 .setCertificateExpiresMs(
                         health.certificateExpires().map(Instant::toEpochMilli).orElse(0L))
                 .addAllMembers(members(view.members()));
+        status.getMembersBuilderList().forEach(it -> it.setHttpPort(operations.httpPortOf(it.getNodeId())));
         Operations.Commits commits = operations.commits();
         status.setCommits(commits.count()).setCommitNs(commits.nanos());
         health.diskFreeBytes().ifPresent(status::setDiskFreeBytes);

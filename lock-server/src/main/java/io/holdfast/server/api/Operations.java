@@ -28,6 +28,11 @@ public interface Operations {
         return Optional.empty();
     }
 
+    /** {@return the HTTP port of a member; 0 if it has none, or if that is not known} */
+    default int httpPortOf(String nodeId) {
+        return 0;
+    }
+
     /** {@return the log entries that this node has committed as the leader; none if it has no log} */
     default Commits commits() {
         return new Commits(0, 0);

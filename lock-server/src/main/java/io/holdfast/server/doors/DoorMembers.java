@@ -34,8 +34,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Knows at which addresses the members serve their doors, and which members can serve clients now. Each node asks the
- * others, because only a node itself knows its ports. Thread safe.
+ * Knows at which addresses the members serve their doors and HTTP, and which members can serve clients now. Each node
+ * asks the others, because only a node itself knows its ports. Thread safe.
  */
 public final class DoorMembers implements BindableService {
     private static final String SERVICE = DoorEndpoint.SERVICE_PREFIX + "DoorService";
@@ -49,6 +49,7 @@ public final class DoorMembers implements BindableService {
     // The fields of a description. The others have the name of a door, and its address as the value.
     private static final String APPLIED_INDEX = "applied-index";
     private static final String SERVING_SINCE = "serving-since";
+    private static final String HTTP_PORT = "http-port";
 
     private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
@@ -116,7 +117,7 @@ public final class DoorMembers implements BindableService {
                 .build();
     }
 
-    /** Must be called about every 250 ms while a door has a port. */
+    /** Must be called about every 250 ms while a door or HTTP has a port. */
     public void poll() {
         var unusedServing = checkServing();
         long now = System.nanoTime();
@@ -178,12 +179,26 @@ public final class DoorMembers implements BindableService {
         if (checkServing()) {
             own.putFields(SERVING_SINCE, number(servingSince));
         }
+        own.putFields(HTTP_PORT, number(ownHttpPort()));
         config.ifPresent(settings -> settings.doors()
                 .forEach(door -> address(settings, door)
                         .ifPresent(it -> own.putFields(
                                 door.name(),
                                 Value.newBuilder().setStringValue(it.toString()).build()))));
         return own.build();
+    }
+
+    private int ownHttpPort() {
+        return config.flatMap(it -> it.get(ConfigKeys.BIND_HTTP))
+                .map(HostPort::port)
+                .orElse(0);
+    }
+
+    /** {@return the HTTP port of a member; 0 if it has none, or if that is not known} */
+    public int httpPortOf(String id) {
+        return id.equals(nodeId)
+                ? ownHttpPort()
+                : (int) others.getOrDefault(id, Seen.NEVER).number(HTTP_PORT, 0);
     }
 
     private static Value number(long value) {

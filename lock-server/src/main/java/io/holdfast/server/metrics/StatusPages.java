@@ -27,6 +27,7 @@ public final class StatusPages {
 
     private final NodeMetrics metrics;
     private final Supplier<Health> health;
+    private final Supplier<String> clusterId;
 
     /**
      * A page.
@@ -42,8 +43,10 @@ public final class StatusPages {
      *
      * @param metrics the metrics; must stay open as long as the pages are used
      * @param health returns the present health
+     * @param clusterId returns the id of the cluster, or an empty text. Clients compare it before they send credentials
      */
-    public StatusPages(NodeMetrics metrics, Supplier<Health> health) {
+    public StatusPages(NodeMetrics metrics, Supplier<Health> health, Supplier<String> clusterId) {
+        this.clusterId = clusterId;
         this.metrics = metrics;
         this.health = health;
     }
@@ -85,7 +88,7 @@ public final class StatusPages {
         return new Page(200, METRICS_TYPE, metrics.scrapeHealth());
     }
 
-    private static Page page(Health health, int status, Function<Trouble, String> text) {
+    private Page page(Health health, int status, Function<Trouble, String> text) {
         ObjectNode json = JsonNodeFactory.instance
                 .objectNode()
                 .put("node", health.node())
@@ -96,6 +99,7 @@ public final class StatusPages {
         health.troubles()
                 .forEach(
                         it -> troubles.addObject().put("kind", it.kind().name()).put("message", text.apply(it)));
+        Optional.of(clusterId.get()).filter(it -> !it.isEmpty()).ifPresent(it -> json.put("clusterId", it));
         return new Page(status, "application/json", json + "\n");
     }
 }

@@ -185,6 +185,7 @@ public final class Node implements AutoCloseable {
                 .map(door -> new DoorEndpoint(door, proposer, path.router(), timer))
                 .toList();
         doorMembers = new DoorMembers(config.node(), cluster, proposer, path.router());
+        operations.useHttpPorts(doorMembers::httpPortOf);
         questions = new SuccessorQuestions(
                 config.node(), cluster, path, () -> operations.health().isServing(), operations::tryRaftPorts);
         AccessReports accessReports = new AccessReports(cluster, proposer, path.router());
@@ -297,7 +298,7 @@ public final class Node implements AutoCloseable {
             openDoor(endpoint, health);
         }
         addMetrics(started, health);
-        StatusPages statusPages = new StatusPages(metrics, health::health);
+        StatusPages statusPages = new StatusPages(metrics, health::health, cluster::clusterId);
         openMetrics(statusPages);
         openHttp(statusPages, health);
         var unused = timer.scheduleWithFixedDelay(
@@ -423,7 +424,7 @@ public final class Node implements AutoCloseable {
         limits.deadPeers().poll();
         watchers.outOfTouch(
                 health.isUpToDate() ? Optional.empty() : Optional.of("this node has lost contact with the cluster"));
-        if (!doorPorts.isEmpty()) {
+        if (!doorPorts.isEmpty() || config.get(ConfigKeys.BIND_HTTP).isPresent()) {
             doorMembers.poll();
         }
         Cluster.View view = cluster.view();

@@ -39,6 +39,7 @@ import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,6 +59,7 @@ final class NodeOperations implements Operations, AutoCloseable {
     private volatile @Nullable RaftNode raft;
     private volatile @Nullable Supplier<Health> health;
     private volatile @Nullable LeaderReturn leaderReturn;
+    private volatile ToIntFunction<String> httpPorts = _ -> 0;
     private volatile Instant lastBackup = Instant.EPOCH;
 
     /**
@@ -70,6 +72,16 @@ final class NodeOperations implements Operations, AutoCloseable {
         this.nodeId = nodeId;
         this.version = version;
         this.cluster = cluster;
+    }
+
+    /** Sets the source of {@link #httpPortOf}. */
+    void useHttpPorts(ToIntFunction<String> source) {
+        httpPorts = source;
+    }
+
+    @Override
+    public int httpPortOf(String member) {
+        return httpPorts.applyAsInt(member);
     }
 
     /** Completes the start. */

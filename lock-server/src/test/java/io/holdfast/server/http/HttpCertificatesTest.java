@@ -91,7 +91,8 @@ class HttpCertificatesTest {
                 grpc.services.local().stream()
                         .map(service -> ServerInterceptors.intercept(service, new SessionRecorder()))
                         .toList(),
-                new StatusPages(new NodeMetrics(), () -> new Health("n1", true, Optional.of("n1"), List.of(TROUBLE))),
+                new StatusPages(
+                        new NodeMetrics(), () -> new Health("n1", true, Optional.of("n1"), List.of(TROUBLE)), () -> ""),
                 security);
     }
 

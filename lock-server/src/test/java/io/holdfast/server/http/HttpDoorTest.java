@@ -88,7 +88,7 @@ class HttpDoorTest {
                 grpc.services.local().stream()
                         .map(service -> ServerInterceptors.intercept(service, new ThreadRecorder()))
                         .toList(),
-                new StatusPages(new NodeMetrics(), () -> health),
+                new StatusPages(new NodeMetrics(), () -> health, () -> ""),
                 security);
     }
 

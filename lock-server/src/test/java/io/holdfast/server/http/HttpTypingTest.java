@@ -57,7 +57,8 @@ class HttpTypingTest {
         door = HttpDoor.start(
                 new HttpDoor.Options(new HostPort("127.0.0.1", 0), 100, 1 << 16, Duration.ofSeconds(10)),
                 grpc.services.local(),
-                new StatusPages(new NodeMetrics(), () -> new Health("n1", true, Optional.of("n1"), List.of())),
+                new StatusPages(
+                        new NodeMetrics(), () -> new Health("n1", true, Optional.of("n1"), List.of()), () -> ""),
                 DoorSecurity.NONE);
     }
 

@@ -41,7 +41,7 @@ class MetricsPortTest {
 
     @BeforeEach
     void open() throws IOException {
-        port = new MetricsPort(new HostPort("127.0.0.1", 0), new StatusPages(metrics, () -> health));
+        port = new MetricsPort(new HostPort("127.0.0.1", 0), new StatusPages(metrics, () -> health, () -> ""));
     }
 
     @AfterEach

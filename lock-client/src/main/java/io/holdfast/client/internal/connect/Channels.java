@@ -254,7 +254,22 @@ public final class Channels implements Endpoints {
         long sentNanos = System.nanoTime() - waitedNanos;
         if (connection != null && !connection.hasReceivedSince(sentNanos)) {
             suspectBefore.accumulateAndGet(sentNanos, (before, now) -> now - before > 0 ? now : before);
+            NodeSockets.NAMES.noteFailure(hostOf(endpoint));
         }
+    }
+
+    @Override
+    public void prepare(String endpoint) {
+        NodeSockets.NAMES.prepare(hostOf(endpoint));
+    }
+
+    @Override
+    public boolean awaitsName(String endpoint) {
+        return NodeSockets.NAMES.isAwaited(hostOf(endpoint));
+    }
+
+    private static String hostOf(String endpoint) {
+        return endpoint.substring(0, endpoint.lastIndexOf(':'));
     }
 
     @Override
@@ -317,9 +332,8 @@ public final class Channels implements Endpoints {
     }
 
     private Connection connect(String endpoint) {
-        int colon = endpoint.lastIndexOf(':');
-        String host = endpoint.substring(0, colon);
-        int port = Integer.parseInt(endpoint.substring(colon + 1));
+        String host = hostOf(endpoint);
+        int port = Integer.parseInt(endpoint.substring(host.length() + 1));
         Optional<String> refusal = isOnlyForLoopback && !Loopback.isAll(List.of(endpoint))
                 ? Optional.of("the access token would reach it without encryption; set HOLDFAST_TLS_CA, or accept"
                         + " that with HOLDFAST_ALLOW_UNENCRYPTED_TOKEN=true")

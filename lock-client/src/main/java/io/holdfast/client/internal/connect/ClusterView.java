@@ -310,6 +310,7 @@ public final class ClusterView {
         addresses.answered(from, status.getNodeId());
         for (Member member : status.getMembersList()) {
             addresses.announced(member.getNodeId(), member.getEndpoint());
+            connections.prepare(member.getEndpoint());
             addresses.endpointOf(member.getNodeId()).ifPresent(known::add);
         }
         endpoints = List.copyOf(known);

@@ -56,6 +56,26 @@ public record Namespace(String name) {
             }
 
             @Override
+            public void prepare(String endpoint) {
+                endpoints.prepare(endpoint);
+            }
+
+            @Override
+            public boolean awaitsName(String endpoint) {
+                return endpoints.awaitsName(endpoint);
+            }
+
+            @Override
+            public long roundTripNanos() {
+                return endpoints.roundTripNanos();
+            }
+
+            @Override
+            public boolean isInProcess() {
+                return endpoints.isInProcess();
+            }
+
+            @Override
             public Optional<String> diagnose(String endpoint) {
                 return endpoints.diagnose(endpoint);
             }

@@ -134,6 +134,9 @@ final class NodeCalls {
      */
     CallFailure diagnosed(String endpoint, StatusRuntimeException e) {
         CallFailure failure = CallFailure.of(e);
+        if (failure.isLate() && connections.awaitsName(endpoint)) {
+            return failure.withMessage("no name server has answered for its name yet");
+        }
         if (!failure.isOtherProtocol()) {
             return failure;
         }

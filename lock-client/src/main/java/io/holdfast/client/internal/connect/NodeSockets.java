@@ -3,6 +3,7 @@ package io.holdfast.client.internal.connect;
 import io.grpc.EquivalentAddressGroup;
 import io.grpc.NameResolver;
 import io.grpc.StatusOr;
+import io.holdfast.protocol.KnownAddresses;
 import java.io.FilterInputStream;
 import java.io.FilterOutputStream;
 import java.io.IOException;
@@ -34,6 +35,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class NodeSockets extends SocketFactory {
     private static final int CONNECT_TIMEOUT_MILLIS = 5_000;
+
+    /** For the whole process, like the JVM's own memory of addresses. */
+    static final KnownAddresses NAMES = new KnownAddresses(name -> List.of(InetAddress.getAllByName(name)));
+
+    /** For each address of a name but the last, so that a host that is switched off leaves time for the others. */
+    private static final int NEXT_ADDRESS_MILLIS = 1_000;
 
     private final String host;
     private final int port;
@@ -143,29 +150,23 @@ final class NodeSockets extends SocketFactory {
             throw new ConnectException(refusal.get());
         }
         IOException failure = null;
-        for (InetAddress address : addresses(to)) {
+        List<InetAddress> addresses = NAMES.of(to);
+        for (int i = 0; i < addresses.size(); i++) {
             Socket socket = new RecordingSocket();
+            int limit = i + 1 < addresses.size() ? NEXT_ADDRESS_MILLIS : CONNECT_TIMEOUT_MILLIS;
             try {
-                socket.connect(new InetSocketAddress(address, toPort), CONNECT_TIMEOUT_MILLIS);
+                socket.connect(new InetSocketAddress(addresses.get(i), toPort), limit);
                 return socket;
             } catch (SocketTimeoutException e) {
                 socket.close();
                 // The type tells callers that no request was sent.
-                failure = new ConnectException("no connection within " + CONNECT_TIMEOUT_MILLIS + " ms");
+                failure = new ConnectException("no connection within " + limit + " ms");
             } catch (IOException e) {
                 socket.close();
                 failure = e;
             }
         }
         throw Objects.requireNonNull(failure, "a host has at least one address");
-    }
-
-    private static InetAddress[] addresses(String host) throws UnknownHostException {
-        try {
-            return InetAddress.getAllByName(host);
-        } catch (UnknownHostException e) {
-            throw new UnknownHostException("the host name " + host + " cannot be resolved");
-        }
     }
 
     private final class RecordingSocket extends Socket {

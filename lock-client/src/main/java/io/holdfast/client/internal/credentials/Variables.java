@@ -3,10 +3,10 @@ package io.holdfast.client.internal.credentials;
 import io.holdfast.client.ClientBuilder;
 import io.holdfast.client.ClientTls;
 import io.holdfast.client.HoldfastException;
+import io.holdfast.protocol.EndpointList;
 import io.holdfast.protocol.InvisibleCharacters;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -37,8 +37,8 @@ public final class Variables {
             throw new HoldfastException.InvalidArgument(
                     ENDPOINTS, ENDPOINTS + " is empty; name the nodes as HOST:PORT,HOST:PORT, or unset it");
         }
-        builder.endpoints(split(LOCAL_CLUSTER));
-        use(ENDPOINTS, it -> builder.endpoints(split(it)));
+        builder.endpoints(EndpointList.split(LOCAL_CLUSTER));
+        use(ENDPOINTS, it -> builder.endpoints(EndpointList.split(it)));
         if (value(TOKEN_FILE).isPresent()) {
             use(TOKEN_FILE, it -> builder.accessTokenFile(Path.of(it)));
         } else {
@@ -62,10 +62,6 @@ public final class Variables {
             throw new HoldfastException.InvalidArgument("value", "it is \"" + text + "\"; it must be true or false");
         }
         return Boolean.parseBoolean(text);
-    }
-
-    private static List<String> split(String endpoints) {
-        return List.of(endpoints.replace(',', ' ').strip().split("\\s+", -1));
     }
 
     private Optional<String> value(String name) {

@@ -20,11 +20,13 @@ import io.holdfast.v1.OpenConnection;
 import io.holdfast.v1.Origin;
 import io.holdfast.v1.Want;
 import io.holdfast.v1.WatchRequest;
+import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class NamespaceTest {
@@ -88,6 +90,14 @@ class NamespaceTest {
             assertThat(cluster.acquires.get(0).getName()).isEqualTo("shop/orders/42");
             assertThat(cluster.releases.get(0).getName()).isEqualTo("shop/orders/42");
         }
+    }
+
+    @Test
+    void a_namespace_passes_on_each_call_to_its_connections() {
+        Class<?> wrapper =
+                shop.apply(new FakeCluster(UUID.randomUUID().toString())).getClass();
+
+        assertThat(Stream.of(wrapper.getMethods()).filter(Method::isDefault)).isEmpty();
     }
 
     @Test

@@ -1,0 +1,87 @@
+package holdfast
+
+import (
+	"context"
+	"encoding/json"
+	"io"
+	"maps"
+	"net/http"
+	"sync"
+	"time"
+
+	"holdfast/internal/wire"
+)
+
+const (
+	maxProof      = time.Second
+	maxProofBytes = 1 << 20
+)
+
+// followCluster moves a route to the leader, and learns the members in the background.
+func (n *nodes) followCluster(c call, node int, received wire.Answer) {
+	leader := ""
+	if received.Header != nil {
+		leader = received.Header.LeaderID
+	} else if c.path == statusPath {
+		if named := n.members.namedIn(node, received.Status); named != nil {
+			n.client.tasks.start(func() { n.learn(named) })
+		}
+	}
+	c.route.node.CompareAndSwap(int32(node), int32(n.members.afterAnswer(node, leader)))
+	if n.members.takesRefresh() {
+		n.client.tasks.start(func() { n.refreshMembers(node) })
+	}
+}
+
+func (n *nodes) refreshMembers(node int) {
+	received, err := n.exchange(n.client.life, call{path: statusPath, route: &n.calls, attempt: maxAttempt}, node)
+	if err != nil {
+		return // the next call finds out whether that node has failed
+	}
+	status := received.answer.Status
+	if status.Serving != nil && *status.Serving && status.ClusterID == n.cluster.id() {
+		if named := n.members.namedIn(node, status); named != nil {
+			n.learn(named)
+		}
+	}
+}
+
+func (n *nodes) learn(named map[string]string) {
+	var mu sync.Mutex
+	var asking sync.WaitGroup
+	for id, address := range maps.Clone(named) {
+		if address != "" && !n.members.trusts(id, address) {
+			asking.Go(func() {
+				if !n.isMember(id, address) {
+					mu.Lock()
+					defer mu.Unlock()
+					named[id] = ""
+				}
+			})
+		}
+	}
+	asking.Wait()
+	n.members.use(named)
+}
+
+// isMember reports whether an address leads to a member of the own cluster. It asks without the access token.
+func (n *nodes) isMember(id, address string) bool {
+	if n.config.needsTLS && isExposed(address) {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(n.client.life, n.allowForDistance(maxProof))
+	defer cancel()
+	request, err := newRequest(ctx, address+"/livez", nil)
+	if err != nil {
+		return false
+	}
+	request.Close = true
+	received, err := n.events.transport.RoundTrip(request)
+	if err != nil {
+		return false
+	}
+	defer received.Body.Close()
+	var page struct{ Node, ClusterID string }
+	err = json.NewDecoder(io.LimitReader(received.Body, maxProofBytes)).Decode(&page)
+	return err == nil && received.StatusCode == http.StatusOK && page.Node == id && page.ClusterID == n.cluster.id()
+}

@@ -1,0 +1,107 @@
+// Knows at which addresses the client reaches the members of its cluster. `_members.py` has the same rules.
+
+// Of an address that has failed, even if the leader is there: a follower can still reach it.
+const AVOIDANCE_MS = 30_000;
+const REFRESH_INTERVAL_MS = 10_000;
+
+/** @internal What a node says about itself and its cluster. */
+export interface Status {
+  nodeId?: string;
+  leaderId?: string;
+  members?: { nodeId: string; endpoint: string; httpPort?: number }[];
+}
+
+/** @internal The address of each member by its id, if that is known. */
+export type Addresses = Map<string, URL | undefined>;
+
+/** @internal The given addresses, followed by those that the cluster has announced. An address keeps its number. */
+export class Members {
+  readonly given: number[];
+  /** The addresses that calls use. The other given ones are only tried if all of these fail. */
+  current: number[];
+  #announced = new Map<string, number>();
+  readonly #ids = new Map<number, string>();
+  readonly #failedAt = new Map<number, number>();
+  #answeredAt = -Infinity;
+  #refreshedAt = -Infinity;
+  #isDirect = false;
+  #leader = "";
+  #turn = 0;
+
+  constructor(readonly urls: URL[]) {
+    this.current = this.given = [...urls.keys()];
+  }
+
+  /** Returns the address to try next. */
+  afterFailure(node: number): number {
+    this.#failedAt.set(node, performance.now());
+    const others = this.given.filter((it) => !this.current.includes(it));
+    const haveAllFailed = this.current.every((it) => (this.#failedAt.get(it) ?? -Infinity) > this.#answeredAt);
+    const isLast = node === this.current.at(-1);
+    if (others.length > 0 && isLast && haveAllFailed) return others[++this.#turn % others.length]!;
+    return this.current[(this.current.indexOf(node) + 1) % this.current.length]!;
+  }
+
+  noteId(node: number, id: string): void {
+    this.#ids.set(node, id);
+  }
+
+  /** Returns the address of the leader, because a follower needs a further round trip to forward a request. */
+  afterAnswer(node: number, leader = ""): number {
+    this.#answeredAt = performance.now();
+    if (!leader) return node;
+    if (leader !== this.#leader && !this.#announced.has(leader)) this.#refreshedAt = -Infinity;
+    this.#leader = leader;
+    const isLeader = (it: number) => this.#ids.get(it) === leader;
+    const found = this.#announced.get(leader) ?? [node, ...this.given].find(isLeader) ?? node;
+    return performance.now() - (this.#failedAt.get(found) ?? -Infinity) > AVOIDANCE_MS ? found : node;
+  }
+
+  /** Tells whether the caller must now ask for the members. */
+  takesRefresh(): boolean {
+    if (!this.#isDirect || performance.now() - this.#refreshedAt < REFRESH_INTERVAL_MS) return false;
+    this.#refreshedAt = performance.now();
+    return true;
+  }
+
+  /** Returns the address of each member. Returns no member to a client that uses a proxy at another port. */
+  namedIn(node: number, { nodeId, leaderId = "", members = [] }: Status): Addresses {
+    const { protocol, pathname, port } = this.urls[node]!;
+    const used = Number(port || (protocol === "https:" ? 443 : 80));
+    if (pathname !== "/" || !members.some((it) => it.nodeId === nodeId && it.httpPort === used)) return new Map();
+    [this.#isDirect, this.#refreshedAt, this.#leader] = [true, performance.now(), leaderId];
+    return new Map(
+      members.map(({ nodeId: id, endpoint, httpPort }) => {
+        const url = httpPort ? URL.parse(`${protocol}//${endpoint.replace(/\d+$/, String(httpPort))}`) : undefined;
+        return [id, url ?? undefined];
+      }),
+    );
+  }
+
+  trusts(id: string, url: URL): boolean {
+    return [...this.given, this.#announced.get(id) ?? -1].some((it) => this.urls[it]?.href === url.href);
+  }
+
+  /** Replaces the members. One that has not proved its address keeps its earlier one, if it has any. */
+  use(members: Addresses): void {
+    const announced = new Map([...this.#announced].filter(([id]) => members.has(id)));
+    for (const [id, url] of members) {
+      const node = this.urls.findIndex((it) => it.href === url?.href);
+      if (url) announced.set(id, node >= 0 ? node : this.urls.push(url) - 1);
+    }
+    this.#announced = announced;
+    this.#setCurrent([...announced.values(), ...(announced.size < members.size ? this.given : [])]);
+  }
+
+  /** Returns to the given addresses, for another cluster. The learned ones stay until it names its own. */
+  forget(): void {
+    this.#announced.clear();
+    this.#ids.clear();
+    this.#refreshedAt = -Infinity;
+    this.#setCurrent([...this.current, ...this.given]);
+  }
+
+  #setCurrent(nodes: number[]): void {
+    this.current = [...new Set(nodes)].sort((a, b) => a - b);
+  }
+}

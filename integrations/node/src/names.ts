@@ -1,0 +1,78 @@
+// Looks up host names, so that nobody waits for a name server to reach a node that it already knows. `_names.py` for
+// Python has the same rules.
+import dns, { type LookupAddress } from "node:dns";
+import { isIP, type LookupFunction } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
+
+const MAX_AGE_MS = 2000; // a restarted pod has a new address at once
+const MAX_REFRESH_WAIT_MS = 50; // a working name server answers within this time
+
+interface Host {
+  /** The last ones that were found. The first is tried first. */
+  addresses: LookupAddress[];
+  askedAt: number;
+  /** It continues if its callers leave. Its result is the error, if there is one. */
+  lookup?: Promise<Error | null>;
+}
+
+/** @internal The last known addresses of each host name. */
+export class Names {
+  readonly #hosts = new Map<string, Host>();
+
+  constructor(given: string[]) {
+    given.filter((it) => !isIP(it.replace(/^\[|\]$/g, ""))).forEach((it) => this.#host(it));
+  }
+
+  /** For the options of a connection, which then tries each address. */
+  readonly lookup: LookupFunction = (name, options, done) => {
+    void this.#find(name).then(
+      (all) => (options.all ? done(null, all) : done(null, all[0]!.address, all[0]!.family)),
+      (error: Error) => done(error, []),
+    );
+  };
+
+  /** After a failure, lets the next connection begin with another address. Tells whether the name has one. */
+  takesNextAddress(name: string): boolean {
+    const addresses = this.#hosts.get(name)?.addresses ?? [];
+    return addresses.push(...addresses.splice(0, 1)) > 1;
+  }
+
+  /** Says so if connections to a host still wait for its first address. */
+  problemOf(name: string): string | undefined {
+    const host = this.#hosts.get(name);
+    return host?.lookup && host.addresses.length === 0 ? `no name server has answered for ${name} yet` : undefined;
+  }
+
+  #host(name: string): Host {
+    if (!this.#hosts.has(name)) this.#hosts.set(name, { addresses: [], askedAt: -Infinity });
+    return this.#hosts.get(name)!;
+  }
+
+  async #find(name: string): Promise<LookupAddress[]> {
+    const host = this.#host(name);
+    this.#refresh(name);
+    if (host.addresses.length === 0) {
+      // If the name server is slow, the first call waits only once for all names.
+      this.#hosts.forEach((other, it) => other.askedAt === -Infinity && this.#refresh(it));
+      const error = await host.lookup;
+      if (error) throw error;
+    } else if (host.lookup) {
+      await Promise.race([host.lookup, sleep(Math.max(0, host.askedAt + MAX_REFRESH_WAIT_MS - performance.now()))]);
+    }
+    return [...host.addresses];
+  }
+
+  #refresh(name: string): void {
+    const host = this.#host(name);
+    if (host.lookup || (host.addresses.length > 0 && performance.now() - host.askedAt < MAX_AGE_MS)) return;
+    host.askedAt = performance.now();
+    host.lookup = new Promise<Error | null>((resolve) =>
+      dns.lookup(name, { all: true }, (error, found) => {
+        const before = host.addresses.map((it) => it.address);
+        const place = ({ address }: LookupAddress) => [...before, address].indexOf(address);
+        if (!error) host.addresses = found.toSorted((a, b) => place(a) - place(b));
+        resolve(error);
+      }),
+    ).finally(() => (host.lookup = undefined));
+  }
+}
