@@ -581,6 +581,24 @@ class Objects(WithLocks, unittest.TestCase):
         order.n -= 30
         self.assertRaisesRegex(StaleToken, "old value of n", self.session.commit)
 
+    def test_a_guard_refuses_an_old_object_of_which_one_other_column_is_loaded_under_the_lock(self):
+        order = self.session.get(Order, "1")
+        admin("UPDATE orders SET n = 70")
+        with self.locks.lock("a") as held:
+            self.session.refresh(order, ["seen"])
+            with self.assertRaisesRegex(StaleToken, "old value of n"):
+                fenced_update(self.session, held, "orders", {"n": order.n - 30}, where={"id": "1"})
+            self.session.rollback()
+
+    def test_a_guard_accepts_a_current_object_that_was_loaded_in_parts(self):
+        with self.locks.lock("a") as held:
+            order = self.session.get(Order, "1")
+            self.session.refresh(order, ["seen"])
+            order.items.append("own")
+            fenced_update(self.session, held, "orders", {"n": order.n - 30}, where={"id": "1"})
+            self.session.commit()
+        self.assertEqual(self.committed("n"), -30)
+
     def test_an_object_stays_old_if_one_other_column_was_written_before_the_lock(self):
         order = self.session.get(Order, "1")
         admin("UPDATE orders SET n = 70")

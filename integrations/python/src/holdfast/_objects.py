@@ -23,11 +23,30 @@ _ROWS_PER_QUERY = 500
 _IMMUTABLE = type(None), str, bytes, Number, date, time, timedelta, UUID, Enum
 # Keys in the `info` of an object: when a guard has compared it with its row, and the old values that it has left.
 _COMPARED, _OLD_VALUES = "holdfast.compared", "holdfast.old"
+_IS_MIXED = "holdfast.mixed"  # its values come from several queries, and `runid` is that of the last
 
 
 def old_read(resource: str, cause: str, remedy: str = "claim the row before you read it") -> StaleToken:
     advice = f"Roll back and try again, and {remedy}"
     return StaleToken(f"the write to {resource} was refused, because {cause}. {advice}", "STALE")
+
+
+def begin_grant() -> int:
+    """Returns a number above those of all queries so far. From now on, objects tell of each load of a part."""
+    orm = sys.modules.get("sqlalchemy.orm")
+    event = sys.modules.get("sqlalchemy.event")
+    if orm and event and hasattr(orm, "events") and not event.contains(orm.Mapper, "refresh", _note_refresh):
+        event.listen(orm.Mapper, "refresh", _note_refresh, raw=True)
+    return next_orm_query()
+
+
+def _note_refresh(state: Any, _context: object, loaded: Collection[str] | None) -> None:
+    others = (it for it in state.mapper.column_attrs if loaded is not None and it.key not in loaded)
+    state.info[_IS_MIXED] = any(it.key in state.dict and not it.columns[0].primary_key for it in others)
+
+
+def _has_unknown_age(state: Any) -> bool:
+    return state.runid is None or bool(state.info.get(_IS_MIXED))
 
 
 def is_compared(state: Any, grant: int) -> bool:
@@ -40,7 +59,8 @@ def _is_old(state: Any, grant: int) -> bool:
         transactions = state.session.get_transaction(), state.session.get_nested_transaction()
         if any(it is not None and state in it._new for it in transactions):
             return False
-    return (state.runid or 0) < grant and not is_compared(state, grant)
+    loaded: int = 0 if _has_unknown_age(state) else state.runid or 0
+    return loaded < grant and not is_compared(state, grant)
 
 
 def loaded_objects(session: Any) -> list[Any]:
@@ -96,7 +116,7 @@ def _refresh(
         state = by_key.get(tuple(row[: len(keys)]))
         if state is not None:
             is_old, values = _is_old(state, grant), dict(zip(loaded, row[len(keys) :]))
-            if not is_old:  # a value without equality differs after each read
+            if not is_old or state.info.get(_IS_MIXED):  # a value without equality differs after each read
                 values = {key: it for key, it in values.items() if _has_equality(it)}
             _compare(session, state, values, is_old or can_be_old, written)
             state.info[_COMPARED] = next_orm_query()
@@ -137,8 +157,8 @@ def _compare(session: Any, state: Any, row: dict[Any, object], is_old: bool, wri
         known = history.deleted or history.unchanged
         if not known or column.type.compare_values(known[0], value):
             continue
-        if state.runid is None and not (history.has_changes() or isinstance(known[0], _IMMUTABLE)):
-            continue  # a later query can have loaded it under the lock, without setting `runid`
+        if _has_unknown_age(state) and not (history.has_changes() or isinstance(known[0], _IMMUTABLE)):
+            continue  # a query can have loaded it under the lock, and the program changed it in place
         if is_old and (history.has_changes() or column.name in written) and not _is_rounded(known[0], value, column):
             raise _old_value(state, attribute.key)
         if isinstance(known[0], _IMMUTABLE):
