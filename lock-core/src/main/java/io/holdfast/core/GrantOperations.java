@@ -335,8 +335,9 @@ final class GrantOperations {
         if (hold.notice != null) {
             state.deadlines.remove(hold.notice);
         }
-        hold.notice = new RevocationNotice(hold, state.nextSequence(), deadline, reason, by);
-        state.deadlines.add(hold.notice);
+        RevocationNotice notice = new RevocationNotice(hold, state.nextSequence(), deadline, reason, by);
+        hold.setNotice(notice);
+        state.deadlines.add(notice);
         state.dirty.changed(hold);
         state.emit(new Event.Revoking(
                 hold.name(), hold.lease.owner(), hold.lease.label(), hold.token(), deadline, reason, by));
@@ -364,7 +365,7 @@ final class GrantOperations {
     private void moveNotice(@Nullable RevocationNotice notice, Hold hold) {
         if (notice != null) {
             notice.hold = hold;
-            hold.notice = notice;
+            hold.setNotice(notice);
             state.dirty.changed(hold);
         }
     }

@@ -81,6 +81,13 @@ final class Hold implements SnapshotRecord, Holders {
         return terms.mode() instanceof HoldMode.Permits some ? some.permits() : 0;
     }
 
+    void setNotice(RevocationNotice given) {
+        notice = given;
+        if (lease instanceof LeaseState.OfSession session) {
+            session.hasHadNotice = true;
+        }
+    }
+
     /** Releases some of the permits. At least one remains. */
     void releasePermits(int count) {
         terms = terms.withMode(

@@ -154,6 +154,9 @@ abstract sealed class LeaseState extends Expirable {
         private final String metadata;
         private final String namespace;
 
+        /** If it is false, a renewal need not look at each hold. It changes no result, and is not stored. */
+        boolean hasHadNotice;
+
         /** The answers to finished requests that the client has not confirmed yet. */
         final SessionRequestHistory answers = new SessionRequestHistory();
 
@@ -207,7 +210,7 @@ abstract sealed class LeaseState extends Expirable {
         }
 
         boolean hasRevocationNotice() {
-            return holds.values().stream().anyMatch(hold -> hold.notice != null);
+            return hasHadNotice && holds.values().stream().anyMatch(hold -> hold.notice != null);
         }
 
         SessionLocksView viewWithLocks(long clockNanos, int maxEach) {

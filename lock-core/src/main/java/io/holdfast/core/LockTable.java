@@ -640,7 +640,7 @@ public final class LockTable {
     }
 
     /**
-     * Tells whether a hold of a session is being revoked. Reads all its holds.
+     * Tells whether a hold of a session is being revoked. Reads all its holds, but only if one has ever been.
      *
      * @param id the session
      * @return false also if it does not exist

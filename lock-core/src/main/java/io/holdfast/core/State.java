@@ -427,7 +427,9 @@ final class State {
 
     void emit(Event event) {
         newEvents.add(event);
-        jobs().onEvent(event);
+        if (keyspaces.get(JobKeyspace.TYPE.id()) instanceof JobKeyspace jobs) {
+            jobs.onEvent(event);
+        }
         if (featureLevel >= ReplayLevels.EVENTS) {
             events.add(appliedIndex, clockNanos, event);
         }

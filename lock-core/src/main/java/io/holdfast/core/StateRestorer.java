@@ -138,8 +138,9 @@ final class StateRestorer {
 
     private void restoreNotice(Hold hold, Image.Revocation it) {
         checkSequence(it.sequence());
-        hold.notice = new RevocationNotice(hold, it.sequence(), it.deadlineNanos(), it.reason(), it.by());
-        state.deadlines.add(hold.notice);
+        RevocationNotice notice = new RevocationNotice(hold, it.sequence(), it.deadlineNanos(), it.reason(), it.by());
+        hold.setNotice(notice);
+        state.deadlines.add(notice);
     }
 
     /** Adds a hold to the set of another hold that has the same token. */
