@@ -20,6 +20,7 @@ import io.holdfast.v1.JobRun;
 import io.holdfast.v1.JobServiceGrpc;
 import io.holdfast.v1.ReportJobRequest;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -28,7 +29,7 @@ import org.junit.jupiter.api.Test;
 class JobEndpointTest {
     @Test
     void a_report_is_refused_for_good_if_the_leader_has_a_version_without_jobs() throws IOException {
-        Server leader = NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
+        Server leader = NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
                 .build()
                 .start();
         try (TestDoor follower = new TestDoor("n2")) {
