@@ -1,5 +1,6 @@
 package io.holdfast.etcd.server;
 
+import io.holdfast.door.RequestTurns;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.door.DoorClient;
 import io.holdfast.door.DoorContext;
@@ -19,7 +20,7 @@ final class EtcdPort implements OpenDoor {
     private final DoorContext node;
     private final LongSupplier nanoTime;
     private final ClusterAnswers cluster;
-    private final LargeRequests largeRequests = new LargeRequests();
+    private final RequestTurns largeRequests = new RequestTurns();
     private final Map<EventLoop, KeyWatches> watchesByThread = new ConcurrentHashMap<>();
 
     /** Each open connection, and what completes when it is closed. */

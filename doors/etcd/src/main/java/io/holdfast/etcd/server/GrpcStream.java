@@ -2,6 +2,7 @@ package io.holdfast.etcd.server;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.holdfast.door.RequestTurns;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.DiscardUnknownFieldsParser;
@@ -56,7 +57,7 @@ final class GrpcStream extends ChannelInboundHandlerAdapter {
     private static final int MAX_WAIT_MILLIS = 15_000;
 
     private final EtcdConnection connection;
-    private final LargeRequests largeRequests;
+    private final RequestTurns largeRequests;
     private @Nullable EtcdCall call;
 
     /** What has arrived of the next requests. On the heap, so that it needs no release. */
@@ -66,7 +67,7 @@ final class GrpcStream extends ChannelInboundHandlerAdapter {
     private boolean haveRequestsEnded;
     private boolean hasAskedForTurn;
 
-    GrpcStream(EtcdConnection connection, LargeRequests largeRequests) {
+    GrpcStream(EtcdConnection connection, RequestTurns largeRequests) {
         this.connection = connection;
         this.largeRequests = largeRequests;
     }
@@ -167,7 +168,7 @@ final class GrpcStream extends ChannelInboundHandlerAdapter {
     }
 
     private void readInTurn(Channel stream, EtcdCall call, long length) {
-        LargeRequests.Turn turn = largeRequests
+        RequestTurns.Turn turn = largeRequests
         .new Turn(
                 length,
                 connection.limits().buffers().portBytes(),
@@ -179,7 +180,10 @@ final class GrpcStream extends ChannelInboundHandlerAdapter {
                             stream.config().setAutoRead(true);
                         })));
         call.whenClosed(turn::end);
-        if (turn.begin()) {
+        RequestTurns.Admission admission = turn.begin();
+        if (admission == RequestTurns.Admission.REFUSED) {
+            throw EtcdError.OVERLOADED.exception();
+        } else if (admission == RequestTurns.Admission.RUNS) {
             limitTime(call, turn);
         } else {
             call.count(turn.bytesWhileWaiting());
@@ -207,7 +211,7 @@ final class GrpcStream extends ChannelInboundHandlerAdapter {
         }
     }
 
-    private static void limitTime(EtcdCall call, LargeRequests.Turn turn) {
+    private static void limitTime(EtcdCall call, RequestTurns.Turn turn) {
         Future<?> limit = call.after(MAX_TURN_MILLIS, turn::end);
         call.whenClosed(() -> limit.cancel(false));
     }

@@ -1,5 +1,6 @@
 package io.holdfast.etcd.server;
 
+import io.holdfast.door.RequestTurns;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -53,9 +54,9 @@ final class ProtocolDetector extends ByteToMessageDecoder {
     private static final int CONNECTION_WINDOW_BYTES = 1 << 30;
 
     private final EtcdConnection connection;
-    private final LargeRequests largeRequests;
+    private final RequestTurns largeRequests;
 
-    ProtocolDetector(EtcdConnection connection, LargeRequests largeRequests) {
+    ProtocolDetector(EtcdConnection connection, RequestTurns largeRequests) {
         this.connection = connection;
         this.largeRequests = largeRequests;
     }

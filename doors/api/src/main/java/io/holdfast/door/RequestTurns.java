@@ -1,6 +1,5 @@
-package io.holdfast.etcd.server;
+package io.holdfast.door;
 
-import io.holdfast.etcd.keyspace.EtcdError;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -13,7 +12,7 @@ import java.util.function.Consumer;
  * Lets the large requests of a port arrive a few at a time, in their order. If all arrived together, they would fill
  * its memory, and it would close connections whose requests are almost complete. Thread safe.
  */
-final class LargeRequests {
+public final class RequestTurns {
     /** The flow control of HTTP/2 lets a client send this much on a stream that is not read. */
     private static final int WINDOW_BYTES = 64 << 10;
 
@@ -22,8 +21,21 @@ final class LargeRequests {
     private long runningBytes;
     private long waitingBytes;
 
+    /** Creates it without requests. */
+    public RequestTurns() {}
+
+    /** What a new request must do. */
+    public enum Admission {
+        /** It may arrive at once. */
+        RUNS,
+        /** It must not be read until its turn. */
+        WAITS,
+        /** There is no memory for it to wait. */
+        REFUSED
+    }
+
     /** The place of one request. */
-    final class Turn {
+    public final class Turn {
         private final long requestBytes;
         private final long shareBytes;
         private final Consumer<Turn> onStart;
@@ -31,17 +43,18 @@ final class LargeRequests {
         /**
          * Creates it outside the queue.
          *
+         * @param requestBytes the size of the whole request
          * @param portBytes the memory of the port. Running and waiting requests each get three eighths of it
          * @param onStart runs on any thread when a request that has waited may arrive; must not block
          */
-        Turn(long requestBytes, long portBytes, Consumer<Turn> onStart) {
+        public Turn(long requestBytes, long portBytes, Consumer<Turn> onStart) {
             this.requestBytes = requestBytes;
             this.shareBytes = portBytes / 8 * 3;
             this.onStart = onStart;
         }
 
         /** {@return the memory that the request can use while it waits} */
-        long bytesWhileWaiting() {
+        public long bytesWhileWaiting() {
             return Math.min(requestBytes, WINDOW_BYTES);
         }
 
@@ -50,18 +63,18 @@ final class LargeRequests {
             return 2 * requestBytes;
         }
 
-        /** {@return whether the request may arrive at once} Throws {@link EtcdError.Thrown} if it cannot even wait. */
-        boolean begin() {
-            synchronized (LargeRequests.this) {
+        /** {@return whether the request runs, has entered the queue, or must be refused} */
+        public Admission begin() {
+            synchronized (RequestTurns.this) {
                 if (waiting.isEmpty() && tryToRun()) {
-                    return true;
+                    return Admission.RUNS;
                 }
                 if (waitingBytes + bytesWhileWaiting() > shareBytes) {
-                    throw EtcdError.OVERLOADED.exception();
+                    return Admission.REFUSED;
                 }
                 waiting.add(this);
                 waitingBytes += bytesWhileWaiting();
-                return false;
+                return Admission.WAITS;
             }
         }
 
@@ -75,9 +88,9 @@ final class LargeRequests {
         }
 
         /** Gives the place to the next requests. A second call changes nothing. */
-        void end() {
+        public void end() {
             List<Turn> started = new ArrayList<>(0);
-            synchronized (LargeRequests.this) {
+            synchronized (RequestTurns.this) {
                 runningBytes -= running.remove(this) ? bytesWhileRunning() : 0;
                 waitingBytes -= waiting.remove(this) ? bytesWhileWaiting() : 0;
                 while (!waiting.isEmpty() && waiting.getFirst().tryToRun()) {
