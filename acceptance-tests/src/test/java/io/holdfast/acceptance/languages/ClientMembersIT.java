@@ -10,6 +10,7 @@ import io.holdfast.acceptance.languages.Driver.Kind;
 import io.holdfast.acceptance.ports.ProtectedCluster;
 import io.holdfast.client.Clients;
 import io.holdfast.client.ClusterAdmin;
+import io.holdfast.client.HoldfastException;
 import io.holdfast.client.MemberInfo;
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RealCluster;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -85,6 +87,16 @@ class ClientMembersIT {
         });
     }
 
+    /** The cluster refuses a change while a node that it needs is behind. */
+    private static void untilAccepted(Callable<?> change) {
+        await().atMost(PATIENCE)
+                .ignoreException(HoldfastException.OperationRefused.class)
+                .until(() -> {
+                    Object unused = change.call();
+                    return true;
+                });
+    }
+
     @Test
     void all_clients_keep_a_lock_and_take_others_while_each_member_is_replaced() throws Exception {
         try (ProtectedCluster cluster = ProtectedCluster.start(folder, 3, RealCluster.WITH_TLS)) {
@@ -101,15 +113,12 @@ class ClientMembersIT {
                         .until(() -> added.status()
                                 .filter(it -> it.getWaiting().contains("it waits to be added"))
                                 .isPresent());
-                admin.addMember(
-                        new MemberInfo(
-                                added.id(),
-                                added.address().endpoint(),
-                                added.address().raftAddress()),
-                        PATIENCE);
-                admin.transferLeadership(Optional.of(added.id()));
+                MemberInfo member = new MemberInfo(
+                        added.id(), added.address().endpoint(), added.address().raftAddress());
+                untilAccepted(() -> admin.addMember(member, PATIENCE));
+                untilAccepted(() -> admin.transferLeadership(Optional.of(added.id())));
                 workUntilAllUse(cluster, added);
-                admin.removeMember(old.id());
+                untilAccepted(() -> admin.removeMember(old.id()));
                 nodes.forget(old);
             }
 

@@ -1,10 +1,10 @@
 package io.holdfast.etcd.server;
 
-import io.holdfast.door.RequestTurns;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.door.DoorClient;
 import io.holdfast.door.DoorContext;
 import io.holdfast.door.OpenDoor;
+import io.holdfast.door.RequestTurns;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.handler.ssl.SslHandler;

@@ -2,13 +2,13 @@ package io.holdfast.etcd.server;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.holdfast.door.RequestTurns;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import io.holdfast.door.NodeMemory;
+import io.holdfast.door.RequestTurns;
 import io.holdfast.etcd.keyspace.EtcdCode;
 import io.holdfast.etcd.keyspace.EtcdError;
 import io.netty.buffer.ByteBuf;
