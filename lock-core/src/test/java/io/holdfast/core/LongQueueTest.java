@@ -6,6 +6,7 @@ import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Event;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.image.StoreImage;
+import io.holdfast.core.jobs.JobKeyspace;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.EndReason;
 import io.holdfast.core.model.LeaseOwner;
@@ -46,6 +47,9 @@ class LongQueueTest {
      */
     @BeforeEach
     void queue() throws ReflectiveOperationException {
+        String jobs = JobKeyspace.TYPE.id();
+        KeyspaceHolds holds = new KeyspaceHolds(jobs, state, grants, leases);
+        state.keyspaces.put(jobs, JobKeyspace.TYPE.loader(holds).finish());
         move(0);
         state.raiseFeatureLevel(2, 0);
         leases.open(new Command.OpenSession(ASKER.session(), 0, Bounds.MAX_TTL_BELOW_LEVEL_9_NANOS, ""));
