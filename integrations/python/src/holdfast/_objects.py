@@ -32,7 +32,7 @@ def old_read(resource: str, cause: str, remedy: str = "claim the row before you 
 
 
 def begin_grant() -> int:
-    """Returns a number above those of all queries so far. From now on, objects tell of each load of a part."""
+    """Returns a number above those of all queries so far. From now on, each partial load marks its object."""
     orm = sys.modules.get("sqlalchemy.orm")
     event = sys.modules.get("sqlalchemy.event")
     if orm and event and hasattr(orm, "events") and not event.contains(orm.Mapper, "refresh", _note_refresh):

@@ -47,7 +47,7 @@ public final class InitCommand implements Callable<ExitCode> {
             names = "--shared-name",
             paramLabel = "NAME",
             description =
-                    "A DNS name with the addresses of all hosts. Applications then need no change when a host does.")
+                    "A DNS name with the addresses of all hosts. You can then replace hosts without changing clients.")
     private @Nullable String sharedName;
 
     @Option(names = "--redis", description = "Also serve Redis clients, on port 7421.")
@@ -159,7 +159,7 @@ public final class InitCommand implements Callable<ExitCode> {
                 .ifPresent(
                         it -> lines.add("\nLet " + it.name() + " have the addresses of these hosts, and no others."));
         if (!result.outdated().isEmpty()) {
-            lines.add("\nThese files have old addresses. Then renew them, and give them to their applications again:");
+            lines.add("\nThese files have old addresses. After setup, renew them and give them to the applications:");
             lines.add("  " + program + " auth endpoints "
                     + String.join(
                             " ",

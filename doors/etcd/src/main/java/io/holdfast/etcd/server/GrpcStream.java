@@ -53,7 +53,7 @@ final class GrpcStream extends ChannelInboundHandlerAdapter {
     /** A large request keeps its turn for at most this time, so that a slow client does not stop the others. */
     private static final int MAX_TURN_MILLIS = 5_000;
 
-    /** This leaves a request that has waited enough of the time in which it must arrive. */
+    /** After this wait, a request still has half of the 30 s in which it must arrive. */
     private static final int MAX_WAIT_MILLIS = 15_000;
 
     private final EtcdConnection connection;

@@ -50,7 +50,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
     /** The content of the ping that follows a GOAWAY. */
     private static final long LAST_PING = 1;
 
-    /** The flow control of a connection never stops it, so that a stream that waits for its turn delays no other. */
+    /** The window is so large that a paused stream cannot use it up and block the other streams. */
     private static final int CONNECTION_WINDOW_BYTES = 1 << 30;
 
     private final EtcdConnection connection;
