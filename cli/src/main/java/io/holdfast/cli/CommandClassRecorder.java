@@ -19,7 +19,7 @@ final class CommandClassRecorder {
     private CommandClassRecorder() {}
 
     /**
-     * Runs the commands on a cluster that runs, with a lock of its own that is released at the end.
+     * Runs the commands on a cluster that runs, with a lock and a job of its own that are gone at the end.
      *
      * @param up the arguments of the {@code up} command that has started the cluster
      */
@@ -48,6 +48,9 @@ final class CommandClassRecorder {
         run.addAll(connection);
         run.add("true");
         var unused = Main.run(run.toArray(String[]::new)); // fails on a machine without that program
+        List<String> forget = new ArrayList<>(List.of("jobs", name, "--forget"));
+        forget.addAll(connection);
+        var unusedToo = Main.run(forget.toArray(String[]::new));
         System.exit(0);
     }
 
