@@ -16,6 +16,7 @@
     <test.classes.at.once>2</test.classes.at.once>
     <launcher>holdfast</launcher>
     <maven.deploy.skip>true</maven.deploy.skip>
+    <skipITs>false</skipITs>
   </properties>
 
   <dependencies>
@@ -200,8 +201,43 @@
               <goal>exec</goal>
             </goals>
           </execution>
+          <!-- One training for all tests that start the command, here and in later modules. -->
+          <execution>
+            <id>command-cache</id>
+            <phase>pre-integration-test</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <skip>${skipITs}</skip>
+              <executable>${project.basedir}/../holdfast</executable>
+              <arguments>
+                <argument>--version</argument>
+              </arguments>
+              <environmentVariables>
+                <HOLDFAST_BUILD>never</HOLDFAST_BUILD>
+                <HOLDFAST_JAVA_HOME>${java.home}</HOLDFAST_JAVA_HOME>
+                <HOLDFAST_WAIT_FOR_ARCHIVES>true</HOLDFAST_WAIT_FOR_ARCHIVES>
+              </environmentVariables>
+            </configuration>
+          </execution>
         </executions>
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- The tests that start the command need a Unix shell. -->
+    <profile>
+      <id>windows</id>
+      <activation>
+        <os>
+          <family>windows</family>
+        </os>
+      </activation>
+      <properties>
+        <skipITs>true</skipITs>
+      </properties>
+    </profile>
+  </profiles>
 </project>

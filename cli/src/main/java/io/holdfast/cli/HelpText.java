@@ -2,6 +2,7 @@ package io.holdfast.cli;
 
 import io.holdfast.cli.output.TextTable;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -50,11 +51,14 @@ final class HelpText {
 
     private String write() {
         boolean isExplained = command.name().equals(ConnectionCommand.NAME);
-        text.append(
-                isExplained
-                        ? "Connection and output"
-                        : "Usage: " + help.abbreviatedSynopsis().stripTrailing());
-        text.append(command.parent() == null ? "   ('holdfast help COMMAND' explains it)" : "");
+        if (command.parent() == null) {
+            text.append("Usage: holdfast [OPTIONS] COMMAND   ('holdfast help COMMAND' explains it)");
+        } else {
+            text.append(
+                    isExplained
+                            ? "Connection and output"
+                            : "Usage: " + help.abbreviatedSynopsis().stripTrailing());
+        }
         emptyLine();
         for (String line : command.usageMessage().description()) {
             paragraph(line);
@@ -125,21 +129,21 @@ final class HelpText {
     }
 
     private void subcommands() {
-        if (help.subcommands().isEmpty()) {
+        Map<String, String> summaries = new LinkedHashMap<>();
+        if (command.parent() == null) {
+            summaries.putAll(HoldfastCommand.summaries());
+        } else {
+            help.subcommands()
+                    .forEach((name, it) ->
+                            summaries.put(name, it.commandSpec().usageMessage().description()[0]));
+        }
+        if (summaries.isEmpty()) {
             return;
         }
-        int width = help.subcommands().keySet().stream()
-                        .mapToInt(String::length)
-                        .max()
-                        .orElse(0)
-                + 2;
+        int width = summaries.keySet().stream().mapToInt(String::length).max().orElse(0) + 2;
         emptyLine();
-        help.subcommands().forEach((name, it) -> {
-            if (!it.commandSpec().usageMessage().hidden()) {
-                text.append("\n  ").append(padded(name, width));
-                text.append(it.commandSpec().usageMessage().description()[0]);
-            }
-        });
+        summaries.forEach((name, summary) ->
+                text.append("\n  ").append(padded(name, width)).append(summary));
     }
 
     private static String padded(String name, int width) {

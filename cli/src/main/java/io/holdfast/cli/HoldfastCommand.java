@@ -41,9 +41,9 @@ import io.holdfast.cli.setup.NewClusterCommand;
 import io.holdfast.cli.setup.SetupCommand;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Supplier;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.IVersionProvider;
@@ -58,65 +58,82 @@ import picocli.CommandLine.ScopeType;
         scope = ScopeType.INHERIT,
         synopsisSubcommandLabel = "COMMAND")
 final class HoldfastCommand {
+    private static final List<String> OWN_OPTIONS = List.of("--help", "-h", "--version", "-V");
+
     /** The subcommands, in the order in which the help shows them. */
-    private static final List<Map.Entry<String, Supplier<Object>>> SUBCOMMANDS = List.of(
-            Map.entry("server", ServerCommand::new),
-            Map.entry("up", UpCommand::new),
-            Map.entry("down", DownCommand::new),
-            Map.entry("init", InitCommand::new),
-            Map.entry("setup", SetupCommand::new),
-            Map.entry("new-cluster", NewClusterCommand::new),
-            Map.entry("demo", DemoCommand::new),
-            Map.entry("acquire", AcquireCommand::new),
-            Map.entry("release", ReleaseCommand::new),
-            Map.entry("renew", RenewCommand::new),
-            Map.entry("run", RunCommand::new),
-            Map.entry("jobs", JobsCommand::new),
-            Map.entry("lock-all", LockAllCommand::new),
-            Map.entry("convert", ConvertCommand::new),
-            Map.entry("check", CheckCommand::new),
-            Map.entry("elect", ElectCommand::new),
-            Map.entry("proclaim", ProclaimCommand::new),
-            Map.entry("get", GetCommand::new),
-            Map.entry("list", ListCommand::new),
-            Map.entry("watch", WatchCommand::new),
-            Map.entry("observe", ObserveCommand::new),
-            Map.entry("session", SessionCommand::new),
-            Map.entry("why", WhyCommand::new),
-            Map.entry("history", HistoryCommand::new),
-            Map.entry("waits", WaitsCommand::new),
-            Map.entry("clients", ClientsCommand::new),
-            Map.entry("top", TopCommand::new),
-            Map.entry("revoke", RevokeCommand::new),
-            Map.entry("handoff", HandoffCommand::new),
-            Map.entry("cluster", ClusterCommand::new),
-            Map.entry("auth", AuthCommand::new),
-            Map.entry("doctor", DoctorCommand::new),
-            Map.entry("certs", CertsCommand::new),
-            Map.entry("snapshot", SnapshotCommand::new),
-            Map.entry("backup", BackupCommand::new),
-            Map.entry("restore", RestoreCommand::new),
-            Map.entry("guard", GuardCommand::new),
-            Map.entry("completion", CompletionCommand::new),
-            Map.entry(ConnectionCommand.NAME, ConnectionCommand::new));
+    private static final List<Map.Entry<String, Class<?>>> SUBCOMMANDS = List.of(
+            Map.entry("server", ServerCommand.class),
+            Map.entry("up", UpCommand.class),
+            Map.entry("down", DownCommand.class),
+            Map.entry("init", InitCommand.class),
+            Map.entry("setup", SetupCommand.class),
+            Map.entry("new-cluster", NewClusterCommand.class),
+            Map.entry("demo", DemoCommand.class),
+            Map.entry("acquire", AcquireCommand.class),
+            Map.entry("release", ReleaseCommand.class),
+            Map.entry("renew", RenewCommand.class),
+            Map.entry("run", RunCommand.class),
+            Map.entry("jobs", JobsCommand.class),
+            Map.entry("lock-all", LockAllCommand.class),
+            Map.entry("convert", ConvertCommand.class),
+            Map.entry("check", CheckCommand.class),
+            Map.entry("elect", ElectCommand.class),
+            Map.entry("proclaim", ProclaimCommand.class),
+            Map.entry("get", GetCommand.class),
+            Map.entry("list", ListCommand.class),
+            Map.entry("watch", WatchCommand.class),
+            Map.entry("observe", ObserveCommand.class),
+            Map.entry("session", SessionCommand.class),
+            Map.entry("why", WhyCommand.class),
+            Map.entry("history", HistoryCommand.class),
+            Map.entry("waits", WaitsCommand.class),
+            Map.entry("clients", ClientsCommand.class),
+            Map.entry("top", TopCommand.class),
+            Map.entry("revoke", RevokeCommand.class),
+            Map.entry("handoff", HandoffCommand.class),
+            Map.entry("cluster", ClusterCommand.class),
+            Map.entry("auth", AuthCommand.class),
+            Map.entry("doctor", DoctorCommand.class),
+            Map.entry("certs", CertsCommand.class),
+            Map.entry("snapshot", SnapshotCommand.class),
+            Map.entry("backup", BackupCommand.class),
+            Map.entry("restore", RestoreCommand.class),
+            Map.entry("guard", GuardCommand.class),
+            Map.entry("completion", CompletionCommand.class),
+            Map.entry(ConnectionCommand.NAME, ConnectionCommand.class));
 
     /** {@return the names of all subcommands} */
     static List<String> subcommands() {
         return SUBCOMMANDS.stream().map(Map.Entry::getKey).toList();
     }
 
+    /** {@return the first line of the description of each subcommand that the help shows, by its name} */
+    static Map<String, String> summaries() {
+        Map<String, String> summaries = new LinkedHashMap<>();
+        for (Map.Entry<String, Class<?>> subcommand : SUBCOMMANDS) {
+            Command command = subcommand.getValue().getAnnotation(Command.class);
+            if (!command.hidden()) {
+                summaries.put(subcommand.getKey(), command.description()[0]);
+            }
+        }
+        return summaries;
+    }
+
     /**
-     * Adds the subcommand that the first word names, or all subcommands if it names none.
+     * Adds the subcommand that the first word names; none for {@code --help} and {@code --version}; otherwise all.
      *
      * <p>Picocli reads the annotations of each subcommand that is added. For all of them, this takes longer than a call
      * to the cluster.
      */
     static void addSubcommands(CommandLine line, List<String> words) {
         String named = words.isEmpty() ? "" : words.get(0);
+        if (words.size() == 1 && OWN_OPTIONS.contains(named)) {
+            return;
+        }
         boolean needsOne = subcommands().contains(named) && !named.equals("completion");
-        for (Map.Entry<String, Supplier<Object>> subcommand : SUBCOMMANDS) {
+        for (Map.Entry<String, Class<?>> subcommand : SUBCOMMANDS) {
             if (!needsOne || subcommand.getKey().equals(named)) {
-                line.addSubcommand(subcommand.getKey(), subcommand.getValue().get());
+                line.addSubcommand(subcommand.getKey(), subcommand.getValue());
             }
         }
     }

@@ -2,6 +2,7 @@ package io.holdfast.cli;
 
 import io.holdfast.cli.options.Arguments;
 import io.holdfast.cli.options.NameConverter;
+import io.holdfast.cli.options.TransportStart;
 import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.cli.output.ExitCode;
 import io.holdfast.cli.output.JsonObject;
@@ -20,6 +21,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
@@ -41,13 +43,22 @@ public final class Main {
     public static void main(String[] arguments) {
         Optional<JobWatchdog> watchdog = JobWatchdog.current();
         HostZone.use();
-        int code = run(arguments);
+        int code = run(arguments, TransportStart::beginFor);
         watchdog.ifPresent(it -> it.exit(code));
         System.exit(code);
     }
 
     /** {@return the exit code of one command} */
     static int run(String... arguments) {
+        return run(arguments, command -> {});
+    }
+
+    /**
+     * {@return the exit code of one command}
+     *
+     * @param prepare gets the name of the command, before its options are read
+     */
+    static int run(String[] arguments, Consumer<String> prepare) {
         boolean isJson = wantsJson(arguments);
         try {
             // With 'run' and 'elect', the words of the user's command may have any encoding: it gets their bytes.
@@ -60,6 +71,7 @@ public final class Main {
             if (words.isEmpty() || !words.get(0).equals("server")) {
                 SilentLogging.use();
             }
+            prepare.accept(words.isEmpty() ? "" : words.get(0));
             return execute(words, null);
         } catch (CommandFailure e) {
             return report(e, isJson);

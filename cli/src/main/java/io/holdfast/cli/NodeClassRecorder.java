@@ -1,6 +1,5 @@
 package io.holdfast.cli;
 
-import io.holdfast.cli.output.Printer;
 import io.holdfast.cli.process.TemporaryFolder;
 import io.holdfast.cli.training.TrainingClient;
 import io.holdfast.client.Acquisition;
@@ -11,34 +10,29 @@ import io.holdfast.server.config.ConfigText;
 import io.holdfast.server.config.Doors;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.config.MemberConfig;
-import io.holdfast.server.node.ForegroundNode;
-import io.holdfast.statemachine.port.Ports;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentSkipListSet;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
  * Runs a small cluster for a moment, so that the JVM can record which classes a node uses and which methods it runs
- * most. The launcher creates an archive from that, which makes later nodes fast from their start.
+ * most. The launcher creates an AOT cache from that, which makes later nodes fast from their start.
  */
 final class NodeClassRecorder {
-    private static final String HOST = "127.0.0.1";
     private static final List<String> NODES = List.of("n1", "n2", "n3");
 
     /** The callers in each phase. Entries with one command and with many take different paths. */
@@ -82,30 +76,13 @@ final class NodeClassRecorder {
     }
 
     static int runCluster(Path folder, Duration phase) throws Exception {
-        List<MemberConfig> members = NODES.stream()
-                .map(id -> new MemberConfig(id, freeAddress(), freeAddress()))
-                .toList();
+        List<MemberConfig> members = NODES.stream().map(TrainingNodes::member).toList();
         List<OtherPort> ports = NODES.stream()
-                .flatMap(id -> PROTOCOLS.stream().map(it -> new OtherPort(id, it, freeAddress())))
+                .flatMap(id -> PROTOCOLS.stream().map(it -> new OtherPort(id, it, TrainingNodes.freeAddress())))
                 .toList();
-        List<Consumer<String>> signalHandlers = new CopyOnWriteArrayList<>();
-        List<Future<Integer>> codes = new ArrayList<>();
-        try (ExecutorService nodes = Executors.newCachedThreadPool()) {
-            for (String id : NODES) {
-                Path config = Files.writeString(folder.resolve(id + ".yaml"), configuration(id, members, ports));
-                codes.add(nodes.submit(() -> ForegroundNode.run(config, false, Printer.err(), signalHandlers::add)));
-            }
-            try {
-                use(members, ports, phase);
-            } finally {
-                signalHandlers.forEach(handler -> handler.accept("TERM"));
-            }
-        }
-        return codes.stream().mapToInt(Future::resultNow).max().orElseThrow();
-    }
-
-    private static HostPort freeAddress() {
-        return new HostPort(HOST, Ports.free());
+        Map<String, String> configurations =
+                NODES.stream().collect(Collectors.toMap(id -> id, id -> configuration(id, members, ports)));
+        return TrainingNodes.run(folder, configurations, () -> use(members, ports, phase));
     }
 
     private static String configuration(String id, List<MemberConfig> members, List<OtherPort> ports) {

@@ -5,21 +5,22 @@ import static org.awaitility.Awaitility.await;
 
 import io.holdfast.cli.output.ExitCode;
 import io.holdfast.cli.output.Printer;
-import io.holdfast.testing.RealHoldfast;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A command, and how it ended.
@@ -39,8 +40,8 @@ public record CommandLineRun(int code, String out, String err) {
     }
 
     /**
-     * Runs a command as a process with the class path of this test, but without a log, as the launcher does. Its output
-     * must fit into a pipe.
+     * Runs a command as a process with all jars, but without a log, as the launcher does. Its output must fit into a
+     * pipe.
      */
     public static CommandLineRun asProcess(String... arguments) throws IOException, InterruptedException {
         return run(ClassPaths.ALL, arguments);
@@ -63,11 +64,11 @@ public record CommandLineRun(int code, String out, String err) {
 
     /** Starts a long-running command. */
     public static Process start(String... arguments) throws IOException {
-        return start(ClassPaths.ARCHIVE, ClassPaths.ALL, arguments);
+        return startWith(ClassPaths.ALL, arguments);
     }
 
     private static CommandLineRun run(String classPath, String... arguments) throws IOException, InterruptedException {
-        Process process = start(ClassPaths.ARCHIVE, classPath, arguments);
+        Process process = startWith(classPath, arguments);
         process.getOutputStream().close();
         int code = process.waitFor();
         return new CommandLineRun(
@@ -76,53 +77,47 @@ public record CommandLineRun(int code, String out, String err) {
                 new String(process.getErrorStream().readAllBytes(), UTF_8));
     }
 
-    private static Process start(String archiveOption, String classPath, String... arguments) throws IOException {
+    private static Process startWith(String classPath, String[] arguments) throws IOException {
         List<String> line = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                "-XX:+UseSerialGC",
-                "-Xlog:disable",
-                archiveOption,
-                "-Dslf4j.internal.verbosity=ERROR",
-                "--enable-native-access=ALL-UNNAMED",
+                "@" + ClassPaths.LIB.resolve("command.options"),
+                "-XX:AOTCache=" + ClassPaths.CACHE,
                 "-cp",
                 classPath,
                 Main.class.getName()));
         line.addAll(List.of(arguments));
-        line.add(1, "--sun-misc-unsafe-memory-access=allow"); // as in the launcher: Netty's old behavior
         return new ProcessBuilder(line).start();
     }
 
-    /** The class paths of commands, and an archive of their classes, with which a command starts in half the time. */
+    /** The class paths of commands, and the AOT cache that the build creates for them before these tests. */
     private static final class ClassPaths {
         private static final Pattern SERVER =
-                Pattern.compile("/(lock-server|lock-core|ratis-|rocksdbjni|grpc-netty|netty-)");
-        private static final Pattern TESTS = Pattern.compile("/logback-|/test-classes/?$|^$");
+                Pattern.compile("^(lock-server|lock-core|ratis-|rocksdbjni|grpc-netty|netty-)");
 
+        static final Path LIB = Path.of("target/holdfast/lib").toAbsolutePath();
         static final String CLIENT = entries(SERVER.asPredicate().negate());
+        static final String ALL = entries(jar -> true);
+        static final Path CACHE = LIB.resolveSibling("command-" + System.getProperty("java.version") + "-"
+                        + lines("build-id").getFirst().split(" ", 2)[0])
+                .resolve("main.aot");
 
-        /** Starts with the entries of {@link #CLIENT}, so that one archive fits both. */
-        static final String ALL = CLIENT + File.pathSeparator + entries(SERVER.asPredicate());
-
-        /** The JVM option that uses the archive. */
-        static final String ARCHIVE = createArchive();
-
+        /** Starts with the jars for which the cache was created. */
         private static String entries(Predicate<String> isNeeded) {
-            return Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator, -1))
-                    .filter(TESTS.asPredicate().negate().and(isNeeded))
+            Stream<String> others = Stream.of(
+                            Objects.requireNonNull(LIB.toFile().list()))
+                    .filter(it -> it.endsWith(".jar") && !it.startsWith("logback-"))
+                    .filter(isNeeded);
+            return Stream.concat(lines("client-jars").stream(), others)
+                    .distinct()
+                    .map(it -> LIB.resolve(it).toString())
                     .collect(Collectors.joining(File.pathSeparator));
         }
 
-        /** The JVM archives only classes from jars. If there are none, as in an IDE, commands start more slowly. */
-        private static String createArchive() {
-            try (RealHoldfast node = RealHoldfast.start()) {
-                Path archive = Path.of("target", "commands.jsa").toAbsolutePath();
-                Files.deleteIfExists(archive);
-                String[] command = {"acquire", "a", "--endpoints", node.endpoint(), "--timeout", "60s"};
-                start("-XX:ArchiveClassesAtExit=" + archive, CLIENT, command).waitFor();
-                return Files.exists(archive) ? "-XX:SharedArchiveFile=" + archive : "-Xshare:auto";
-            } catch (IOException | InterruptedException e) {
-                throw new IllegalStateException("cannot create the class archive", e);
+        private static List<String> lines(String file) {
+            try {
+                return Files.readAllLines(LIB.resolve(file));
+            } catch (IOException e) {
+                throw new UncheckedIOException("build the jars first, with ./mvnw package", e);
             }
         }
     }

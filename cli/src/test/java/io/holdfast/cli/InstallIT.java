@@ -31,7 +31,7 @@ class InstallIT {
                 .content()
                 .contains("complete -F");
         String verbose = run("sh", "-x", command, "--version");
-        assertThat(verbose).contains(prefix.toString()).doesNotContain(CHECKOUT.toString());
+        assertThat(verbose).contains("-XX:AOTCache=" + prefix).doesNotContain(CHECKOUT.toString());
         assertThat(prefix.resolve("lib")).isDirectoryNotContaining("glob:**.{old,new}");
     }
 

@@ -35,6 +35,7 @@ class LauncherCacheIT {
     void createPackageWithCache() throws Exception {
         write("lib/client-jars", "app.jar\n");
         write("lib/app.jar", "");
+        write("lib/node.options", Files.readString(Path.of("src/main/resources/io/holdfast/cli/node.options")));
         write("runtime/release", "JAVA_VERSION=\"25.0.3\"\n");
         assertThat(write("runtime/bin/java", JAVA).toFile().setExecutable(true)).isTrue();
         // The limits of the machine that runs the test must not matter.

@@ -46,7 +46,7 @@ final class LinuxPackages {
     private static final List<String> SYSTEM_PACKAGES =
             List.of("libc6", "libgcc-s1", "libstdc++6", "dash", "coreutils");
 
-    /** The programs of coreutils with which the launcher creates and finds the AOT cache. */
+    /** The programs of coreutils with which the launcher creates and finds the AOT cache of a node. */
     private static final List<String> TOOLS = List.of("cat", "cksum", "mkdir", "mv", "nice", "rm", "sync");
 
     /**
@@ -129,7 +129,8 @@ final class LinuxPackages {
         if (code != 0) {
             throw new IllegalStateException("jlink failed with code " + code + ": " + output);
         }
-        // Class archives shorten each start: one for commands, and one for nodes, which use compact object headers.
+        // Class archives shorten each start without an AOT cache: one for commands, and one for the object headers of
+        // nodes.
         String java = runtime.resolve("bin/java").toString();
         run(java, "-Xshare:dump");
         run(java, "-Xshare:dump", "-XX:+UseCompactObjectHeaders");
@@ -169,6 +170,8 @@ final class LinuxPackages {
         Files.createDirectories(system.resolve("tmp"));
         Files.createDirectories(system.resolve(DATA.substring(1)));
 
+        Path cache = createCommandCache();
+
         Path file = target.resolve("holdfast-" + version + "-image.tar");
         Files.deleteIfExists(file);
         String tag = "holdfast:" + version;
@@ -180,6 +183,7 @@ final class LinuxPackages {
                 .addFileEntriesLayer(
                         layer("runtime", root.resolve("usr/lib/holdfast/runtime"), "/usr/lib/holdfast/runtime"))
                 .addFileEntriesLayer(layer("libraries", root.resolve("usr/lib/holdfast/lib"), "/usr/lib/holdfast/lib"))
+                .addFileEntriesLayer(layer("cache", cache, "/usr/lib/holdfast/" + cache.getFileName()))
                 .addFileEntriesLayer(layer("command", root.resolve("usr/bin"), "/usr/bin"))
                 .addFileEntriesLayer(
                         layer("licenses", root.resolve("usr/share/doc/holdfast"), "/usr/share/doc/holdfast"))
@@ -203,6 +207,28 @@ final class LinuxPackages {
                         .setBaseImageLayersCache(target.resolve("jib"))
                         .setApplicationLayersCache(target.resolve("jib")));
         addDockerIndex(file, tag);
+    }
+
+    /**
+     * {@return the folder with the AOT cache of commands}, which the image contains because a container is short-lived.
+     */
+    private Path createCommandCache() throws IOException, InterruptedException {
+        Path app = root.resolve("usr/lib/holdfast");
+        // The JVM can refuse a cache if the jars have other times than during the training.
+        run("find", app.resolve("lib").toString(), "-exec", "touch", "--date=@" + time.getEpochSecond(), "{}", "+");
+        run(
+                "env",
+                "-i",
+                "PATH=/usr/bin:/bin",
+                "HOLDFAST_WAIT_FOR_ARCHIVES=true",
+                root + "/usr/bin/holdfast",
+                "--version");
+        try (Stream<Path> folders = Files.list(app)) {
+            return folders.filter(it -> Files.exists(it.resolve("complete")))
+                    .findFirst()
+                    .orElseThrow(() ->
+                            new IOException("the AOT cache was not created; see " + app + "/command-*/attempt-*/log"));
+        }
     }
 
     /** Adds the index that {@code docker load} needs before Docker 29. The image specification allows more files. */

@@ -29,6 +29,10 @@ import org.junit.jupiter.api.parallel.Resources;
 @Tag("extended") // CI has InstallIT for the launcher outside a checkout
 class PackagesIT {
     private static final Path TARGET = Path.of("target").toAbsolutePath();
+
+    /** Otherwise the first command would train an AOT cache beyond the end of the test. */
+    private static final String NO_CACHE = "-Xshare:auto";
+
     private static final int PORT_IN_USE = 2;
     private static final int MAX_STARTS = 5;
 
@@ -61,7 +65,15 @@ class PackagesIT {
         run("dpkg-deb", "-x", built("holdfast_*.deb"), folder.toString());
         Path command = folder.resolve("usr/bin/holdfast");
 
-        assertThat(run("env", "-i", "PATH=/usr/bin:/bin", "sh", "-x", command.toString(), "--version"))
+        assertThat(run(
+                        "env",
+                        "-i",
+                        "PATH=/usr/bin:/bin",
+                        "HOLDFAST_COMMAND_OPTS=" + NO_CACHE,
+                        "sh",
+                        "-x",
+                        command.toString(),
+                        "--version"))
                 .contains(folder + "/usr/lib/holdfast/runtime/bin/java");
         tryCluster(command, "HOME=" + folder);
     }
@@ -118,6 +130,12 @@ class PackagesIT {
     }
 
     @Test
+    void a_command_in_the_image_starts_from_its_aot_cache() throws Exception {
+        assertThat(runInImage(List.of("HOLDFAST_COMMAND_OPTS=-Xlog:class+load"), "list", "--help"))
+                .contains("io.holdfast.cli.inspect.ListCommand source: shared");
+    }
+
+    @Test
     @Tag("nightly") // trains for a minute
     @ResourceLock(Resources.GLOBAL) // the training has the lowest priority, so other tests would starve it
     void the_image_creates_its_aot_cache() throws Exception {
@@ -125,8 +143,12 @@ class PackagesIT {
                 .contains("creating the AOT cache", "io.holdfast.etcd.server.LockCall source: shared", "is valid");
     }
 
-    /** Runs {@code holdfast server --check} in the image, with its environment and further variables. */
     private String checkInImage(List<String> variables) throws Exception {
+        return runInImage(variables, "server", "--check", "--config", "/tmp/node.yaml");
+    }
+
+    /** Runs {@code holdfast} in the image, with its environment and further variables. */
+    private String runInImage(List<String> variables, String... arguments) throws Exception {
         assumeTrue("root".equals(System.getProperty("user.name")), "needs root");
         JsonNode manifest = unpackImage();
         Path root = Files.createDirectory(folder.resolve("root"));
@@ -147,14 +169,22 @@ class PackagesIT {
         command.addAll(variables);
         command.addAll(
                 List.of("/usr/sbin/chroot", "--userspec=" + settings.get("User").asText(), root.toString()));
-        return run(words(command, "/usr/bin/holdfast", "server", "--check", "--config", "/tmp/node.yaml"));
+        command.add("/usr/bin/holdfast");
+        return run(words(command, arguments));
     }
 
     /** Starts a node, and acquires and releases a lock. */
     private void tryCluster(Path command, String variable) throws Exception {
         // Otherwise `up` would train an AOT cache beyond the end of the test.
         String noCache = "HOLDFAST_SERVER_OPTS=-XX:TieredStopAtLevel=1";
-        List<String> holdfast = List.of("env", "-i", "PATH=/usr/bin:/bin", noCache, variable, command.toString());
+        List<String> holdfast = List.of(
+                "env",
+                "-i",
+                "PATH=/usr/bin:/bin",
+                noCache,
+                "HOLDFAST_COMMAND_OPTS=" + NO_CACHE,
+                variable,
+                command.toString());
         String data = folder.resolve("cluster").toString();
         String port = "";
         int code = PORT_IN_USE;
@@ -225,6 +255,7 @@ class PackagesIT {
     private Process start(String... command) throws Exception {
         ProcessBuilder builder =
                 new ProcessBuilder(command).directory(folder.toFile()).redirectErrorStream(true);
+        builder.environment().put("HOLDFAST_COMMAND_OPTS", NO_CACHE);
         Process process = builder.start();
         process.getOutputStream().close();
         return process;

@@ -14,6 +14,7 @@ import java.util.regex.Pattern;
  */
 public final class DurationText {
     private static final Pattern PART = Pattern.compile("(\\d+(?:\\.\\d+)?)\\s*([a-z]+)\\s*");
+    private static final Pattern SIMPLE = Pattern.compile("(\\d{1,9})([a-z]+)");
     private static final Pattern NUMBER = Pattern.compile("-?\\d+(\\.\\d+)?");
     private static final int MAX_CHARACTERS = 64;
 
@@ -27,10 +28,10 @@ public final class DurationText {
         SECOND(1_000),
         MILLISECOND(1);
 
-        private final BigDecimal millis;
+        private final long millis;
 
         Unit(long millis) {
-            this.millis = BigDecimal.valueOf(millis);
+            this.millis = millis;
         }
 
         static Unit of(String word) {
@@ -71,6 +72,11 @@ public final class DurationText {
         if (text.equals("0")) {
             return 0;
         }
+        // The first use of BigDecimal would delay each command by about 20 ms.
+        Matcher simple = SIMPLE.matcher(text);
+        if (simple.matches()) {
+            return Long.parseLong(simple.group(1)) * Unit.of(simple.group(2)).millis;
+        }
         if (NUMBER.matcher(text).matches()) {
             throw new IllegalArgumentException("has no unit");
         }
@@ -95,7 +101,7 @@ public final class DurationText {
             if (last != null && unit.compareTo(last) <= 0) {
                 throw new IllegalArgumentException("must name each unit once, the largest first");
             }
-            sum = sum.add(new BigDecimal(part.group(1)).multiply(unit.millis));
+            sum = sum.add(new BigDecimal(part.group(1)).multiply(BigDecimal.valueOf(unit.millis)));
             last = unit;
             end = part.end();
         }

@@ -285,16 +285,6 @@ class ProductionSetupIT {
         assertThat(setup.run(ADMIN, recipe)).containsPattern("shop .* \\p{XDigit}{12} \\(expires \\d{4}-");
     }
 
-    /** The first {@code up} of an installation waits for this program. */
-    @Test
-    void the_launcher_can_record_the_classes_of_commands() {
-        String recorder = "\"$HOLDFAST_JAVA_HOME/bin/java\" -XX:TieredStopAtLevel=1 -cp '" + CHECKOUT
-                + "/cli/target/holdfast/lib/*' io.holdfast.cli.CommandClassRecorder up --data cluster";
-
-        // On a busy machine, one of its commands can time out.
-        setup.run(STRANGER, recorder + " || " + recorder);
-    }
-
     @Test
     void a_second_up_keeps_the_credentials() throws IOException {
         String token = Files.readString(folder.resolve("tls/app.token"));

@@ -105,6 +105,7 @@ public final class ClientOptions {
     }
 
     public HoldfastClient client() {
+        TransportStart.await();
         List<String> nodes = endpoints(endpoints, System.getenv("HOLDFAST_ENDPOINTS"));
         boolean isOnThisMachine = Loopback.isAll(nodes);
         requireValue("tls-ca", tlsCa, "HOLDFAST_TLS_CA", isOnThisMachine);

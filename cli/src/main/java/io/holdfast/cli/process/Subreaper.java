@@ -9,8 +9,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Makes its process a subreaper, and replaces itself with another program. {@code watchdog.sh} needs that. */
-final class Subreaper {
+public final class Subreaper {
     private Subreaper() {}
+
+    /** Uses the same code as {@link #main} without an effect, for the AOT cache. */
+    public static void train() {
+        Libc.call("getpid", Libc.strings(Arena.global(), List.of(new byte[1])));
+    }
 
     /**
      * Returns only by a failure.

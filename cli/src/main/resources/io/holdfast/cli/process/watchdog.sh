@@ -1,11 +1,11 @@
 # shellcheck shell=bash disable=SC2086,SC2154,SC2317,SC2329 # lists of pids are split; `open` sets variables; traps
 # The process that users see as `holdfast run`. Its child is the JVM that renews the lease and starts the job. It passes on
 # signals and the exit code, and stops the job if that JVM is killed or frozen. JobWatchdog.java describes their protocol.
-#   bash -p watchdog.sh start FOLDER CLASSPATH ARCHIVE JAVA WORD…
+#   bash -p watchdog.sh start FOLDER CLASSPATH CACHE JAVA WORD…
 set -u +o posix
 
 start() {
-  folder=$1 class_path=$2 archive=$3 inherited='' others='' home='' next=20
+  folder=$1 class_path=$2 cache=$3 inherited='' others='' home='' next=20
   shift 3
   printf '%s\0' "$@" >"$folder/words" && mkfifo "$folder/orders" "$folder/answers" || exit 70
   for file in /dev/fd/* /proc/self/fd/*; do
@@ -23,8 +23,8 @@ start() {
   set -- "$1" watch "$folder" $! "$orders" "$answers" "$others"
   [ -r /proc/self/stat ] || "${@:2}"
   # bash cannot make itself a subreaper. A JVM does that, while the first one starts, and then becomes this script again.
-  exec "$1" -cp "$class_path" -XX:SharedArchiveFile="$archive" -Xrs -Xint -Xmx16m -XX:+UseSerialGC -XX:-UsePerfData \
-    -Xlog:disable --enable-native-access=ALL-UNNAMED io.holdfast.cli.process.Subreaper "$BASH" -p "$0" "${@:2}"
+  exec "$1" "@${0%/*}/command.options" ${cache:+"-XX:AOTCache=$cache"} -Xrs -Xint -Xmx16m -cp "$class_path" \
+    io.holdfast.cli.process.Subreaper "$BASH" -p "$0" "${@:2}"
 }
 
 # open VARIABLE REDIRECTION FILE: uses a descriptor that the job does not inherit.

@@ -89,7 +89,7 @@ final class JobStartsIT {
     static void install() throws Exception {
         assumeTrue(new ProcessBuilder("unshare", "--mount", "true").start().waitFor() == 0, "needs root");
         nodes = new TestNodes(folder.resolve("nodes"), 3);
-        launcher = InstalledCommand.in(folder, nodes);
+        launcher = InstalledCommand.in(folder);
     }
 
     @AfterAll

@@ -49,7 +49,7 @@ final class SameAsFlockIT {
     @BeforeAll
     static void startNode() throws Exception {
         node = new TestNodes(folder.resolve("node"), 1);
-        launcher = InstalledCommand.in(folder, node);
+        launcher = InstalledCommand.in(folder);
     }
 
     @AfterAll

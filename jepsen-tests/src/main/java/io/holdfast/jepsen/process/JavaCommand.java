@@ -1,11 +1,16 @@
 package io.holdfast.jepsen.process;
 
 import java.io.File;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -20,6 +25,9 @@ import java.util.stream.Stream;
 public record JavaCommand(Path java, List<String> jvmArguments, String classPath) {
     /** Without this, Netty uses slower buffers. */
     private static final String ALLOW_UNSAFE = "-Dsun.misc.unsafe.memory.access=allow";
+
+    /** The launcher reads the same file. */
+    private static final String NODE_OPTIONS = "/io/holdfast/cli/node.options";
 
     /** Copies the list. */
     public JavaCommand {
@@ -43,26 +51,15 @@ public record JavaCommand(Path java, List<String> jvmArguments, String classPath
 
     /** {@return the JDK of this JVM with the options of {@code holdfast server}} */
     public static JavaCommand likeTheLauncher(String classPath) {
-        JavaCommand java = new JavaCommand(
-                likeThisJvm().java(),
-                List.of(
-                        "--enable-native-access=ALL-UNNAMED",
-                        ALLOW_UNSAFE,
-                        "-Xmx512m",
-                        "-XX:FreqInlineSize=100",
-                        "-XX:InlineSmallCode=1000",
-                        "-XX:MaxInlineLevel=9",
-                        "-XX:+UseG1GC",
-                        "-Xmn32m",
-                        "-XX:MaxTenuringThreshold=1",
-                        "-XX:G1ReservePercent=25",
-                        "-XX:+ExplicitGCInvokesConcurrent",
-                        "-XX:+ExitOnOutOfMemoryError",
-                        "-XX:MetaspaceSize=128m",
-                        "-XX:ReservedCodeCacheSize=128m",
-                        "-Dio.netty.leakDetection.level=disabled"),
-                classPath);
-        return java.with("-XX:+UseCompactObjectHeaders");
+        try (InputStream file = Objects.requireNonNull(JavaCommand.class.getResourceAsStream(NODE_OPTIONS))) {
+            List<String> options = new String(file.readAllBytes(), StandardCharsets.UTF_8)
+                    .lines()
+                    .filter(line -> line.startsWith("-"))
+                    .toList();
+            return new JavaCommand(likeThisJvm().java(), options, classPath);
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot read " + NODE_OPTIONS, e);
+        }
     }
 
     /**
