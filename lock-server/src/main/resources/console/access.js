@@ -1,6 +1,6 @@
 // What the user may do, and reads that keep within these permissions. The nodes enforce them; this only avoids refusals.
 
-import { get, getOrStale } from './api.js'
+import { connection, get, getOrStale } from './api.js'
 import { h, visible } from './ui.js'
 
 const KEPT_MS = 3000
@@ -11,11 +11,14 @@ let askedAt = -Infinity
 
 /** Asks the node who the user is, unless that is known from the last seconds. */
 export async function identify() {
-  if (performance.now() - askedAt < KEPT_MS) return caller
+  if (!connection.needsToken && performance.now() - askedAt < KEPT_MS) return caller
   caller = await get('/v1/caller')
   askedAt = performance.now()
   return caller
 }
+
+/** The name of the signed-in principal; empty if there is none. */
+export const callerName = () => (connection.needsToken ? '' : caller?.name ?? '')
 
 export function forgetCaller() {
   caller = undefined
@@ -33,7 +36,7 @@ export function prefixes(permission) {
 /** Whether the user is known to have a permission for a lock, or for all locks. */
 export const may = (permission, name = '') => prefixes(permission).some(it => name.startsWith(it))
 
-export const isLimited = () => Boolean(caller) && !may('READ')
+export const isLimited = () => Boolean(caller) && !connection.needsToken && !may('READ')
 
 /** Says which locks a view shows, if these are not all. */
 export const scopeNote = more => isLimited() && h('p', { class: 'note' },

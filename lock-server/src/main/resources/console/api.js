@@ -40,9 +40,21 @@ function report(lostSince, needsToken) {
 
 export const hasAccessToken = () => Boolean(sessionStorage.getItem(TOKEN))
 
-export function setAccessToken(token) {
+/** Keeps an access token only if the node accepts it. Otherwise it throws the reason. */
+export async function signIn(token) {
+  const odd = token.match(/[^!-~]/u)?.[0]
+  if (odd) {
+    const code = odd.codePointAt(0).toString(16).toUpperCase().padStart(4, '0')
+    throw new Problem(400, { detail: `This is no access token: it contains “${odd}” (U+${code}). Paste it without quotes and spaces.` })
+  }
+  await send('/v1/caller', { headers: { Authorization: `Bearer ${token}` } })
   sessionStorage.setItem(TOKEN, token)
-  report(connection.lostSince, false)
+  report(0, false)
+}
+
+export function signOut() {
+  sessionStorage.removeItem(TOKEN)
+  location.reload()
 }
 
 async function send(path, options, timeoutMs) {
@@ -50,7 +62,7 @@ async function send(path, options, timeoutMs) {
   const signals = [timeout, options.signal].filter(Boolean)
   const headers = { ...options.headers }
   const token = sessionStorage.getItem(TOKEN)
-  if (token) headers.Authorization = `Bearer ${token}`
+  if (token) headers.Authorization ??= `Bearer ${token}`
   let response
   try {
     response = await fetch(path, { ...options, headers, cache: 'no-store', signal: AbortSignal.any(signals) })
@@ -61,7 +73,9 @@ async function send(path, options, timeoutMs) {
     report(connection.lostSince || Date.now(), connection.needsToken)
     throw new Problem(0, { detail: 'The node that serves this page does not answer.' })
   }
-  report(0, response.status === 401)
+  // Some pages need no token, and an answer can be for another token than the present one.
+  const isVerdict = (path === '/v1/caller' || response.status === 401) && !options.headers?.Authorization && token === sessionStorage.getItem(TOKEN)
+  report(0, isVerdict ? response.status === 401 : connection.needsToken)
   if (!response.ok) {
     throw new Problem(response.status, await response.json().catch(() => ({ title: response.statusText })))
   }

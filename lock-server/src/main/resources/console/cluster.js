@@ -10,7 +10,7 @@ const SMOOTHED = 5
 const NAMED_JOBS = 3
 
 /** Sends `change` after each update. `samples` are the values of the charts, two seconds apart. */
-export const cluster = Object.assign(new EventTarget(), { members: [], limits: [], waits: null, probableDeadlock: [], lacksDeadlocks: false, badJobs: [], samples: [], leader: '', term: 0, problem: null })
+export const cluster = Object.assign(new EventTarget(), { own: '', httpPorts: new Map(), members: [], limits: [], waits: null, probableDeadlock: [], lacksDeadlocks: false, badJobs: [], samples: [], leader: '', term: 0, problem: null })
 
 export function follow() {
   // Each read has its own loop, because some wait for a leader.
@@ -26,12 +26,21 @@ export function follow() {
   // A refused request would be a line in the audit log each second.
   const ofAllLocks = path => () => identify().then(() => may('READ') && get(path))
   keep(1000, () => get('/v1/nodes'), it => readMembers(it.members), problem => Object.assign(cluster, { members: [], problem }))
+  keep(2000, () => get('/v1/node'), it => Object.assign(cluster, { own: it.nodeId, httpPorts: new Map(it.members.map(one => [one.nodeId, one.httpPort])) }), () => {})
   keep(900, ofAllLocks('/v1/limits'), it => { cluster.limits = it.limits || [] }, () => { cluster.limits = [] })
   keep(900, ofAllLocks('/v1/waits'), it => Object.assign(cluster, { waits: it.edges || null, probableDeadlock: it.probableDeadlock || [], lacksDeadlocks: lacksDeadlocks(it) }),
     () => Object.assign(cluster, { waits: null, probableDeadlock: [], lacksDeadlocks: false }))
   keep(4900, () => identify().then(() => prefixes('READ').length > 0 && get('/v1/jobs', { onlyProblems: true, pageSize: NAMED_JOBS + 1 })),
     it => { cluster.badJobs = it.jobs || [] }, () => { cluster.badJobs = [] })
   keep(2000, () => text('/metrics'), readMetrics, () => { cluster.samples = [] })
+}
+
+/** The address of the present view at another node; undefined if that node has no HTTP port. */
+export function consoleOf(nodeId) {
+  const port = cluster.httpPorts.get(nodeId)
+  const endpoint = cluster.members.find(it => it.member.nodeId === nodeId)?.member.endpoint
+  if (!port || !endpoint) return undefined
+  return Object.assign(new URL(location.href), { hostname: endpoint.replace(/:\d+$/, ''), port }).href
 }
 
 /** The number of locks or sessions, if it is known. */
@@ -122,6 +131,11 @@ const list = (ids, last) => (ids.length < 2 ? ids.join() : `${ids.slice(0, -1).j
  * @return `level` (`good`, `warn`, `bad` or `unknown`), a `title` and `advice`, and `more` lines about single nodes
  */
 export function health() {
+  const found = diagnose()
+  return found.level === 'warn' ? { ...found, title: `${found.title} ${cluster.leader} leads.` } : found
+}
+
+function diagnose() {
   const { members, leader } = cluster
   if (connection.needsToken) return { level: 'unknown', title: 'This cluster needs an access token.', advice: '', more: [] }
   if (connection.lostSince) {

@@ -11,7 +11,7 @@ const SHOWN = 300
 const FIRST_SPAN = 300
 const ENOUGH = 50
 
-export function events(root, { prefix = '' }) {
+export function events(root, { prefix = '', contains = '' }) {
   let shown = []
   let count = 0
   let paused
@@ -42,8 +42,10 @@ export function events(root, { prefix = '' }) {
             if (!lastId) [shown, count] = [[], 0]
             lastId = id
             if (event === 'progress') continue
+            const next = { id, ...JSON.parse(data) }
+            if (!next.name.toLowerCase().includes(contains.toLowerCase())) continue
             count++
-            shown.unshift({ id, ...JSON.parse(data) })
+            shown.unshift(next)
           }
           shown.length = Math.min(shown.length, SHOWN)
           if (!isLoaded && parseInt(lastId) >= now) {
@@ -61,6 +63,7 @@ export function events(root, { prefix = '' }) {
           lastId = ''
           continue
         }
+        if (e.status === 401 || e.status === 403) [shown, count, paused, lastId] = [[], 0, undefined, '']
         problem = `${problemText(e)} The page tries again.`
       }
       if (isTooFew) [span, lastId] = [span * 20, '']
@@ -77,8 +80,9 @@ export function events(root, { prefix = '' }) {
 
   function filter(event) {
     event.preventDefault()
-    prefix = event.target.elements.prefix.value
-    history.replaceState(null, '', `#/events${prefix ? `?prefix=${encodeURIComponent(prefix)}` : ''}`)
+    contains = event.target.elements.contains.value.trim()
+    prefix = prefixes('WATCH').find(it => contains.startsWith(it)) ?? ''
+    history.replaceState(history.state, '', `#/events?${new URLSearchParams({ prefix, contains })}`)
     following.abort()
     following = new AbortController()
     shown = []
@@ -94,14 +98,14 @@ export function events(root, { prefix = '' }) {
       h('div', { class: 'toolbar' }, h('h1', null, 'Events'),
         h('span', { class: 'count' }, paused ? `${number(count - paused.count)} new since the pause` : count > 0 && number(count)),
         h('form', { class: 'choice', onsubmit: filter },
-          h('input', { name: 'prefix', value: prefix, 'aria-label': 'Only locks whose names begin with this text', placeholder: 'Names that begin with…', autocomplete: 'off' }),
+          h('input', { name: 'contains', value: contains || prefix, 'aria-label': 'Only locks whose names contain this text', placeholder: 'A part of the name', autocomplete: 'off' }),
           h('button', null, 'Filter'),
           h('button', { type: 'button', 'aria-pressed': String(Boolean(paused)), onclick: pause }, paused ? 'Continue' : 'Pause'))),
       problem && h('p', { class: 'note warn' }, problem),
       !may('WATCH') && prefixes('WATCH').length > 0 && h('p', { class: 'note' }, 'You can watch locks that begin with ', prefixes('WATCH').map((it, i) =>
         [i > 0 && ' or ', h('a', { href: `#/events?prefix=${encodeURIComponent(it)}` }, h('bdi', null, visible(it)))]), '.'),
       view.length === 0 && !problem && (isLoaded
-        ? empty('No event is stored.', 'Each change of a lock appears here as it happens.')
+        ? empty(prefix || contains ? 'No stored event matches.' : 'No event is stored.', 'Each change of a lock appears here as it happens.')
         : h('p', { class: 'loading' }, 'Loading…')),
       view.length > 0 && table('Events', ['Time', 'Lock', 'Event', 'Client', { text: 'Log index', class: 'number' }], view.map(it =>
         h('tr', { 'data-key': it.id },

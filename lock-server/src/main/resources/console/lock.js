@@ -1,9 +1,10 @@
 // One lock: who holds it, since when and until when, who waits for it, who held it before and why that ended.
 
-import { identify, may } from './access.js'
+import { callerName, identify, may } from './access.js'
 import { get, getOrStale, post } from './api.js'
 import {
-  confirm, duration, field, h, leaseBar, live, number, originText, ownerName, ownerText, plural, problemText, table, time, visible,
+  confirm, duration, field, h, leaseBar, live, number, originText, ownerName, ownerText, plural, problemText, sessionHex, sessionLink, table,
+  time, visible,
 } from './ui.js'
 import { UNKNOWN_DEADLOCKS, chain, cycles, deadlockNote, lacksDeadlocks, ownerKey, waitLine } from './waits.js'
 
@@ -16,7 +17,22 @@ const EVENTS = {
   SESSION_OPENED: 'session opened', SESSION_CLOSED: 'session closed', SESSION_EXPIRED: 'session expired',
 }
 
-export const eventText = event => EVENTS[event.kind] || event.kind.toLowerCase()
+const words = constant => constant.toLowerCase().replaceAll('_', ' ')
+
+const noticeText = ({ by, reason }) => `${by ? ` by ${visible(by)}` : ''}: ${visible(reason)}`
+
+/** What has happened, with the details that `holdfast history` prints. */
+export const eventText = event => [
+  (EVENTS[event.kind] || words(event.kind)) + (event.reason ? noticeText(event) : ''),
+  event.ownerBefore && `from ${ownerText(event.ownerBefore, event.ownerBeforeLabel)}`,
+  Number(event.token) > 0 && `token ${event.token}`,
+  Number(event.tokenBefore) > 0 && `token before ${event.tokenBefore}`,
+  event.mode === 'SHARED' && 'shared',
+  event.permits > 0 && plural(event.permits, 'permit'),
+  event.kind === 'PERMITS_RELEASED' && `${number(event.permitsLeft)} left`,
+  event.kind === 'LEFT_QUEUE' && words(event.left),
+  event.value && `value “${visible(event.value)}”`,
+].filter(Boolean).join(', ')
 
 export function lock(root, { name = '' }) {
   return live(root, 500, async signal => {
@@ -64,7 +80,7 @@ function summary(now, holders, past, isStale) {
   if (holders.length === 1) {
     const [hold] = holders
     const end = hold.notice
-      ? ` It is being revoked and ends in ${duration(hold.notice.remainingMs)}: ${hold.notice.reason}`
+      ? ` It ends in ${duration(hold.notice.remainingMs)}, revoked${noticeText(hold.notice)}`
       : Number(hold.remainingMs) < 9e12 && ` The lease ends at ${time(Date.now() + Number(hold.remainingMs))} unless the holder renews it.`
     return ['Held by ', h('b', null, h('bdi', null, ownerText(hold.owner, hold.ownerLabel, hold.origin))), ` ${since(hold)}.`, end,
       hold.fromBackup && ' The hold is from a backup: it blocks other clients, but its token is not current.']
@@ -82,18 +98,24 @@ function summary(now, holders, past, isStale) {
 }
 
 const client = (owner, label, origin) => h('td', { class: 'client' },
-  ownerName(owner, label), origin && h('small', null, h('bdi', null, originText(origin, label))))
+  ownerName(owner, label),
+  // Other users get a pseudonym in place of the id.
+  owner?.sessionId && h('small', null, 'session ', may('ADMIN') ? sessionLink(owner.sessionId) : sessionHex(owner.sessionId)),
+  origin && h('small', null, h('bdi', null, originText(origin, label))))
 
 function holderTable(name, holders, past) {
   const canRevoke = may('REVOKE', name)
   const hasValue = holders.some(it => it.terms.value)
-  return table('Holders', ['Client', 'Mode', 'Since', 'Lease', { text: 'Token', class: 'number' }, ...(hasValue ? ['Value'] : []), ...(canRevoke ? [''] : [])],
+  return table('Holders', ['Client', 'Mode', 'Since', 'Lease', { text: 'Token', class: 'number' }, { text: 'Log index', class: 'number' }, ...(hasValue ? ['Value'] : []), ...(canRevoke ? [''] : [])],
     holders.map(hold => h('tr', { 'data-key': hold.token },
       client(hold.owner, hold.ownerLabel, hold.origin),
       h('td', null, hold.terms.permits ? plural(hold.terms.permits, 'permit') : MODES[hold.terms.mode]),
       h('td', null, grantedAt(hold, past) ? time(grantedAt(hold, past)) : 'unknown'),
-      h('td', null, leaseBar(hold)),
+      h('td', { class: 'end' }, leaseBar(hold),
+        hold.notice && h('small', null, `ends in ${duration(hold.notice.remainingMs)}, revoked${noticeText(hold.notice)}`),
+        hold.fromBackup && h('small', null, ' from a backup')),
       h('td', { class: 'number' }, hold.token),
+      h('td', { class: 'number' }, hold.logIndex),
       hasValue && h('td', null, h('bdi', null, visible(hold.terms.value))),
       canRevoke && h('td', { class: 'action' }, h('button', { onclick: () => revoke(name, hold) }, 'Revoke…')))))
 }
@@ -132,22 +154,25 @@ async function revoke(name, hold) {
   const who = ownerText(hold.owner, hold.ownerLabel, hold.origin)
   const { seconds, hint } = graceOf(hold)
   const hasSession = ['etcd client', 'ZooKeeper client'].includes(hold.ownerLabel)
+  const page = location.hash
+  const keys = hasSession ? await sessionText(name, hold) : ''
+  if (location.hash !== page) return
   confirm({
     title: `Revoke the lock from ${who}?`,
     risk: `Another client can get ${visible(name)} after the grace period, while ${who} may still be working. Only a storage that checks fencing tokens refuses its late writes.`
-      + (hasSession ? await sessionText(name, hold) : ''),
+      + keys,
     fields: [
       field('Reason', { name: 'reason', required: true, maxlength: 512, autocomplete: 'off' }, 'The holder and the history show it.'),
-      field('Your name', { name: 'by', maxlength: 256, autocomplete: 'username' }),
+      field('Your name', { name: 'by', maxlength: 256, placeholder: callerName(), autocomplete: 'username' }),
       field('Grace period in seconds', { name: 'grace', type: 'number', min: 0, max: LONGEST_GRACE_SECONDS, value: seconds, required: true }, hint),
     ],
     button: 'Revoke the lock',
     run: async ({ reason, by, grace }) => {
       const path = hasSession ? '/v1/lock/revoke-with-session' : '/v1/lock/revoke'
-      const answer = await post(path, { name, ifToken: hold.token, graceMs: String(grace * 1000), reason, by })
+      const answer = await post(path, { name, ifToken: hold.token, graceMs: String(grace * 1000), reason, by: by || callerName() })
         .catch(problem => problem.answer?.notHeld ? problem.answer : Promise.reject(problem))
       if (answer.notHeld) return `${who} did not hold the lock any more. Nothing was changed.`
-      return answer.revoked ? `The lock was taken from ${who}.` : `${who} must release the lock within ${duration(grace * 1000)}.`
+      return answer.revoked ? `The lock was taken from ${who}.` : `${who} must release the lock within ${duration(answer.revoking.notice.remainingMs)}.`
     },
   })
 }
@@ -172,12 +197,13 @@ function holds(events) {
   for (const event of events) {
     const { kind, token } = event
     const who = ownerText(event.owner, event.ownerLabel)
-    if (kind === 'RELEASED') end(token, event, 'released', 'released')
-    if (kind === 'EXPIRED') end(token, event, 'its lease expired, because it was not renewed', 'expired')
-    if (kind === 'REVOKED') {
-      const notice = open.get(token)?.notice
-      end(token, event, `revoked${notice?.by ? ` by ${notice.by}` : ''}${notice ? `: ${notice.reason}` : ''}`, 'revoked')
-    }
+    const notice = open.get(token)?.notice
+    const after = notice ? `, after a revocation${noticeText(notice)}` : ''
+    // The cluster records both in the same way.
+    const released = event.owner?.sessionId ? 'released, or its session was closed' : 'released'
+    if (kind === 'RELEASED') end(token, event, released + after, notice ? 'revoked' : 'released')
+    if (kind === 'EXPIRED') end(token, event, `its lease expired, because it was not renewed${after}`, 'expired')
+    if (kind === 'REVOKED') end(token, event, `revoked${notice ? noticeText(notice) : ''}`, 'revoked')
     if (kind === 'HANDED_OFF') end(event.tokenBefore, event, `handed over to ${who}`, 'released')
     if (kind === 'CONVERTED') end(event.tokenBefore, event, 'continued in another mode', 'released')
     if (kind === 'REVOKING' && open.has(token)) open.get(token).notice = event
@@ -209,7 +235,7 @@ function earlier(history, past) {
         h('tr', { 'data-key': `${it.logIndex} ${it.kind} ${it.token} ${ownerKey(it.owner || {})}` },
           h('td', null, Number(it.wallTimeMs) ? time(it.wallTimeMs) : ''),
           h('td', null, ownerName(it.owner, it.ownerLabel)),
-          h('td', null, eventText(it)),
+          h('td', { class: 'end' }, eventText(it)),
           h('td', { class: 'number' }, it.logIndex))))),
   ]
 }

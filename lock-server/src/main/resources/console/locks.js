@@ -5,13 +5,14 @@ import { inUse } from './cluster.js'
 import { duration, empty, errorNote, h, leaseBar, live, lockLink, lockName, number, ownerName, plural, repeat, staleNote, table, tableHead, update, visible } from './ui.js'
 
 const PAGE_SIZE = 500
-const ROW_HEIGHT = 32
 const OVERSCAN = 15
 const KEPT_PAGES = 10
 const MOST_FOUND = 500
 const TREE_PAGES = 10
 const RANKINGS = { '': 'By name', PREFIX: 'By prefix', WAITERS: 'Most waited for', HELD_LONGEST: 'Held longest', EXPIRIES: 'Expired most often' }
 const COLUMNS = ['Lock', 'Holder', { text: 'Held for', class: 'number' }, 'Lease', { text: 'Waiting', class: 'number' }, { text: 'Token', class: 'number token' }]
+
+const rowHeight = () => parseInt(getComputedStyle(document.body).getPropertyValue('--lock-row'))
 
 export function locks(root, { prefix = '', by = '', contains = '' }) {
   if (contains) return search(root, contains)
@@ -123,8 +124,8 @@ function allLocks(root, prefix) {
 
   const length = () => pages.reduce((sum, page) => sum + page.length, 0)
   const region = () => root.querySelector('.table')
-  const firstVisible = () => Math.floor((region()?.scrollTop || 0) / ROW_HEIGHT)
-  const visibleRows = () => Math.ceil((region()?.clientHeight || innerHeight) / ROW_HEIGHT)
+  const firstVisible = () => Math.floor((region()?.scrollTop || 0) / rowHeight())
+  const visibleRows = () => Math.ceil((region()?.clientHeight || innerHeight) / rowHeight())
 
   /** The numbers of the pages with rows from `first` to `last`. */
   function pagesWith(first, last) {
@@ -151,6 +152,12 @@ function allLocks(root, prefix) {
     }
   }
 
+  /** As in `live`, an error replaces the rows, and a missing answer does not. */
+  function fail(e) {
+    problem = e
+    if (e.status !== 0 && !e.isSlow) [pages, hasMore] = [[{ after: '', locks: null, length: 0 }], true]
+  }
+
   /** Reads what the visible rows lack, and the next pages when their end is near. */
   async function fill() {
     if (isReading || signal.aborted) return
@@ -167,7 +174,7 @@ function allLocks(root, prefix) {
       }
       problem = undefined
     } catch (e) {
-      problem = e
+      fail(e)
     }
     isReading = false
   }
@@ -207,7 +214,7 @@ function allLocks(root, prefix) {
 
   function setHeight(key, rows) {
     const cell = root.querySelector(`tr[data-key="${key}"] td`)
-    if (cell) cell.style.height = `${rows * ROW_HEIGHT}px`
+    if (cell) cell.style.height = `${rows * rowHeight()}px`
   }
 
   /** Draws other rows before the visible ones come to the end of those in the page. */
@@ -225,7 +232,7 @@ function allLocks(root, prefix) {
         for (const i of pagesWith(firstVisible(), firstVisible() + visibleRows())) if (pages[i]) await readPage(i)
         problem = undefined
       } catch (e) {
-        problem = e
+        fail(e)
       }
       isReading = false
     }

@@ -1,9 +1,10 @@
 // Starts the console: header, navigation, search, and one view at a time.
 
-import { forgetCaller, listLocks } from './access.js'
-import { connection, setAccessToken } from './api.js'
+import { listLocks } from './access.js'
+import { account, tokenForm } from './account.js'
+import { connection } from './api.js'
 import { clients } from './clients.js'
-import { cluster, follow, health } from './cluster.js'
+import { cluster, consoleOf, follow, health } from './cluster.js'
 import { elections } from './elections.js'
 import { events } from './events.js'
 import { jobs } from './jobs.js'
@@ -11,12 +12,15 @@ import { lock } from './lock.js'
 import { locks } from './locks.js'
 import { nodes } from './nodes.js'
 import { overview } from './overview.js'
+import { changeEntry } from './position.js'
 import { principals } from './principals.js'
-import { sessions } from './sessions.js'
-import { announce, duration, field, h, lockLink, time, update } from './ui.js'
+import { session, sessions } from './sessions.js'
+import { announce, duration, h, lockLink, time, update } from './ui.js'
 
-const VIEWS = { '': overview, locks, lock, jobs, sessions, clients, elections, events, nodes, principals }
-const TITLES = { '': 'Overview', locks: 'Locks', lock: 'Lock', jobs: 'Jobs', sessions: 'Sessions', clients: 'Clients', elections: 'Elections', events: 'Events', nodes: 'Nodes', principals: 'Principals' }
+const VIEWS = { '': overview, locks, lock, jobs, sessions, session, clients, elections, events, nodes, principals }
+const TITLES = { '': 'Overview', locks: 'Locks', lock: 'Lock', jobs: 'Jobs', sessions: 'Sessions', session: 'Session', clients: 'Clients', elections: 'Elections', events: 'Events', nodes: 'Nodes', principals: 'Principals' }
+/** The list to which the view of a single thing belongs. */
+const LISTS = { lock: 'locks', session: 'sessions' }
 const main = document.getElementById('main')
 const search = document.getElementById('search').elements.lock
 let stop = () => {}
@@ -26,11 +30,13 @@ function show() {
   const [, name, parameters] = location.hash.match(/^#\/(\w*)\??(.*)$/) || ['', '', '']
   const view = Object.hasOwn(VIEWS, name) ? name : ''
   const values = Object.fromEntries(new URLSearchParams(parameters))
+  changeEntry()
   stop()
-  if (view !== shown || view === 'lock') main.replaceChildren()
+  document.querySelector('dialog')?.close()
+  if (view !== shown || LISTS[view]) main.replaceChildren()
   document.title = `${values.name || TITLES[view]} · Holdfast`
   for (const link of document.querySelectorAll('nav a')) {
-    const isCurrent = link.hash === `#/${view === 'lock' ? 'locks' : view}`
+    const isCurrent = link.hash === `#/${LISTS[view] ?? view}`
     if (isCurrent) link.setAttribute('aria-current', 'page')
     else link.removeAttribute('aria-current')
   }
@@ -48,7 +54,8 @@ let typing = 0
 search.addEventListener('input', () => {
   clearTimeout(typing)
   typing = setTimeout(() => {
-    const hash = `#/locks${search.value ? `?prefix=${encodeURIComponent(search.value)}` : ''}`
+    const prefix = search.value.trim()
+    const hash = `#/locks${prefix ? `?prefix=${encodeURIComponent(prefix)}` : ''}`
     if (shown === 'locks') location.replace(hash)
     else location.hash = hash
   }, 150)
@@ -57,16 +64,15 @@ search.addEventListener('input', () => {
 search.form.addEventListener('submit', async event => {
   event.preventDefault()
   clearTimeout(typing)
-  const prefix = search.value
+  const prefix = search.value.trim()
   if (!prefix) return
   const found = await listLocks({ prefix, pageSize: 2 }).then(it => it.locks, () => [])
-  if (found.length === 0) {
-    // That view also explains an error.
-    location.hash = `#/locks?contains=${encodeURIComponent(prefix)}`
-  } else if (found.length === 1 || found[0].name === prefix) {
-    // The store sorts by name, so a lock with exactly this name comes first.
+  if (found.length === 1 && found[0].name === prefix) {
     search.blur()
-    location.hash = lockLink(found[0].name)
+    location.hash = lockLink(prefix)
+  } else if (found.length < 2) {
+    // Other names can contain the text. That view also explains an error.
+    location.hash = `#/locks?contains=${encodeURIComponent(prefix)}`
   } else if (location.hash !== `#/locks?prefix=${encodeURIComponent(prefix)}`) {
     location.hash = `#/locks?prefix=${encodeURIComponent(prefix)}`
   } else {
@@ -90,34 +96,29 @@ function showState() {
   update(state, { good: 'Healthy', warn: 'Needs attention', bad: 'Problem', unknown: 'Unknown' }[level])
   state.title = title
   update(document.getElementById('cluster'), cluster.members.find(it => it.status)?.status.cluster || '')
+  update(document.getElementById('account'), account())
+}
+
+function otherConsoles() {
+  const links = cluster.members.map(it => it.member.nodeId).filter(id => id !== cluster.own && consoleOf(id))
+    .map((id, i) => [i > 0 && ' or ', h('a', { href: consoleOf(id) }, id)])
+  return links.length > 0 && [' Open the console of ', links, '.']
 }
 
 connection.addEventListener('status', ({ detail }) => {
   if (detail.before && !connection.lostSince) announce(`Connected again, after ${duration(Date.now() - detail.before)}.`)
   const banner = document.getElementById('connection')
   if (connection.needsToken) {
-    banner.replaceChildren(tokenForm())
+    if (!banner.querySelector('form')) banner.replaceChildren(tokenForm(show))
   } else if (connection.lostSince) {
     update(banner, h('p', { class: 'note bad' },
-      `The node that serves this page has not answered since ${time(connection.lostSince)}. The page tries again every second and shows what it knew before.`))
+      `The node that serves this page has not answered since ${time(connection.lostSince)}. The page tries again every second and shows what it knew before.`,
+      otherConsoles()))
   } else {
     banner.replaceChildren()
   }
   showState()
 })
-
-function tokenForm() {
-  return h('form', {
-    class: 'note warn access',
-    onsubmit: event => {
-      event.preventDefault()
-      setAccessToken(event.target.elements.token.value.trim())
-      forgetCaller()
-      show()
-    },
-  }, field('Access token', { name: 'token', type: 'password', required: true, autocomplete: 'off' }, 'The tab keeps it until it is closed.'),
-  h('button', null, 'Use token'))
-}
 
 cluster.addEventListener('change', showState)
 addEventListener('hashchange', show)

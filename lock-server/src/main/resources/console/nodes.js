@@ -1,9 +1,9 @@
 // The nodes of the cluster, its members and limits.
 
 import { isLimited, may } from './access.js'
-import { get, post } from './api.js'
-import { cluster } from './cluster.js'
-import { confirm, date, duration, errorNote, field, h, number, repeat, table, update } from './ui.js'
+import { connection, post } from './api.js'
+import { cluster, consoleOf } from './cluster.js'
+import { confirm, date, duration, errorNote, field, h, number, table, update } from './ui.js'
 
 const BYTES = ['B', 'KiB', 'MiB', 'GiB', 'TiB']
 
@@ -27,11 +27,14 @@ export function nodeTable(actions) {
   const ahead = Math.max(0, ...cluster.members.map(it => Number(it.status?.appliedIndex || 0)))
   return table('Nodes', ['Node', 'State', { text: 'Entries behind', class: 'number' }, { text: 'Leases', class: 'number' },
     { text: 'Disk free', class: 'number' }, 'Address', 'Version', 'Certificate expires', ...(actions ? [''] : [])],
-  cluster.members.map(({ member, status, error }) => {
-    const trouble = status ? status.troubles.filter(isOfNode).map(it => it.message).join('; ') : error || 'does not answer'
+  cluster.members.map(({ member, status: known, error }) => {
+    // All that the page knows about the nodes comes from the one that serves it.
+    const status = connection.lostSince ? undefined : known
+    const isUnknown = connection.lostSince > 0 && member.nodeId !== cluster.own
+    const trouble = status ? status.troubles.filter(isOfNode).map(it => it.message).join('; ') : isUnknown ? 'unknown' : error || 'does not answer'
     const role = status && (status.nodeId === cluster.leader ? 'leader' : status.waiting ? 'waiting' : status.role.toLowerCase())
     return h('tr', { 'data-key': member.nodeId },
-      h('td', null, h('span', { class: `dot ${status ? (trouble ? 'warn' : 'good') : 'bad'}` }), member.nodeId),
+      h('td', null, h('span', { class: `dot ${status ? (trouble ? 'warn' : 'good') : isUnknown ? 'unknown' : 'bad'}` }), member.nodeId),
       h('td', null, role && h('b', { class: role }, role), role && trouble && ', ', trouble && h('span', { class: 'trouble' }, trouble),
         status?.priority > 0 && h('small', null, priorityText(status))),
       h('td', { class: 'number' }, status && number(ahead - status.appliedIndex)),
@@ -47,10 +50,10 @@ export function nodeTable(actions) {
 const fullest = limit => limit.fullestNamespace || limit.fullestPrincipal
 
 export function nodes(root) {
-  let own = ''
   const actions = ({ nodeId }, status) => [
     status && nodeId !== cluster.leader && h('button', { onclick: () => transfer(nodeId) }, 'Make leader…'),
-    nodeId === own && h('button', { onclick: () => snapshot(nodeId) }, 'Take snapshot…'),
+    status && nodeId !== cluster.own && consoleOf(nodeId) && h('a', { href: consoleOf(nodeId) }, 'Its console'),
+    nodeId === cluster.own && h('button', { onclick: () => snapshot(nodeId) }, 'Take snapshot…'),
     cluster.members.length > 1 && h('button', { onclick: () => remove(nodeId) }, 'Remove…'),
   ]
   const draw = () => update(root,
@@ -58,6 +61,7 @@ export function nodes(root) {
       may('ADMIN') && h('div', { class: 'choice' }, h('button', { onclick: add }, 'Add a node…'))),
     cluster.problem && errorNote(cluster.problem),
     nodeTable(may('ADMIN') && actions),
+    may('ADMIN') && cluster.members.length > 1 && h('p', { class: 'more quiet' }, 'A node takes a snapshot only when it is asked in its own console.'),
     h('h2', null, 'Limits'),
     cluster.limits.length === 0 && h('p', { class: 'quiet' }, isLimited() ? 'The limits need the permission read for all locks.' : 'The limits are not known now.'),
     cluster.limits.length > 0 && table('Limits', ['Limit', { text: 'In use', class: 'number' }, { text: 'Limit', class: 'number' }, 'Share'], cluster.limits.map(it =>
@@ -67,14 +71,8 @@ export function nodes(root) {
         h('td', { class: 'number' }, number(it.most)),
         h('td', null, it.used !== undefined && h('progress', { max: it.most, value: it.used, class: it.used > it.most * 0.9 && 'late', 'aria-label': 'in use' }))))))
   cluster.addEventListener('change', draw)
-  const stop = repeat(2000, async signal => {
-    own = await get('/v1/node', {}, { signal }).then(it => it.nodeId, () => own)
-    if (!signal.aborted) draw()
-  })
-  return () => {
-    stop()
-    cluster.removeEventListener('change', draw)
-  }
+  draw()
+  return () => cluster.removeEventListener('change', draw)
 }
 
 function transfer(nodeId) {

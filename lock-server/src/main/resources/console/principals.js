@@ -1,7 +1,7 @@
 // The user's own permissions and, for administrators, all principals with their permissions and access tokens.
 
 import { identify, may } from './access.js'
-import { get, hasAccessToken, setAccessToken } from './api.js'
+import { get } from './api.js'
 import { date, empty, h, live, number, table, visible } from './ui.js'
 
 const TOKEN_ID_BYTES = 6
@@ -16,18 +16,12 @@ function expiry(token) {
   return end === 0 ? '' : `, ${end > Date.now() ? 'expires' : 'expired'} ${date(end)}`
 }
 
-function forgetToken() {
-  setAccessToken('')
-  location.reload()
-}
-
 export function principals(root) {
   return live(root, 2000, async signal => ({
     caller: await identify(),
     all: may('ADMIN') && await get('/v1/principals', {}, { signal }),
   }), ({ caller, all }) => [
-    h('div', { class: 'toolbar' }, h('h1', null, 'Principals'), all && h('span', { class: 'count' }, number(all.principals.length)),
-      hasAccessToken() && h('div', { class: 'choice' }, h('button', { onclick: forgetToken }, 'Forget my access token'))),
+    h('div', { class: 'toolbar' }, h('h1', null, 'Principals'), all && h('span', { class: 'count' }, number(all.principals.length))),
     h('h2', null, caller.name ? `You are ${caller.name}` : 'You have no credentials'),
     h('div', null, rules(caller.permissions)),
     h('h2', null, 'All principals'),

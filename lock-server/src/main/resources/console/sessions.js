@@ -1,71 +1,92 @@
 // Sessions: clients with one lease for all their locks.
 
+import { callerName, identify } from './access.js'
 import { get, post } from './api.js'
-import { confirm, duration, empty, errorNote, h, leaseBar, live, lockName, number, plural, table, update, visible } from './ui.js'
+import {
+  announce, confirm, duration, empty, h, leaseBar, live, lockName, number, plural, problemText, sessionHex, sessionLink, table, visible,
+} from './ui.js'
 
 const PAGE_SIZE = 100
+const SEARCHED_PAGE_SIZE = 1000
 
-export function sessions(root) {
-  let pages = 1
+export function sessions(root, { contains = '' }) {
+  let most = PAGE_SIZE
+  const isMatch = it => [it.ownerLabel, it.handle, sessionHex(it.sessionId), it.metadata, it.namespace]
+    .some(text => text.toLowerCase().includes(contains.toLowerCase()))
+  const search = event => {
+    event.preventDefault()
+    location.hash = `#/sessions?contains=${encodeURIComponent(event.target.elements.contains.value.trim())}`
+  }
   return live(root, 900, async signal => {
-    const all = []
-    let next = ''
-    for (let i = 0; i < pages && (i === 0 || next); i++) {
-      const answer = await get('/v1/sessions', { pageSize: PAGE_SIZE, page: next }, { signal })
-      all.push(...answer.sessions)
-      next = answer.nextPage
-    }
+    const found = []
+    let page = ''
+    do {
+      const answer = await get('/v1/sessions', { pageSize: contains ? SEARCHED_PAGE_SIZE : PAGE_SIZE, page }, { signal })
+      found.push(...answer.sessions.filter(isMatch))
+      page = answer.nextPage
+    } while (page && found.length < most)
     // The store sorts sessions by their random ids.
-    all.sort((a, b) => a.ownerLabel.localeCompare(b.ownerLabel) || a.handle.localeCompare(b.handle))
-    return { all, next }
-  }, ({ all, next }) => [
-    h('div', { class: 'toolbar' }, h('h1', null, 'Sessions'), h('span', { class: 'count' }, `${number(all.length)}${next ? '+' : ''}`)),
-    all.length === 0 && empty('No session is open.', 'A session is one lease for many locks. Clients that take single locks need none. ZooKeeper sessions and etcd leases are under Clients.'),
-    all.length > 0 && table('Sessions', ['Client', 'Session', { text: 'Locks', class: 'number' }, { text: 'Waits', class: 'number' }, 'Lease', 'Namespace', ''],
+    const all = found.slice(0, most).sort((a, b) => a.ownerLabel.localeCompare(b.ownerLabel) || a.handle.localeCompare(b.handle))
+    return { all, hasMore: Boolean(page) || found.length > most }
+  }, ({ all, hasMore }) => [
+    h('div', { class: 'toolbar' }, h('h1', null, 'Sessions'), h('span', { class: 'count' }, `${number(all.length)}${hasMore ? '+' : ''}`),
+      h('form', { class: 'choice', onsubmit: search }, h('input', {
+        type: 'search', name: 'contains', value: contains, 'aria-label': 'Client, id or metadata', placeholder: 'Client, id or metadata',
+      }))),
+    all.length === 0 && empty(contains ? 'No session matches.' : 'No session is open.', 'A session is one lease for many locks. Clients that take single locks need none. ZooKeeper sessions and etcd leases are under Clients.'),
+    all.length > 0 && table('Sessions', ['Client', 'Session', { text: 'Locks', class: 'number' }, { text: 'Waits', class: 'number' }, 'Lease', 'Namespace', 'Metadata'],
       all.map(it => h('tr', { 'data-key': it.handle },
-        h('td', null, h('bdi', null, visible(it.ownerLabel)) || 'no name'),
-        h('td', { class: 'code' }, it.handle),
+        h('td', null, h('bdi', { class: 'owner' }, visible(it.ownerLabel) || 'no name')),
+        h('td', null, sessionLink(it.sessionId)),
         h('td', { class: 'number' }, number(it.holds)),
         h('td', { class: 'number' }, number(it.waits)),
         h('td', null, leaseBar(it)),
         h('td', null, visible(it.namespace)),
-        h('td', { class: 'action' }, h('button', { onclick: () => details(it) }, 'Show locks'))))),
-    next && h('button', { class: 'more', onclick: () => { pages++ } }, `Show ${PAGE_SIZE} more`),
+        h('td', null, h('bdi', { class: 'owner' }, visible(it.metadata)))))),
+    hasMore && h('button', { class: 'more', onclick: () => { most += PAGE_SIZE } }, `Show ${PAGE_SIZE} more`),
   ])
 }
 
-async function details(session) {
-  const who = visible(session.ownerLabel) || session.handle
-  const content = h('div', null, 'Loading…')
-  const dialog = h('dialog', { 'aria-labelledby': 'dialog-title', onclose: () => dialog.remove() },
-    h('h2', { id: 'dialog-title' }, `Session of ${who}`), content,
-    h('div', { class: 'buttons' },
-      h('button', { onclick: () => { dialog.close(); close(session, who) } }, 'Close the session…'),
-      h('button', { onclick: () => dialog.close() }, 'Done')))
-  // A link leads to another view.
-  dialog.addEventListener('click', event => event.target.closest('a') && dialog.close())
-  document.body.append(dialog)
-  dialog.showModal()
-  try {
-    const { holds, waits } = await get('/v1/session', { sessionId: session.sessionId })
-    update(content,
-      h('h3', null, `Holds ${plural(session.holds, 'lock')}`),
-      h('ul', null, holds.map(it => h('li', null, lockName(it.name), ` for ${duration(it.heldMs)}`))),
-      session.waits > 0 && h('h3', null, `Waits for ${plural(session.waits, 'lock')}`),
-      h('ul', null, waits.map(it => h('li', null, lockName(it)))))
-  } catch (e) {
-    content.replaceChildren(errorNote(e))
-  }
+const nameOf = it => visible(it.ownerLabel) || it.handle
+
+const firstOf = (shown, all) => shown.length < all && h('p', { class: 'more quiet' }, `These are the first ${number(shown.length)}.`)
+
+/** One session, with all that `holdfast session` prints about it. */
+export function session(root, { id = '' }) {
+  return live(root, 900, signal => identify().then(() => get('/v1/session', { sessionId: id }, { signal })), ({ session: it, holds, waits }) => [
+    h('div', { class: 'toolbar' }, h('h1', null, 'Session of ', h('bdi', null, nameOf(it))),
+      h('div', { class: 'choice' }, h('button', { onclick: () => close(id).catch(e => announce(problemText(e))) }, 'Close the session…'))),
+    table('Session', ['Session', 'Handle', 'Lease', 'TTL', 'Namespace', 'Metadata'], h('tr', null,
+      h('td', { class: 'code' }, sessionHex(id)), h('td', { class: 'code' }, it.handle), h('td', null, leaseBar(it)),
+      h('td', null, duration(it.ttlMs)), h('td', null, visible(it.namespace)), h('td', { class: 'end' }, h('bdi', null, visible(it.metadata))))),
+    h('h2', null, `Holds ${plural(it.holds, 'lock')}`),
+    holds.length > 0 && table('Locks', ['Lock', 'Mode', 'Held for', { text: 'Token', class: 'number' }], holds.map(hold => h('tr', { 'data-key': hold.name },
+      h('td', null, lockName(hold.name)),
+      h('td', null, hold.terms.permits ? plural(hold.terms.permits, 'permit') : hold.terms.mode.toLowerCase()),
+      h('td', null, duration(hold.heldMs)),
+      h('td', { class: 'number' }, hold.token)))),
+    firstOf(holds, it.holds),
+    waits.length > 0 && [h('h2', null, `Waits for ${plural(it.waits, 'lock')}`), h('ul', { class: 'waits' }, waits.map(name => h('li', null, lockName(name))))],
+    firstOf(waits, it.waits),
+  ])
 }
 
-function close(session, who) {
+async function close(sessionId) {
+  const page = location.hash
+  const { session: before } = await get('/v1/session', { sessionId })
+  if (location.hash !== page) return
   confirm({
-    title: `Close the session of ${who}?`,
-    risk: `It loses ${plural(session.holds, 'lock')} at once, without a grace period, and its client may still be working. Other clients can get these locks immediately.`,
+    title: `Close the session of ${nameOf(before)}?`,
+    risk: `It loses ${plural(before.holds, 'lock')} at once, and any that it acquires meanwhile. There is no grace period, and its client may still be working. Other clients can get these locks immediately.`,
     button: 'Close the session',
     run: async () => {
-      await post('/v1/session/close', { sessionId: session.sessionId })
-      return `The session of ${who} is closed.`
+      const { session: last, holds } = await get('/v1/session', { sessionId })
+      // The history would otherwise say that the holder has released them. A hold that is not revoked ends with the session.
+      await Promise.allSettled(holds.map(({ name, token }) =>
+        post('/v1/lock/revoke', { name, ifToken: token, graceMs: '0', reason: 'its session was closed in the console', by: callerName() })))
+      await post('/v1/session/close', { sessionId })
+      location.hash = '#/sessions'
+      return `The session of ${nameOf(last)} is closed. It held ${plural(last.holds, 'lock')}.`
     },
   })
 }

@@ -114,6 +114,11 @@ export const lockLink = name => `#/lock?name=${encodeURIComponent(name)}`
 /** The name of a lock as a link. A long name is cut by the style sheet; its title has all of it. */
 export const lockName = name => h('a', { class: 'name', href: lockLink(name), title: name }, h('bdi', null, visible(name)))
 
+/** The id of a session as the command prints it. The API has it in Base64. */
+export const sessionHex = id => [...atob(id)].map(it => it.charCodeAt(0).toString(16).padStart(2, '0')).join('')
+
+export const sessionLink = id => h('a', { class: 'code', href: `#/session?id=${encodeURIComponent(id)}` }, sessionHex(id))
+
 /** A UUID, an id of the Python or Node.js client, or a pseudonym. */
 const RANDOM_ID = /^([0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|[A-Za-z0-9+/]{22}==|hidden-[0-9a-f]{12})$/
 
@@ -150,8 +155,12 @@ export const empty = (title, more) => h('div', { class: 'empty' }, h('strong', n
 export const tableHead = columns => h('thead', null, h('tr', null, columns.map(it =>
   (it ? h('th', { scope: 'col', class: it.class }, it.text ?? it) : h('td')))))
 
-export const table = (label, columns, rows) => h('div', { class: 'table', role: 'region', 'aria-label': label, tabindex: '0' },
-  h('table', null, tableHead(columns), h('tbody', null, rows)))
+/** A table. A narrow window has no room for its head, so each cell also gets the text of its column. */
+export function table(label, columns, rows) {
+  const body = h('tbody', null, rows)
+  for (const row of body.rows) [...row.cells].forEach((cell, i) => { cell.dataset.label = columns[i]?.text ?? columns[i] ?? '' })
+  return h('div', { class: 'table', role: 'region', 'aria-label': label, tabindex: '0' }, h('table', null, tableHead(columns), body))
+}
 
 /** Explains an error in words. */
 export function problemText(e) {
