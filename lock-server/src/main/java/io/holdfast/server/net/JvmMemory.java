@@ -13,6 +13,23 @@ import java.util.function.LongSupplier;
 
 /** Measures the memory of this JVM for {@link MemoryGuard}, and collects its garbage. */
 final class JvmMemory {
+    /** After it has marked, G1 needs one young collection and by default up to eight mixed ones to free the garbage. */
+    private static final int COLLECTIONS_AFTER_MARKING = 10;
+
+    /** Far below half a region, from which on G1 would put an array among the old objects. */
+    private static final int FILLER_BYTES = 64 << 10;
+
+    /** Only the pools for old objects support a threshold. */
+    private static final List<MemoryPoolMXBean> OLD_POOLS = ManagementFactory.getMemoryPoolMXBeans().stream()
+            .filter(it -> it.getType() == MemoryType.HEAP && it.isUsageThresholdSupported())
+            .toList();
+
+    private static final List<GarbageCollectorMXBean> COLLECTORS = ManagementFactory.getGarbageCollectorMXBeans();
+
+    /** A field, so that no compiler removes the allocation. */
+    @SuppressWarnings("UnusedVariable")
+    private static volatile byte[] filler = new byte[0];
+
     private JvmMemory() {}
 
     /**
@@ -25,22 +42,38 @@ final class JvmMemory {
     static void afterCollection(Runnable task) {
         Thread.ofPlatform().name("holdfast-memory-guard").daemon().start(() -> {
             System.gc();
+            finishCollection();
             task.run();
         });
     }
 
+    /**
+     * With these options, {@link System#gc} only marks, and frees the regions that contain nothing but garbage. Garbage
+     * between live objects stays until the next collections, which only allocation can start. The node may allocate
+     * little while connections are paused.
+     */
+    private static void finishCollection() {
+        long last = collections() + COLLECTIONS_AFTER_MARKING;
+        long bytesLeft = COLLECTIONS_AFTER_MARKING * Runtime.getRuntime().maxMemory() / 8;
+        while (bytesLeft > 0 && collections() < last && heapShare() >= MemoryGuard.NEARLY_FULL) {
+            filler = new byte[FILLER_BYTES];
+            bytesLeft -= FILLER_BYTES;
+        }
+    }
+
+    private static long collections() {
+        return COLLECTORS.stream()
+                .mapToLong(GarbageCollectorMXBean::getCollectionCount)
+                .sum();
+    }
+
+    static double heapShare() {
+        return OLD_POOLS.stream().mapToDouble(JvmMemory::usedShareOf).max().orElse(0);
+    }
+
     /** {@return what measures the heap or the direct memory of this JVM, whichever is fuller} */
     static DoubleSupplier usedShare() {
-        // Only the pools for old objects support a threshold.
-        List<MemoryPoolMXBean> heap = ManagementFactory.getMemoryPoolMXBeans().stream()
-                .filter(it -> it.getType() == MemoryType.HEAP && it.isUsageThresholdSupported())
-                .toList();
-        List<GarbageCollectorMXBean> collectors = ManagementFactory.getGarbageCollectorMXBeans();
-        DoubleSupplier liveHeap = withoutNewGarbage(
-                () -> heap.stream().mapToDouble(JvmMemory::usedShareOf).max().orElse(0),
-                () -> collectors.stream()
-                        .mapToLong(GarbageCollectorMXBean::getCollectionCount)
-                        .sum());
+        DoubleSupplier liveHeap = withoutNewGarbage(JvmMemory::heapShare, JvmMemory::collections);
         LongSupplier direct = directBytes();
         return () ->
                 Math.max(liveHeap.getAsDouble(), (double) direct.getAsLong() / PlatformDependent.maxDirectMemory());
