@@ -32,7 +32,13 @@ func New(config Config) (*Client, error) {
 			return c.nodes.names.dial(ctx, network, address)
 		}
 	}
-	d := dialer{s, func(message string, attributes ...any) { c.warn(message, attributes...) }}
+	d := dialer{
+		settings: s,
+		warn:     func(message string, attributes ...any) { c.warn(message, attributes...) },
+		check: func(ctx context.Context, connection net.Conn, address string) error {
+			return c.nodes.checkServer(ctx, connection, address)
+		},
+	}
 	c = newClient(s, d.newTransport)
 	return c, nil
 }

@@ -1,10 +1,13 @@
 package holdfast
 
 import (
+	"bufio"
 	"context"
 	"encoding/json"
+	"errors"
 	"io"
 	"maps"
+	"net"
 	"net/http"
 	"sync"
 	"time"
@@ -80,8 +83,38 @@ func (n *nodes) isMember(id, address string) bool {
 	if err != nil {
 		return false
 	}
+	node, isOwn := n.readProof(received)
+	return isOwn && node == id
+}
+
+// checkServer fails unless the server on a new connection shows the id of the cluster. Without TLS, nothing else tells
+// whether another server has taken the learned address of a member.
+func (n *nodes) checkServer(ctx context.Context, connection net.Conn, address string) error {
+	if !n.members.isLearned("http://"+address) || n.config.token.get() == "" {
+		return nil
+	}
+	request, err := newRequest(ctx, "http://"+address+"/livez", nil)
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(connection.SetDeadline(time.Now().Add(maxAttempt)), request.Write(connection)); err != nil {
+		return err
+	}
+	received, err := http.ReadResponse(bufio.NewReader(connection), request)
+	if err != nil {
+		return err
+	}
+	if _, isOwn := n.readProof(received); !isOwn {
+		return errors.New("the server there has not shown the id of the cluster")
+	}
+	return connection.SetDeadline(time.Time{})
+}
+
+// readProof reads the page /livez to its end, and reports whether it is that of a node of the own cluster.
+func (n *nodes) readProof(received *http.Response) (node string, isOwn bool) {
 	defer received.Body.Close()
 	var page struct{ Node, ClusterID string }
-	err = json.NewDecoder(io.LimitReader(received.Body, maxProofBytes)).Decode(&page)
-	return err == nil && received.StatusCode == http.StatusOK && page.Node == id && page.ClusterID == n.cluster.id()
+	text, err := io.ReadAll(io.LimitReader(received.Body, maxProofBytes))
+	isRead := err == nil && received.StatusCode == http.StatusOK && json.Unmarshal(text, &page) == nil
+	return page.Node, isRead && page.ClusterID == n.cluster.id()
 }

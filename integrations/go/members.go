@@ -142,6 +142,12 @@ func (m *members) namedIn(node int, status wire.Status) map[string]string {
 	return named
 }
 
+func (m *members) isLearned(address string) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return slices.Contains(m.urls[len(m.given):], address)
+}
+
 func (m *members) trusts(id, address string) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()

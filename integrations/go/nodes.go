@@ -273,7 +273,9 @@ func (n *nodes) refusal(r *route, node int, received *response) *Error {
 		err.Err = ErrInvalid
 	case http.StatusUnauthorized, http.StatusForbidden:
 		err.Err = ErrDenied
-		n.avoid(r, node)
+		if err.Reason != "ACCESS_DENIED" { // all nodes would answer the same
+			n.avoid(r, node)
+		}
 	case http.StatusNotFound:
 		n.avoid(r, node)
 	}

@@ -34,13 +34,16 @@ type route struct {
 type dialer struct {
 	settings
 	warn func(message string, attributes ...any)
+
+	// check can refuse a new connection without TLS.
+	check func(ctx context.Context, connection net.Conn, address string) error
 }
 
 // newTransport opens at most this many connections to each node; 0 sets no limit. If a request gives up during the TLS
 // handshake, net/http completes the handshake for the next request.
 func (d dialer) newTransport(connections int) http.RoundTripper {
 	return &http.Transport{
-		DialContext:         d.dial,
+		DialContext:         d.dialPlain,
 		DialTLSContext:      d.dialTLS,
 		MaxConnsPerHost:     connections,
 		MaxIdleConns:        connections,
@@ -54,6 +57,17 @@ func (d dialer) dial(ctx context.Context, network, address string) (net.Conn, er
 	ctx, cancel := context.WithTimeout(ctx, maxAttempt)
 	defer cancel()
 	return d.DialContext(ctx, network, address)
+}
+
+func (d dialer) dialPlain(ctx context.Context, network, address string) (net.Conn, error) {
+	connection, err := d.dial(ctx, network, address)
+	if err == nil && d.check != nil {
+		if err = d.check(ctx, connection, address); err != nil {
+			connection.Close()
+			return nil, err
+		}
+	}
+	return connection, err
 }
 
 func (d dialer) dialTLS(ctx context.Context, network, address string) (net.Conn, error) {

@@ -58,6 +58,10 @@ export class TlsFiles {
 
   /** @param files the three paths, each of which can be empty */
   constructor(private readonly files: readonly string[]) {
+    const [, certificate, key] = files;
+    if (key && !certificate) {
+      throw new InvalidArgument(`the key is ${key}, but tlsCertificate (HOLDFAST_TLS_CERTIFICATE) is not set`);
+    }
     this.#texts = this.#read();
     this.#context = this.#load(this.#texts);
   }

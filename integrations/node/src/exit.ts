@@ -4,7 +4,7 @@ import type { ChildProcess } from "node:child_process";
 import { subscribe } from "node:diagnostics_channel";
 import { constants } from "node:os";
 import { Worker } from "node:worker_threads";
-import { Nodes, serverName, type Transport } from "./nodes.js";
+import { Nodes, type Transport } from "./nodes.js";
 import { warn, type Request } from "./request.js";
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
@@ -26,14 +26,18 @@ subscribe("child_process", (message) => {
 /** The program of the thread. It is a text, because a bundler would leave out a file and rewrite a function. */
 const ABANDON = `
 const { clients, done } = require("node:worker_threads").workerData;
-const post = (client, { url: api, ...name }, path, body) => new Promise((resolve, reject) => {
-  const [url, signal] = [api + path, AbortSignal.timeout(3000)];
-  const options = { ...client.tls, ...name, method: "POST", headers: client.headers, signal };
-  require(url.split(":")[0]).request(url, options, (answer) => {
+const send = ({ addresses, servername }, url, options, body) => new Promise((resolve, reject) => {
+  const lookup = addresses.length > 0 ? (_name, _options, found) => process.nextTick(found, null, addresses) : undefined;
+  const all = { ...options, ...(servername && { servername }), lookup, autoSelectFamily: true };
+  require(url.split(":")[0]).request(url, { ...all, signal: AbortSignal.timeout(3000) }, (answer) => {
     if ([200, 409].includes(answer.statusCode)) resolve(require("node:stream/consumers").json(answer));
     else reject(answer.resume());
-  }).on("error", reject).end(JSON.stringify(body));
+  }).on("error", reject).end(body);
 });
+async function post(client, api, path, body) {
+  if (api.proof && (await send(api, new URL("/livez", api.url).href, {})).clusterId !== api.proof) return;
+  return send(api, api.url + path, { ...client.tls, method: "POST", headers: client.headers }, JSON.stringify(body));
+}
 async function call(client, path, body) {
   for (const api of client.apis) {
     const answer = await post(client, api, path, body).catch(() => {});
@@ -88,10 +92,7 @@ function sendNow(all: { nodes: Nodes; request: Request; token?: string }[]): voi
   if (all.length === 0) return;
   try {
     const clients = [...new Set(all.map((it) => it.nodes))].map((nodes) => ({
-      apis: [...new Set([nodes.route.node, ...nodes.members.current])].map((it) => ({
-        url: nodes.apiOf(it),
-        ...serverName(nodes.urls[it]!.hostname),
-      })),
+      apis: [...new Set([nodes.route.node, ...nodes.members.current])].map((it) => nodes.targetOf(it)),
       headers: nodes.headers(),
       tls: nodes.tls.current().pem,
       requests: all.filter((it) => it.nodes === nodes).map(({ request, token }) => ({ ...request, token })),

@@ -33,8 +33,12 @@ export class Names {
 
   /** After a failure, lets the next connection begin with another address. Tells whether the name has one. */
   takesNextAddress(name: string): boolean {
-    const addresses = this.#hosts.get(name)?.addresses ?? [];
+    const addresses = this.addressesOf(name);
     return addresses.push(...addresses.splice(0, 1)) > 1;
+  }
+
+  addressesOf(name: string): LookupAddress[] {
+    return this.#hosts.get(name)?.addresses ?? [];
   }
 
   /** Says so if connections to a host still wait for its first address. */

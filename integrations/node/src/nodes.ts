@@ -214,6 +214,12 @@ export class Route {
     this.agents = { "http:": new http.Agent(pool), "https:": new TlsAgent(pool, tls) };
   }
 
+  hasIdleConnection(url: URL): boolean {
+    const agent = this.agents[url.protocol]!;
+    const name = agent.getName({ host: url.hostname.replace(/^\[|]$/g, ""), port: url.port || 80 });
+    return agent.freeSockets[name]?.some((it) => !it.destroyed) ?? false;
+  }
+
   closeIdleConnections(): void {
     const pools = Object.values(this.agents).flatMap((agent) => Object.values(agent.freeSockets));
     pools.flat().forEach((socket) => socket?.destroy());
@@ -277,6 +283,13 @@ export class Nodes implements Transport {
     return new Route(this.tls, this.#names, this.route.node);
   }
 
+  /** Returns what another thread needs to reach a node. With `proof`, the server must first show that cluster id. */
+  targetOf(node: number) {
+    const { hostname: host } = this.urls[node]!;
+    const proof = this.#isUnproved(node) ? this.clusterId : undefined;
+    return { url: this.apiOf(node), addresses: this.#names.addressesOf(host), proof, ...serverName(host) };
+  }
+
   /** Repeats a request at one node after the other, until one answers. */
   async call(path: string, body: object | null, limits: Limits = {}, route = this.route): Promise<Answer> {
     const { timeoutMs = this.settings.timeoutMs, attemptMs = timing.attemptTime(timeoutMs), signal } = limits;
@@ -331,6 +344,9 @@ export class Nodes implements Transport {
   }
 
   async #attempt(route: Route, node: number, path: string, data: object | null, ms: number, signal?: AbortSignal) {
+    if (this.#isUnproved(node) && !route.hasIdleConnection(this.urls[node]!)) {
+      await untilAborted(this.#prove(node, ms), signal);
+    }
     const sent = readClocks();
     const exchange = this.#exchange(route, node, path, data, ms, signal);
     const { status, body: whole } = await exchange.catch((error: unknown) => {
@@ -358,6 +374,17 @@ export class Nodes implements Transport {
     return { body, sent, clusterId };
   }
 
+  /** Without TLS, nothing else tells before a new connection whether another server has taken a learned address. */
+  #isUnproved(node: number): boolean {
+    return node >= this.members.given.length && this.urls[node]!.protocol === "http:" && Boolean(this.#token.get());
+  }
+
+  async #prove(node: number, ms: number): Promise<void> {
+    if (!(await this.#isMember(undefined, this.urls[node]!, ms))) {
+      throw new Retry("no server there has shown the id of the cluster", false);
+    }
+  }
+
   /** Moves a route to the leader, and learns the members in the background. */
   #followCluster(route: Route, node: number, path: string, body: Body): void {
     if (path === "node") void this.#learn(this.members.namedIn(node, body));
@@ -381,10 +408,10 @@ export class Nodes implements Transport {
   }
 
   /** Tells whether an address leads to a member of the own cluster. It asks without the access token. */
-  #isMember(id: string, url: URL): Promise<boolean> {
-    return new Promise((resolve) => {
+  #isMember(id: string | undefined, url: URL, ms = timing.allowForDistance(MAX_PROOF_MS, this.roundTripMs)) {
+    return new Promise<boolean>((resolve) => {
       if (this.#needsTls && isExposed(url)) return resolve(false);
-      const limit = AbortSignal.timeout(Math.ceil(timing.allowForDistance(MAX_PROOF_MS, this.roundTripMs)));
+      const limit = AbortSignal.timeout(Math.ceil(ms));
       const signal = AbortSignal.any([limit, this.route.closing.signal]);
       const options = { agent: false, signal, lookup: this.#names.lookup };
       const secure = () => ({ ...options, ...this.tls.current().pem, ...serverName(url.hostname) });
@@ -392,7 +419,7 @@ export class Nodes implements Transport {
         .on("error", () => resolve(false))
         .on("response", (response) => {
           const isOwn = (page: { node?: string; clusterId?: string }) =>
-            page.node === id && page.clusterId === this.clusterId;
+            page.node === (id ?? page.node) && page.clusterId === this.clusterId;
           void (json(response) as Promise<object>).then(isOwn).then(resolve, () => resolve(false));
         });
     });
@@ -406,7 +433,7 @@ export class Nodes implements Transport {
     }
     if (status >= 500 || TEMPORARY.includes(reason)) return new Retry(detail, mayHaveHappened);
     // The fault can be that of this address alone.
-    if ([401, 403, 404].includes(status)) route.node = this.members.afterFailure(node);
+    if ([401, 403, 404].includes(status) && reason !== "ACCESS_DENIED") route.node = this.members.afterFailure(node);
     if (reason === "TOO_LATE") this.#leaseTime = undefined;
     return new (ERRORS[status] ?? HoldfastError)(detail, reason, mayHaveHappened);
   }

@@ -68,6 +68,17 @@ test("a known node is reached at each of its addresses while no name server answ
   await assert.rejects(unknown.check("a", 7n), /no name server has answered for new.invalid/);
 });
 
+test("a client leaves an address of a name whose node answers, but does not serve", async (context) => {
+  const port = Number((await node(200, GRANT)).split(":")[1]);
+  const cutOff = createServer((_, response) => response.writeHead(503).end(JSON.stringify({ reason: "NO_LEADER" })));
+  await once(cutOff.listen(port, "127.0.0.2").unref(), "listening");
+  const addresses = ["127.0.0.2", "127.0.0.1"].map((address) => ({ address, family: 4 }));
+  context.mock.method(dns, "lookup", ((_name: string, _options: object, done: (...all: unknown[]) => void) =>
+    done(null, addresses)) as never);
+
+  assert.equal(await connect(`shared.invalid:${port}`, { timeoutMs: 20_000 }).check("a", 7n), true);
+});
+
 test("an exit releases the grants that no block has entered, and leaves the queues", async () => {
   for (const code of [
     "process.exit()",

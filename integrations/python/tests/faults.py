@@ -29,7 +29,7 @@ GRANT = 200, {"header": {}, "granted": {"token": "7"}}
 
 
 class Faults(unittest.TestCase):
-    def node(self, answer, accept=lambda connection: connection):
+    def node(self, answer, accept=lambda connection: connection, address=("127.0.0.1", 0)):
         requests = self.requests = []
 
         class Handler(BaseHTTPRequestHandler):
@@ -54,7 +54,7 @@ class Faults(unittest.TestCase):
             def log_message(self, *_):
                 pass
 
-        server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+        server = ThreadingHTTPServer(address, Handler)
         threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
         self.addCleanup(server.server_close)
         self.addCleanup(server.shutdown)
@@ -115,6 +115,18 @@ class Faults(unittest.TestCase):
             self.assertEqual([known.lease(it, ttl=600) for it in "ab"], [7, 7])
             with self.assertRaisesRegex(holdfast.Unavailable, "no name server has answered for new.invalid"):
                 holdfast.connect(f"new.invalid:{port}", timeout=1).leader("a")
+
+    def test_a_client_leaves_an_address_of_a_name_whose_node_answers_but_does_not_serve(self):
+        port, look_up = int(self.node(lambda _: GRANT).split(":")[1]), socket.getaddrinfo
+        self.node(lambda _: (503, {"reason": "NO_LEADER"}), address=("127.0.0.2", port))
+
+        def name_server(name, *arguments, **options):
+            if name == "shared.invalid":
+                return [*look_up("127.0.0.2", None), *look_up("127.0.0.1", None)]
+            return look_up(name, *arguments, **options)
+
+        with patch("socket.getaddrinfo", name_server):
+            self.assertEqual(holdfast.connect(f"shared.invalid:{port}", timeout=20).lease("a", ttl=600), 7)
 
     def test_a_client_stays_with_its_cluster_when_only_learned_addresses_lead_to_another(self):
         cluster_of_members = ["own"]

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import http.client
+import json
 import re
 import socket
 import ssl
@@ -33,6 +34,13 @@ class Connection(http.client.HTTPConnection):
         if defers and isinstance(self.sock, ssl.SSLSocket):
             self.sock.settimeout(self.timeout)
             self.sock.do_handshake()
+
+    def require_cluster(self, cluster_id: str) -> None:
+        """Fails unless the server on this connection shows the id. It asks without the access token."""
+        self.request("GET", "/livez")
+        page = json.loads(self.getresponse().read())
+        if not self.sock or not isinstance(page, dict) or page.get("clusterId") != cluster_id:
+            raise ConnectionRefusedError("the server there has not shown the id of the cluster")
 
     def can_continue(self, error: BaseException) -> bool:
         """Tells whether `connect` has only timed out in its handshake."""

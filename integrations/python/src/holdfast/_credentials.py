@@ -52,6 +52,8 @@ class TlsFiles:
     """The authority, the certificate and the key, which are read for each new connection."""
 
     def __init__(self, ca: str, certificate: str, key: str) -> None:
+        if key and not certificate:
+            raise InvalidArgument(f"the key is {key}, but tls_certificate (HOLDFAST_TLS_CERTIFICATE) is not set")
         self._given = [it for it in (ca, certificate, key) if it]
         self._ca, self._certificate, self._key = "" if ca == "system" else ca, certificate, key
         self._contents = self._read()
@@ -86,7 +88,7 @@ class TlsFiles:
     def _load(self) -> ssl.SSLContext:
         try:
             context = ssl.create_default_context(cafile=self._ca or None)
-            if self._certificate or self._key:
+            if self._certificate:
                 context.load_cert_chain(self._certificate, self._key or None)
         except OSError as e:
             raise InvalidArgument(f"cannot use the TLS files {self._given}: {e}") from e

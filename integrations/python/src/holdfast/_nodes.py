@@ -320,7 +320,7 @@ class Nodes:
             return _Retry(detail, may_have_happened, True)
         if status >= 500 or reason in _TEMPORARY:
             return _Retry(detail, may_have_happened)
-        if status in (401, 403, 404):  # the fault can be that of this address alone
+        if status in (401, 403, 404) and reason != "ACCESS_DENIED":  # the fault can be that of this address alone
             route.node = self._members.after_failure(node)
         if reason == "TOO_LATE":
             self._lease_time = "0", -math.inf
@@ -397,8 +397,10 @@ class Nodes:
     def await_event(self, route: Route, name: str, after_index: int) -> None:
         """Returns when a lock has changed, and otherwise after a few seconds."""
         end, query = now() + _MAX_EVENT_WAIT, urlencode({"name": name, "fromIndex": after_index + 1})
-        url = self._urls[route.node]
+        node = route.node
+        url = self._urls[node]
         with suppress(*_NO_ANSWER), closing(self._connect(route, url, _MAX_EVENT_WAIT)) as connection:
+            self._check_server(connection, node)
             connection.request("GET", f"{url.path}/v1/events?{query}", None, self._headers())
             with connection.getresponse() as lines:
                 if any(b'"kind"' in line or now() > end for line in lines):
@@ -417,6 +419,11 @@ class Nodes:
         context = self._tls.context(route.warn) if isinstance(self._tls, TlsFiles) else self._tls
         return Connection(url, timeout, self._names, context or ssl.create_default_context())
 
+    def _check_server(self, connection: Connection, node: int) -> None:
+        """Without TLS, nothing else tells whether another server has taken the learned address of a member."""
+        if not connection.tls and node not in self._members.given and self._token.get():
+            connection.require_cluster(self.cluster_id)
+
     def _open(self, route: Route, node: int, timeout: float) -> Connection:
         """Opens a connection. It keeps a waiting handshake, because a new one would lengthen the queue at the node."""
         opening = route.opening.setdefault(node, [])
@@ -427,6 +434,7 @@ class Nodes:
             connection = self._connect(route, self._urls[node], timeout)
         try:
             connection.connect()
+            self._check_server(connection, node)
         except BaseException as e:
             if connection.can_continue(e) and now() - connection.created < timing.MAX_HANDSHAKE:
                 opening.append(connection)

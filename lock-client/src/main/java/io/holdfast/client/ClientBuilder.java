@@ -7,13 +7,13 @@ import io.holdfast.client.internal.connect.Namespace;
 import io.holdfast.client.internal.connect.Router;
 import io.holdfast.client.internal.credentials.TlsFiles;
 import io.holdfast.client.internal.credentials.TokenFile;
-import io.holdfast.client.internal.credentials.Variables;
 import io.holdfast.client.internal.lease.Reports;
 import io.holdfast.client.internal.protocol.RequestFields;
 import io.holdfast.client.spi.Agenda;
 import io.holdfast.client.spi.ClientClock;
 import io.holdfast.client.spi.ClientPorts;
 import io.holdfast.client.spi.Endpoints;
+import io.holdfast.protocol.ClientVariables;
 import io.holdfast.protocol.InvisibleCharacters;
 import io.holdfast.protocol.Loopback;
 import java.io.IOException;
@@ -27,10 +27,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** The settings of a {@link HoldfastClient}. Created by {@link HoldfastClient#builder}. */
 public final class ClientBuilder {
+    private static final List<String> LOCAL_CLUSTER = List.of("127.0.0.1:7401", "127.0.0.1:7402", "127.0.0.1:7403");
     private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
 
     private List<String> endpoints = List.of();
@@ -66,8 +68,28 @@ public final class ClientBuilder {
     }
 
     ClientBuilder fromVariables(Map<String, String> variables) {
-        new Variables(variables).applyTo(this);
+        ClientVariables given = new ClientVariables(variables);
+        try {
+            use(ClientVariables.ENDPOINTS, given.endpoints().or(() -> Optional.of(LOCAL_CLUSTER)), this::endpoints);
+            Optional<Path> tokenFile = given.file(ClientVariables.TOKEN_FILE);
+            use(ClientVariables.TOKEN_FILE, tokenFile, this::accessTokenFile);
+            if (tokenFile.isEmpty()) {
+                use(ClientVariables.TOKEN, given.text(ClientVariables.TOKEN), this::accessToken);
+            }
+            given.allowsUnencryptedToken().ifPresent(this::allowUnencryptedToken);
+            given.tls().ifPresent(it -> tls(new ClientTls(it.authority(), it.certificate(), it.key())));
+        } catch (ClientVariables.Invalid e) {
+            throw new HoldfastException.InvalidArgument(e.variable(), String.valueOf(e.getMessage()));
+        }
         return this;
+    }
+
+    private static <T> void use(String variable, Optional<T> value, Consumer<T> setting) {
+        try {
+            value.ifPresent(setting);
+        } catch (HoldfastException.InvalidArgument e) {
+            throw new HoldfastException.InvalidArgument(variable, variable + " is invalid: " + e.getMessage());
+        }
     }
 
     /**

@@ -4,7 +4,6 @@ import java.io.InterruptedIOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -82,9 +81,10 @@ public final class KnownAddresses {
      * Lets the next connection begin with another address, because this one can lead to a node that hangs.
      *
      * @param name the name
+     * @param address the one that has failed; many callers can report the same
      */
-    public void noteFailure(String name) {
-        host(name).rotate();
+    public void noteFailure(String name, InetAddress address) {
+        host(name).moveToEnd(address);
     }
 
     private Host host(String name) {
@@ -130,8 +130,10 @@ public final class KnownAddresses {
             return isAsking && addresses.isEmpty();
         }
 
-        synchronized void rotate() {
-            Collections.rotate(addresses, -1);
+        synchronized void moveToEnd(InetAddress address) {
+            if (addresses.remove(address)) {
+                addresses.add(address);
+            }
         }
 
         private void ask() {

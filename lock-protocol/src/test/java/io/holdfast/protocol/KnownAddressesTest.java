@@ -49,7 +49,9 @@ class KnownAddressesTest {
         answers.addAll(List.of(all, all));
         assertThat(known.of("lock")).isEqualTo(all);
 
-        known.noteFailure("lock");
+        for (int caller = 0; caller < all.size(); caller++) {
+            known.noteFailure("lock", address(1));
+        }
 
         assertThat(known.of("lock")).containsExactly(address(2), address(3), address(1));
     }

@@ -6,12 +6,17 @@ import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.grpc.Metadata;
+import io.grpc.Server;
+import io.grpc.ServerStreamTracer;
+import io.grpc.netty.NettyServerBuilder;
 import io.holdfast.acceptance.languages.Driver.Kind;
 import io.holdfast.acceptance.ports.ProtectedCluster;
 import io.holdfast.client.Clients;
 import io.holdfast.client.ClusterAdmin;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.client.MemberInfo;
+import io.holdfast.jepsen.network.OpenNetwork;
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RealCluster;
 import java.io.IOException;
@@ -42,6 +47,7 @@ class ClientMembersIT {
     Path folder;
 
     private final List<Driver> drivers = new ArrayList<>();
+    private final List<Runnable> stops = new ArrayList<>();
     private String token = "";
 
     @BeforeAll
@@ -52,17 +58,19 @@ class ClientMembersIT {
     @AfterEach
     void stopDrivers() {
         drivers.forEach(Driver::close);
+        stops.forEach(Runnable::run);
     }
 
-    private void startDrivers(ProtectedCluster cluster, NodeProcess only, int timeoutSeconds, Kind... kinds) {
+    private void startDrivers(
+            ProtectedCluster cluster, NodeProcess only, int timeoutSeconds, String suffix, List<String> wrapper) {
         Map<String, String> variables = new HashMap<>(Map.of(
                 "HOLDFAST_ENDPOINTS", only.address().endpoint(),
                 "HOLDFAST_HTTP_ENDPOINTS", only.httpAddress(),
                 "HOLDFAST_ACCESS_TOKEN", token,
                 "TIMEOUT", Integer.toString(timeoutSeconds)));
         cluster.nodes().authority().ifPresent(it -> variables.put("HOLDFAST_TLS_CA", it.toString()));
-        for (Kind kind : kinds) {
-            drivers.add(new Driver(kind, variables));
+        for (Kind kind : Kind.values()) {
+            drivers.add(new Driver(kind, kind + suffix, wrapper, variables));
         }
     }
 
@@ -75,16 +83,20 @@ class ClientMembersIT {
     /** Lets each client take locks until it has sent several requests to this node. */
     private void workUntilAllUse(ProtectedCluster cluster, NodeProcess node) {
         Clients.Filter ofShop = new Clients.Filter("", "shop", "", "", node.id());
-        await().atMost(PATIENCE).untilAsserted(() -> {
-            all("try shop/order* ttl=60", "\\d+");
-            all("release shop/order*", "ok");
-            List<String> names =
-                    cluster.operator().inspect().clients(ofShop, Clients.Order.NODE, 100).connections().stream()
-                            .filter(it -> it.requests() >= 4)
-                            .map(it -> it.origin().name() + " ")
-                            .toList();
-            assertThat(drivers).allMatch(it -> names.stream().anyMatch(name -> name.contains(" " + it.pid() + " ")));
-        });
+        await().atMost(PATIENCE)
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(500))
+                .until(() -> {
+                    all("try shop/order* ttl=60", "\\d+");
+                    all("release shop/order*", "ok");
+                    List<String> names =
+                            cluster.operator().inspect().clients(ofShop, Clients.Order.NODE, 100).connections().stream()
+                                    .filter(it -> it.requests() >= 4)
+                                    .map(it -> it.origin().name() + " ")
+                                    .toList();
+                    return drivers.stream()
+                            .allMatch(it -> names.stream().anyMatch(name -> name.contains(" " + it.pid() + " ")));
+                });
     }
 
     /** The cluster refuses a change while a node that it needs is behind. */
@@ -97,14 +109,31 @@ class ClientMembersIT {
                 });
     }
 
+    /** Each client runs twice: with a name server that answers after 5 s, and with one that is switched off. */
+    private void startDriversWithBadNameServers(ProtectedCluster cluster, NodeProcess only) throws IOException {
+        NameServer slow = new NameServer(folder.resolve("slow"), Duration.ofSeconds(5));
+        NameServer failing = new NameServer(folder.resolve("failing"), Duration.ZERO);
+        stops.addAll(List.of(slow::close, failing::close));
+        startDrivers(cluster, only, 60, "-slow", slow.wrapper());
+        startDrivers(cluster, only, 60, "-none", failing.wrapper());
+        all("lock shop/held* ttl=60", "\\d+");
+        assertThat(List.of(slow, failing)).allMatch(it -> it.questions() >= Kind.values().length);
+        failing.silence();
+    }
+
     @Test
     void all_clients_keep_a_lock_and_take_others_while_each_member_is_replaced() throws Exception {
-        try (ProtectedCluster cluster = ProtectedCluster.start(folder, 3, RealCluster.WITH_TLS)) {
+        try (ProtectedCluster cluster =
+                ProtectedCluster.start(folder, 3, RealCluster.WITH_TLS, new OpenNetwork("localhost"))) {
             token = cluster.createPrincipal("shop", "acquire=shop/");
             RealCluster nodes = cluster.nodes();
             ClusterAdmin admin = cluster.operator().admin();
-            startDrivers(cluster, nodes.followers().getFirst(), 60, Kind.values());
-            all("lock shop/held* ttl=60", "\\d+");
+            if (NameServer.isPossible()) {
+                startDriversWithBadNameServers(cluster, nodes.followers().getFirst());
+            } else {
+                startDrivers(cluster, nodes.followers().getFirst(), 60, "", List.of());
+                all("lock shop/held* ttl=60", "\\d+");
+            }
             workUntilAllUse(cluster, nodes.leader());
 
             for (NodeProcess old : nodes.nodes()) {
@@ -137,7 +166,7 @@ class ClientMembersIT {
     }
 
     @Test
-    void no_client_takes_its_token_to_another_server_at_the_http_port_of_a_member() throws Exception {
+    void no_client_takes_its_token_to_another_server_at_the_address_of_a_member() throws Exception {
         Queue<String> requests = new ConcurrentLinkedQueue<>();
         try (ProtectedCluster cluster = ProtectedCluster.start(folder, 3, "")) {
             token = cluster.createPrincipal("shop", "acquire=shop/");
@@ -147,23 +176,45 @@ class ClientMembersIT {
             await().atMost(PATIENCE)
                     .until(() -> leader.status().orElseThrow().getMembersList().stream()
                             .anyMatch(it -> it.getHttpPort() == port));
+            NodeProcess goneLater = cluster.nodes().followers().getLast();
             gone.kill();
-            HttpServer stranger =
-                    HttpServer.create(new InetSocketAddress(gone.address().host(), port), 0);
-            stranger.createContext("/", exchange -> answerAsAnotherCluster(exchange, gone.id(), requests));
-            stranger.start();
-            try {
-                startDrivers(cluster, leader, 5, Kind.THREADS, Kind.ASYNCIO, Kind.NODE, Kind.GO);
-                workUntilAllUse(cluster, leader);
-                await().atMost(PATIENCE).until(() -> requests.size() >= drivers.size());
+            startStranger(gone, requests);
+            startDrivers(cluster, leader, 5, "", List.of());
+            workUntilAllUse(cluster, leader);
+            await().atMost(PATIENCE)
+                    .until(() -> requests.stream()
+                                    .filter(it -> it.startsWith("/livez"))
+                                    .count()
+                            >= drivers.size() - 1);
 
-                cluster.nodes().nodes().forEach(NodeProcess::close);
-                all("try shop/last*", "Unavailable .*");
-            } finally {
-                stranger.stop(0);
-            }
+            cluster.nodes().nodes().forEach(NodeProcess::close);
+            startStranger(goneLater, requests); // at an address that has been proved
+            all("try shop/last*", "Unavailable .*");
         }
-        assertThat(requests).containsOnly("/livez with the token null");
+        assertThat(requests)
+                .contains("grpc.health.v1.Health/Check with the token null")
+                .allMatch(it -> it.endsWith(" with the token null"));
+    }
+
+    private void startStranger(NodeProcess gone, Queue<String> requests) throws IOException {
+        int httpPort = URI.create("http://" + gone.httpAddress()).getPort();
+        HttpServer http = HttpServer.create(new InetSocketAddress(gone.address().host(), httpPort), 0);
+        http.createContext("/", exchange -> answerAsAnotherCluster(exchange, gone.id(), requests));
+        http.start();
+        stops.add(() -> http.stop(0));
+        Server grpc = NettyServerBuilder.forAddress(new InetSocketAddress(
+                        gone.address().host(), gone.address().clientPort()))
+                .addStreamTracerFactory(new ServerStreamTracer.Factory() {
+                    @Override
+                    public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
+                        requests.add(method + " with the token "
+                                + headers.get(Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER)));
+                        return new ServerStreamTracer() {};
+                    }
+                })
+                .build()
+                .start();
+        stops.add(grpc::shutdownNow);
     }
 
     private static void answerAsAnotherCluster(HttpExchange exchange, String id, Queue<String> requests)

@@ -40,14 +40,26 @@ final class Driver implements AutoCloseable {
     }
 
     final Kind kind;
+    private final String name;
     private final Process process;
     private final BlockingQueue<String> answers = new LinkedBlockingQueue<>();
     private final Queue<String> log = new ConcurrentLinkedQueue<>();
     private String lastCommand = "";
 
     Driver(Kind kind, Map<String, String> variables) {
-        ProcessBuilder builder = process(command(kind), variables);
+        this(kind, kind.toString(), List.of(), variables);
+    }
+
+    /**
+     * Starts one of several drivers of a kind.
+     *
+     * @param wrapper a command that prepares the process, and then replaces itself by its further arguments
+     */
+    Driver(Kind kind, String name, List<String> wrapper, Map<String, String> variables) {
+        ProcessBuilder builder =
+                process(Stream.concat(wrapper.stream(), command(kind).stream()).toList(), variables);
         this.kind = kind;
+        this.name = name;
         try {
             process = builder.start();
         } catch (IOException e) {
@@ -135,12 +147,12 @@ final class Driver implements AutoCloseable {
         return prefix + "-" + kind;
     }
 
-    /** Sends a command without waiting. A star in it stands for the kind of this driver. */
+    /** Sends a command without waiting. A star in it stands for the name of this driver, by default its kind. */
     void send(String command) {
         lastCommand = command;
         try {
             process.outputWriter(UTF_8)
-                    .append(command.replace("*", "-" + kind))
+                    .append(command.replace("*", "-" + name))
                     .append('\n')
                     .flush();
         } catch (IOException e) {
@@ -223,6 +235,6 @@ final class Driver implements AutoCloseable {
 
     @Override
     public String toString() {
-        return kind.toString();
+        return name;
     }
 }

@@ -73,7 +73,7 @@ final class JavaDriver {
     private Object run(String verb, String name, List<String> words) throws Exception {
         return switch (verb) {
             case "lock" -> keep(name, hold(name, words));
-            case "try" -> keep(name, client.locks().hold(LockRequest.of(name)));
+            case "try" -> keep(name, client.locks().hold(LockRequest.of(name).withTtl(ttl(words))));
             case "lock-all" -> {
                 LockSetRequest both = LockSetRequest.of(name, words.get(2)).withTtl(ttl(words));
                 yield keep(name, client.locks().holdAll(both, RenewalTerms.PLAIN, (grant, reason) -> {}));

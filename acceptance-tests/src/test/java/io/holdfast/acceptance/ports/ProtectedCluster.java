@@ -7,6 +7,8 @@ import io.holdfast.client.ClientBuilder;
 import io.holdfast.client.ClientTls;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.PermissionInfo;
+import io.holdfast.jepsen.network.Network;
+import io.holdfast.jepsen.network.OpenNetwork;
 import io.holdfast.jepsen.process.ClassArchive;
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RealCluster;
@@ -55,8 +57,13 @@ public final class ProtectedCluster implements AutoCloseable {
      * @param settings lines of the configuration file, the same for all nodes
      */
     public static ProtectedCluster start(Path folder, int count, String settings) {
-        RealCluster nodes =
-                RealCluster.start(folder, count, ClassArchive.quickJava(), RealCluster.WITH_HTTP_PORT + settings);
+        return start(folder, count, settings, new OpenNetwork());
+    }
+
+    /** Starts nodes at the addresses of a network. */
+    public static ProtectedCluster start(Path folder, int count, String settings, Network network) {
+        RealCluster nodes = RealCluster.start(
+                folder, count, ClassArchive.quickJava(), RealCluster.WITH_HTTP_PORT + settings, network);
         try {
             TestPrincipals.requireCredentials(nodes);
             return new ProtectedCluster(nodes, settings.contains(RealCluster.WITH_CLIENT_CERTIFICATES));

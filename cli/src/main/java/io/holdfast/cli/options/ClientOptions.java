@@ -8,6 +8,7 @@ import io.holdfast.client.ClientBuilder;
 import io.holdfast.client.ClientTls;
 import io.holdfast.client.ClusterStatus;
 import io.holdfast.client.HoldfastClient;
+import io.holdfast.protocol.ClientVariables;
 import io.holdfast.protocol.EndpointList;
 import io.holdfast.protocol.Loopback;
 import java.io.IOException;
@@ -21,11 +22,12 @@ import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
+import java.util.Locale;
 import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 
 /** The connection options of every command that talks to a cluster. */
@@ -51,8 +53,6 @@ public final class ClientOptions {
     @Option(
             names = "--tls-ca",
             paramLabel = "FILE",
-            defaultValue = "${env:HOLDFAST_TLS_CA}",
-            converter = Name.class,
             description =
                     "Encrypt, and trust nodes whose certificate this authority signed (PEM), or 'system' for the authorities of this machine. Default: $HOLDFAST_TLS_CA.")
     private @Nullable String tlsCa;
@@ -60,28 +60,22 @@ public final class ClientOptions {
     @Option(
             names = "--tls-certificate",
             paramLabel = "FILE",
-            defaultValue = "${env:HOLDFAST_TLS_CERTIFICATE}",
-            converter = File.class,
             description =
                     "Certificate of this client, for nodes that require one (PEM). Default: $HOLDFAST_TLS_CERTIFICATE.")
-    private @Nullable Path tlsCertificate;
+    private @Nullable String tlsCertificate;
 
     @Option(
             names = "--tls-key",
             paramLabel = "FILE",
-            defaultValue = "${env:HOLDFAST_TLS_KEY}",
-            converter = File.class,
             description = "Private key of that certificate (PEM). Default: $HOLDFAST_TLS_KEY.")
-    private @Nullable Path tlsKey;
+    private @Nullable String tlsKey;
 
     @Option(
             names = "--access-token-file",
             paramLabel = "FILE",
-            defaultValue = "${env:HOLDFAST_ACCESS_TOKEN_FILE}",
-            converter = File.class,
             description =
                     "File with an access token, for nodes that require one. Default: $HOLDFAST_ACCESS_TOKEN_FILE, or the access token itself in $HOLDFAST_ACCESS_TOKEN.")
-    private @Nullable Path accessTokenFile;
+    private @Nullable String accessTokenFile;
 
     @Option(
             names = "--allow-unencrypted-token",
@@ -89,29 +83,52 @@ public final class ClientOptions {
                     "Send the access token to other hosts also without TLS. Default: $HOLDFAST_ALLOW_UNENCRYPTED_TOKEN (true or false).")
     private boolean allowsUnencryptedToken;
 
-    /** A shell keeps the carriage return if a file of variables has the line ends of Windows. */
-    static final class Name implements ITypeConverter<String> {
-        @Override
-        public String convert(String value) {
-            return value.endsWith("\r") ? value.substring(0, value.length() - 1) : value;
+    /** {@return the variables of this process, with the options in their place} */
+    private ClientVariables variables() {
+        ClientVariables all = new ClientVariables(System.getenv());
+        for (GivenOption option : options()) {
+            all = all.with(option.variable, option.name, option.value);
+        }
+        return all;
+    }
+
+    private record GivenOption(String name, String variable, String value) {}
+
+    private List<GivenOption> options() {
+        List<GivenOption> given = new ArrayList<>();
+        add(given, "--endpoints", ClientVariables.ENDPOINTS, endpoints);
+        add(given, "--tls-ca", ClientVariables.CA, tlsCa);
+        add(given, "--tls-certificate", ClientVariables.CERTIFICATE, tlsCertificate);
+        add(given, "--tls-key", ClientVariables.KEY, tlsKey);
+        add(given, "--access-token-file", ClientVariables.TOKEN_FILE, accessTokenFile);
+        return given;
+    }
+
+    private static void add(List<GivenOption> given, String name, String variable, @Nullable String value) {
+        if (value != null) {
+            given.add(new GivenOption(name, variable, value));
         }
     }
 
-    static final class File implements ITypeConverter<Path> {
-        @Override
-        public Path convert(String value) {
-            return Path.of(new Name().convert(value));
+    private <T> T read(Function<ClientVariables, T> setting) {
+        try {
+            return setting.apply(variables());
+        } catch (ClientVariables.Invalid e) {
+            String option = e.variable()
+                    .substring("HOLDFAST_".length())
+                    .toLowerCase(Locale.ROOT)
+                    .replace('_', '-');
+            throw CommandFailure.usage(option, String.valueOf(e.getMessage()));
         }
     }
 
     public HoldfastClient client() {
         TransportStart.await();
-        List<String> nodes = endpoints(endpoints, System.getenv("HOLDFAST_ENDPOINTS"));
+        List<String> nodes = nodes();
         boolean isOnThisMachine = Loopback.isAll(nodes);
-        requireValue("tls-ca", tlsCa, "HOLDFAST_TLS_CA", isOnThisMachine);
-        requireValue("tls-certificate", tlsCertificate, "HOLDFAST_TLS_CERTIFICATE", isOnThisMachine);
-        requireValue("tls-key", tlsKey, "HOLDFAST_TLS_KEY", isOnThisMachine);
-        requireValue("access-token-file", accessTokenFile, "HOLDFAST_ACCESS_TOKEN_FILE", isOnThisMachine);
+        if (!isOnThisMachine) {
+            options().forEach(ClientOptions::requireValue);
+        }
         if (isLocal() && isStopped(nodes)) {
             Printer.note("the cluster on this machine does not run; start it with '" + ShellWords.program() + " up'");
         }
@@ -124,7 +141,8 @@ public final class ClientOptions {
         }
         ClientBuilder client = HoldfastClient.builder().endpoints(nodes).timeout(timeout);
         tls().ifPresent(client::tls);
-        boolean isAllowed = allowsUnencryptedToken || isTrue("HOLDFAST_ALLOW_UNENCRYPTED_TOKEN");
+        boolean isAllowed = allowsUnencryptedToken
+                || read(ClientVariables::allowsUnencryptedToken).orElse(false);
         if (addAccessToken(client) && tls().isEmpty() && !isOnThisMachine && !isAllowed) {
             throw CommandFailure.usage(
                     "tls-ca",
@@ -135,45 +153,34 @@ public final class ClientOptions {
         return client.allowUnencryptedToken(isAllowed).build();
     }
 
-    private static boolean isTrue(String variable) {
-        String text = Objects.requireNonNullElse(System.getenv(variable), "").strip();
-        if (!text.matches("(?i)true|false|")) {
-            throw CommandFailure.usage(variable, variable + " is \"" + text + "\"; it must be true or false");
-        }
-        return Boolean.parseBoolean(text);
-    }
-
     /**
      * Refuses an empty option if a node is on another machine: a script has probably failed to set a variable, and
      * would use the network without protection.
      */
-    static void requireValue(String option, @Nullable Object value, String variable, boolean isOnThisMachine) {
-        if (!isOnThisMachine
-                && value != null
-                && value.toString().isBlank()
-                && !value.toString().equals(System.getenv(variable))) {
+    private static void requireValue(GivenOption option) {
+        if (option.value.isBlank() && !option.value.equals(System.getenv(option.variable))) {
             throw CommandFailure.usage(
-                    option,
-                    "--" + option
-                            + " is empty, and a node is on another machine: name a file, or leave the option out");
+                    option.name.substring(2),
+                    option.name + " is empty, and a node is on another machine: name a file, or leave the option out");
         }
     }
 
     /** {@return these options for another command line, after a space; empty if the defaults are enough} */
     public String repeated() {
         StringBuilder words = new StringBuilder();
-        repeat(words, "--endpoints", endpoints, null);
-        repeat(words, "--tls-ca", tlsCa, "HOLDFAST_TLS_CA");
-        repeat(words, "--tls-certificate", tlsCertificate, "HOLDFAST_TLS_CERTIFICATE");
-        repeat(words, "--tls-key", tlsKey, "HOLDFAST_TLS_KEY");
-        repeat(words, "--access-token-file", accessTokenFile, "HOLDFAST_ACCESS_TOKEN_FILE");
+        for (GivenOption option : options()) {
+            boolean isNeeded = option.variable.equals(ClientVariables.ENDPOINTS)
+                    || !option.value.equals(System.getenv(option.variable));
+            if (isNeeded && !option.value.isBlank()) {
+                words.append(' ').append(option.name).append(' ').append(ShellWords.quoted(option.value));
+            }
+        }
         return words + (allowsUnencryptedToken ? " --allow-unencrypted-token" : "");
     }
 
     /** {@return whether the command uses the cluster that 'holdfast up' started on this machine} */
     public boolean isLocal() {
-        String variable = System.getenv("HOLDFAST_ENDPOINTS");
-        return endpoints == null && (variable == null || variable.isBlank());
+        return endpoints == null && variables().text(ClientVariables.ENDPOINTS).isEmpty();
     }
 
     /** {@return whether this client encrypts its connections} */
@@ -183,14 +190,12 @@ public final class ClientOptions {
 
     /** {@return the file with the authorities that this client trusts, if it has one} */
     public Optional<Path> authorityFile() {
-        return tlsCa == null || tlsCa.isBlank() || tlsCa.equals("system")
-                ? Optional.empty()
-                : Optional.of(Path.of(tlsCa));
+        return read(ClientVariables::tls).flatMap(ClientVariables.TlsPaths::authority);
     }
 
     /** {@return when the certificate that this client shows expires, if it has one} */
     public Optional<Instant> certificateExpires() {
-        Optional<Path> file = named(tlsCertificate);
+        Optional<Path> file = read(it -> it.file(ClientVariables.CERTIFICATE));
         if (file.isEmpty()) {
             return Optional.empty();
         }
@@ -203,58 +208,21 @@ public final class ClientOptions {
         }
     }
 
-    private static void repeat(StringBuilder words, String option, @Nullable Object value, @Nullable String variable) {
-        String text = value == null ? "" : value.toString();
-        boolean isFromVariable = variable != null && text.equals(System.getenv(variable));
-        if (!text.isBlank() && !isFromVariable) {
-            words.append(' ').append(option).append(' ').append(ShellWords.quoted(text));
-        }
-    }
-
     private Optional<ClientTls> tls() {
-        Optional<Path> certificate = named(tlsCertificate);
-        Optional<Path> key = named(tlsKey);
-        if (key.isPresent() && certificate.isEmpty()) {
-            throw CommandFailure.usage(
-                    "tls-certificate",
-                    "--tls-key is " + key.get() + ", but --tls-certificate (HOLDFAST_TLS_CERTIFICATE) is not set");
-        }
-        return (tlsCa != null && !tlsCa.isBlank()) || certificate.isPresent()
-                ? Optional.of(new ClientTls(authorityFile(), certificate, key.or(() -> certificate)))
-                : Optional.empty();
-    }
-
-    /** {@return the file, if its name is not empty; it is empty if the variable is set to nothing} */
-    private static Optional<Path> named(@Nullable Path file) {
-        return Optional.ofNullable(file).filter(path -> !path.toString().isBlank());
+        return read(ClientVariables::tls).map(it -> new ClientTls(it.authority(), it.certificate(), it.key()));
     }
 
     /** {@return whether there is a token} */
     private boolean addAccessToken(ClientBuilder client) {
-        Optional<Path> file = named(accessTokenFile);
-        Optional<String> token =
-                Optional.ofNullable(System.getenv("HOLDFAST_ACCESS_TOKEN")).filter(text -> !text.isBlank());
+        Optional<Path> file = read(it -> it.file(ClientVariables.TOKEN_FILE));
+        Optional<String> token = read(it -> it.text(ClientVariables.TOKEN));
         file.ifPresentOrElse(client::accessTokenFile, () -> token.ifPresent(client::accessToken));
         return file.isPresent() || token.isPresent();
     }
 
-    /**
-     * {@return the nodes to ask first}
-     *
-     * @param option the option of the command line
-     * @param variable the environment variable
-     */
-    static List<String> endpoints(@Nullable String option, @Nullable String variable) {
-        String given = Objects.requireNonNullElse(option, Objects.requireNonNullElse(variable, ""));
-        if (given.isBlank() && (option != null || variable != null)) {
-            // A script has probably failed to set a variable. The cluster on this machine would be the wrong one.
-            throw CommandFailure.usage(
-                    "endpoints",
-                    (option == null ? "HOLDFAST_ENDPOINTS" : "--endpoints")
-                            + " is empty: name nodes as HOST:PORT,…, or leave it out to use the cluster that 'holdfast"
-                            + " up' started on this machine");
-        }
-        return EndpointList.split(given.isEmpty() ? local() : given);
+    /** {@return the nodes to ask first} */
+    private List<String> nodes() {
+        return read(ClientVariables::endpoints).orElseGet(() -> EndpointList.split(local()));
     }
 
     /** {@return whether nothing listens on the ports of a cluster on this machine} */

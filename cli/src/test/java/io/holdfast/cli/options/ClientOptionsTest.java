@@ -5,29 +5,33 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.client.ClusterStatus;
+import io.holdfast.protocol.ClientVariables;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import picocli.CommandLine;
 
 class ClientOptionsTest {
+    private static ClientOptions options(String... words) {
+        return CommandLine.populateCommand(new ClientOptions(), words);
+    }
+
     @Test
-    void an_empty_variable_does_not_select_the_cluster_on_this_machine() {
-        assertThatThrownBy(() -> ClientOptions.endpoints(null, " "))
-                .isInstanceOf(CommandFailure.class)
-                .hasMessageStartingWith("HOLDFAST_ENDPOINTS is empty: ");
-        assertThatThrownBy(() -> ClientOptions.endpoints("", "127.0.0.1:7401"))
+    void an_empty_option_does_not_select_the_cluster_on_this_machine() {
+        assertThatThrownBy(options("--endpoints", "")::client)
                 .isInstanceOf(CommandFailure.class)
                 .hasMessageStartingWith("--endpoints is empty: ");
     }
 
     @Test
     void an_empty_file_option_is_refused_only_if_a_node_is_on_another_machine() {
-        ClientOptions.requireValue("tls-ca", "", "NO_SUCH_VARIABLE", true);
+        options("--endpoints", "127.0.0.1:1", "--tls-ca", "").client().close();
 
-        assertThatThrownBy(() -> ClientOptions.requireValue("tls-ca", "", "NO_SUCH_VARIABLE", false))
+        assertThatThrownBy(options("--endpoints", "192.0.2.1:1", "--tls-ca", "")::client)
                 .isInstanceOf(CommandFailure.class)
                 .hasMessageStartingWith("--tls-ca is empty, and a node is on another machine: ");
     }
@@ -42,8 +46,13 @@ class ClientOptionsTest {
 
     @Test
     void the_option_takes_precedence_over_the_variable() {
-        assertThat(ClientOptions.endpoints("a:1, b:2", "c:3")).containsExactly("a:1", "b:2");
-        assertThat(ClientOptions.endpoints(null, "c:3")).containsExactly("c:3");
+        ClientVariables variables = new ClientVariables(Map.of(ClientVariables.ENDPOINTS, "c:3"));
+
+        assertThat(variables
+                        .with(ClientVariables.ENDPOINTS, "--endpoints", "a:1, b:2")
+                        .endpoints())
+                .contains(List.of("a:1", "b:2"));
+        assertThat(variables.endpoints()).contains(List.of("c:3"));
     }
 
     @Test

@@ -119,7 +119,7 @@ final class CrowdCommand implements Callable<ExitCode> {
         Printer.result("    logs: " + cluster.folder());
     }
 
-    private static void print(String node, Restart restart) {
+    private void print(String node, Restart restart) {
         Printer.result("\nrestart of " + node + ": " + (restart.violations().isEmpty() ? "ok" : "BROKEN") + " after "
                 + seconds(restart.duration()));
         NeighbourTables.printViolations(restart.violations());
@@ -137,7 +137,7 @@ final class CrowdCommand implements Callable<ExitCode> {
         restart.ports().forEach(CrowdCommand::printPort);
         NeighbourTables.printViolations(restart.ports().values().stream()
                 .flatMap(port -> port.losses().stream())
-                .filter(loss -> loss.connection() == Connection.REPLACED_LATE)
+                .filter(loss -> isKill && loss.connection() == Connection.REPLACED_LATE)
                 .map(Loss::description)
                 .toList());
     }

@@ -42,7 +42,8 @@ public final class ReconnectingCrowd implements AutoCloseable {
      *
      * @param duration the time from the stop of the node until it had caught up, and all clients were connected
      * @param ports the figures of each port
-     * @param violations the broken rules; a holder may lose its lock only if it had no connection in time
+     * @param violations the broken rules; a holder may lose its lock only after SIGKILL, if it had no connection in
+     *     time
      */
     public record Restart(Duration duration, Map<ClientPort, CrowdFigures> ports, List<String> violations) {}
 
@@ -116,7 +117,7 @@ public final class ReconnectingCrowd implements AutoCloseable {
         }
         seen.values().stream()
                 .flatMap(port -> port.losses().stream())
-                .filter(loss -> loss.connection() != CrowdFigures.Connection.REPLACED_LATE)
+                .filter(loss -> !isKill || loss.connection() != CrowdFigures.Connection.REPLACED_LATE)
                 .forEach(loss -> violations.add(loss.description()));
         return new Restart(duration, seen, List.copyOf(violations));
     }

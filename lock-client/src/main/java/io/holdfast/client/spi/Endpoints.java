@@ -68,6 +68,15 @@ public interface Endpoints extends AutoCloseable {
     default void prepare(String endpoint) {}
 
     /**
+     * Reports an endpoint that a node has announced and the user has not named. The server there must get no access
+     * token before it has proved to be of that cluster, with its certificate or by showing the id.
+     *
+     * @param endpoint host:port
+     * @param clusterId the id of the cluster of that node; empty if it knows none
+     */
+    default void requireCluster(String endpoint, String clusterId) {}
+
+    /**
      * Tells whether calls to an endpoint still wait for a name server.
      *
      * @param endpoint host:port

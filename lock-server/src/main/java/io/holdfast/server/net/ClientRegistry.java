@@ -3,6 +3,7 @@ package io.holdfast.server.net;
 import io.netty.channel.Channel;
 import java.net.InetSocketAddress;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -19,6 +20,7 @@ public final class ClientRegistry {
     public static final int MAX_LISTS_PER_SECOND = 20;
 
     private final Map<ClientLimits.Port, Traffic> ports = new ConcurrentHashMap<>();
+    private final Set<Channel> listening = ConcurrentHashMap.newKeySet();
     private final AtomicLong lastId = new AtomicLong();
 
     /** Only for the thread that calls {@link #poll}. */
@@ -31,7 +33,7 @@ public final class ClientRegistry {
         final LongAdder errors = new LongAdder();
         final UnsupportedRequests unsupported = new UnsupportedRequests();
         volatile LongConsumer latency = nanos -> {};
-        private final Set<ClientEntry> open = ConcurrentHashMap.newKeySet();
+        private final Map<ClientEntry, Channel> open = new ConcurrentHashMap<>();
 
         // This object's lock guards the two.
         private long secondOfLists;
@@ -43,7 +45,7 @@ public final class ClientRegistry {
 
         /** {@return the open connections, without those of other nodes} */
         public Stream<ClientEntry> clients() {
-            return open.stream().filter(it -> !it.isNode());
+            return open.keySet().stream().filter(it -> !it.isNode());
         }
 
         /** Counts a list of the connections, and returns whether it is within the limit (invariant I8). */
@@ -77,8 +79,27 @@ public final class ClientRegistry {
         Traffic traffic = of(port);
         ClientEntry entry = new ClientEntry(traffic, lastId.incrementAndGet(), address);
         connection.attr(ClientEntry.OF_CHANNEL).set(entry);
-        traffic.open.add(entry);
+        traffic.open.put(entry, connection);
         var unused = connection.closeFuture().addListener(closed -> traffic.open.remove(entry));
+    }
+
+    /** Remembers the socket of a port for {@link #stopListening}. */
+    void registerListening(Channel socket) {
+        listening.add(socket);
+        var unused = socket.closeFuture().addListener(closed -> listening.remove(socket));
+    }
+
+    /** Makes all ports refuse new connections. The open ones stay. */
+    void stopListening() {
+        listening.forEach(socket -> socket.close().awaitUninterruptibly(1, TimeUnit.SECONDS));
+    }
+
+    /** Closes a connection at once, if it is still open. */
+    void disconnect(ClientEntry client) {
+        ports.values().stream()
+                .map(port -> port.open.get(client))
+                .filter(Objects::nonNull)
+                .forEach(MemoryGuard::abort);
     }
 
     /** {@return the open connections of all ports, without those of other nodes} */

@@ -8,6 +8,7 @@ import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.nio.channels.SocketChannel;
 import java.util.List;
 import java.util.Map;
@@ -64,6 +65,12 @@ public class LimitedServerChannel extends NioServerSocketChannel {
                 ? new DeferringServerChannel(
                         maxConnections, port, clients, tls, DeferringServerChannel.HANDSHAKE_TIMEOUT)
                 : new LimitedServerChannel(maxConnections, port, clients);
+    }
+
+    @Override
+    protected final void doBind(SocketAddress address) throws Exception {
+        super.doBind(address);
+        clients.registry().registerListening(this);
     }
 
     @Override

@@ -239,6 +239,7 @@ public final class ForegroundNode {
             case Ending.Signal signal -> {
                 LOG.info("Received SIG{}: stopping the node; a second signal ends it at once", signal.name());
                 node.expectPlannedStop();
+                node.sendHoldersAway();
                 close(node);
                 return STOPPED;
             }

@@ -23,6 +23,7 @@ import io.holdfast.server.metrics.MetricsPort;
 import io.holdfast.server.metrics.NodeMetrics;
 import io.holdfast.server.metrics.StatusPages;
 import io.holdfast.server.net.ClientLimits;
+import io.holdfast.server.net.HolderDeparture;
 import io.holdfast.server.proposer.Proposer;
 import io.holdfast.server.proposer.ProposerConfig;
 import io.holdfast.server.routing.Cluster;
@@ -201,6 +202,7 @@ public final class Node implements AutoCloseable {
                 config.get(ConfigKeys.BIND_CLIENT),
                 grpcConfig,
                 services,
+                cluster::clusterId,
                 path.peers().recognizer(),
                 answerThread,
                 limits,
@@ -459,6 +461,13 @@ public final class Node implements AutoCloseable {
     /** Records that an operator stops this node, so that the stop does not delay the return of its leadership. */
     void expectPlannedStop() {
         Objects.requireNonNull(leaderReturn).forget();
+    }
+
+    /** Precedes a planned stop. It takes up to five seconds if the node has a crowd of clients. */
+    void sendHoldersAway() throws InterruptedException {
+        if (cluster.view().members().size() > 1) {
+            HolderDeparture.run(limits.registry());
+        }
     }
 
     private void stop() {

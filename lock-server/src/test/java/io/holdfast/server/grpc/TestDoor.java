@@ -100,6 +100,7 @@ public final class TestDoor implements AutoCloseable {
                 new HostPort("127.0.0.1", port),
                 config,
                 services,
+                cluster::clusterId,
                 path.peers().recognizer(),
                 timer,
                 limits,

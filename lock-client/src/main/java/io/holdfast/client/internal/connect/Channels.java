@@ -15,6 +15,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.okhttp.OkHttpChannelBuilder;
 import io.grpc.stub.MetadataUtils;
 import io.holdfast.client.HoldfastException;
+import io.holdfast.client.internal.credentials.ProvedToken;
 import io.holdfast.client.internal.protocol.ProcessLabel;
 import io.holdfast.client.spi.Endpoints;
 import io.holdfast.protocol.Loopback;
@@ -28,6 +29,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAccumulator;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -93,6 +95,9 @@ public final class Channels implements Endpoints {
     private final AtomicLong suspectBefore = new AtomicLong(System.nanoTime());
 
     private final LongAccumulator shortestResponseNanos = new LongAccumulator(Math::min, Long.MAX_VALUE);
+
+    // For each endpoint that the user has not named, the id of the cluster that has announced it.
+    private final Map<String, String> announcedBy = new ConcurrentHashMap<>();
 
     // Empty until it is known.
     private volatile String clusterId = "";
@@ -254,13 +259,18 @@ public final class Channels implements Endpoints {
         long sentNanos = System.nanoTime() - waitedNanos;
         if (connection != null && !connection.hasReceivedSince(sentNanos)) {
             suspectBefore.accumulateAndGet(sentNanos, (before, now) -> now - before > 0 ? now : before);
-            NodeSockets.NAMES.noteFailure(hostOf(endpoint));
+            connection.sockets.avoidAddress();
         }
     }
 
     @Override
     public void prepare(String endpoint) {
         NodeSockets.NAMES.prepare(hostOf(endpoint));
+    }
+
+    @Override
+    public void requireCluster(String endpoint, String id) {
+        announcedBy.merge(endpoint, id, (before, now) -> now.isEmpty() ? before : now);
     }
 
     @Override
@@ -341,7 +351,7 @@ public final class Channels implements Endpoints {
         NodeSockets sockets = new NodeSockets(host, port, refusal, shortestResponseNanos::accumulate);
         try {
             ChannelCredentials present = credentials.get();
-            return new Connection(connect(host, port, sockets, present), sockets, present);
+            return new Connection(connect(host, port, sockets, present, headers(endpoint, present)), sockets, present);
         } catch (IllegalArgumentException e) {
             throw new HoldfastException.InvalidArgument(
                     "endpoints",
@@ -351,7 +361,8 @@ public final class Channels implements Endpoints {
     }
 
     @SuppressWarnings("deprecation") // the replacement is one registry for the whole process
-    private ManagedChannel connect(String host, int port, NodeSockets sockets, ChannelCredentials present) {
+    private ManagedChannel connect(
+            String host, int port, NodeSockets sockets, ChannelCredentials present, ClientInterceptor headers) {
         return OkHttpChannelBuilder.forAddress(host, port, present)
                 .nameResolverFactory(sockets.resolver())
                 .socketFactory(sockets)
@@ -359,7 +370,7 @@ public final class Channels implements Endpoints {
                 .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .idleTimeout(IDLE_MINUTES, TimeUnit.MINUTES)
-                .intercept(headers())
+                .intercept(headers)
                 .directExecutor()
                 .disableRetry()
                 .disableServiceConfigLookUp()
@@ -368,24 +379,36 @@ public final class Channels implements Endpoints {
     }
 
     /** Sends the present access token and the id of the cluster with each call. */
-    private ClientInterceptor headers() {
+    private ClientInterceptor headers(String endpoint, ChannelCredentials present) {
+        boolean hasTls = !(present instanceof InsecureChannelCredentials);
+        AtomicReference<Channel> channel = new AtomicReference<>();
+        ProvedToken afterProof =
+                new ProvedToken(() -> announcedBy.getOrDefault(endpoint, ""), this::tokenHeader, channel::get);
         return new ClientInterceptor() {
             @Override
             public <Q, R> ClientCall<Q, R> interceptCall(
                     MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
-                Metadata headers = new Metadata();
+                channel.set(next);
+                boolean needsProof = !hasTls && announcedBy.containsKey(endpoint) && !token().isEmpty();
+                Metadata headers = needsProof ? new Metadata() : tokenHeader();
                 headers.put(TRIES_OTHER_NODES, "true");
-                String token = token();
-                if (!token.isEmpty()) {
-                    headers.put(AUTHORIZATION, "Bearer " + token);
-                }
                 String cluster = clusterId;
                 if (!cluster.isEmpty()) {
                     headers.put(CLUSTER_ID, cluster);
                 }
-                return MetadataUtils.newAttachHeadersInterceptor(headers).interceptCall(method, options, next);
+                return MetadataUtils.newAttachHeadersInterceptor(headers)
+                        .interceptCall(method, needsProof ? options.withCallCredentials(afterProof) : options, next);
             }
         };
+    }
+
+    private Metadata tokenHeader() {
+        Metadata header = new Metadata();
+        String token = token();
+        if (!token.isEmpty()) {
+            header.put(AUTHORIZATION, "Bearer " + token);
+        }
+        return header;
     }
 
     @Override

@@ -308,6 +308,7 @@ public final class ClusterView {
         Set<String> known = new LinkedHashSet<>(status.getLeaderId().isEmpty() ? endpoints : configured);
         known.removeAll(foreign);
         addresses.answered(from, status.getNodeId());
+        requireProofs(status);
         for (Member member : status.getMembersList()) {
             addresses.announced(member.getNodeId(), member.getEndpoint());
             connections.prepare(member.getEndpoint());
@@ -318,6 +319,14 @@ public final class ClusterView {
             learnLeaseTime(status.getLeaseTime());
         }
         learnLeader(status.getLeaderId());
+    }
+
+    private void requireProofs(GetNodeStatusResponse status) {
+        for (Member member : status.getMembersList()) {
+            if (!configured.contains(member.getEndpoint())) {
+                connections.requireCluster(member.getEndpoint(), status.getClusterId());
+            }
+        }
     }
 
     /**
@@ -579,6 +588,9 @@ public final class ClusterView {
             return;
         }
         answers.forEach((endpoint, status) -> {
+            if (configured.contains(endpoint)) {
+                requireProofs(status); // so that the next survey can ask the members of a restored cluster
+            }
             if (selection.isOther(status.getClusterId()) && otherClusters.add(status.getClusterId())) {
                 LOG.warn(
                         "{} is not used while it belongs to another cluster ({}, id {})",

@@ -61,6 +61,11 @@ public record Namespace(String name) {
             }
 
             @Override
+            public void requireCluster(String endpoint, String clusterId) {
+                endpoints.requireCluster(endpoint, clusterId);
+            }
+
+            @Override
             public boolean awaitsName(String endpoint) {
                 return endpoints.awaitsName(endpoint);
             }

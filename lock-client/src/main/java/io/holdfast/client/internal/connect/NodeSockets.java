@@ -54,6 +54,9 @@ final class NodeSockets extends SocketFactory {
     // When the latest socket began to connect, or when this object was created.
     private volatile long connectingNanos = System.nanoTime();
 
+    // The address of the latest socket that has connected.
+    private volatile Optional<InetAddress> connectedTo = Optional.empty();
+
     /**
      * Creates a factory.
      *
@@ -81,6 +84,11 @@ final class NodeSockets extends SocketFactory {
     /** {@return how long ago the latest socket began to connect, in ns} */
     long ageNanos() {
         return System.nanoTime() - connectingNanos;
+    }
+
+    /** Lets the next connection begin with another address of the host, because the node at this one may hang. */
+    void avoidAddress() {
+        connectedTo.ifPresent(address -> NAMES.noteFailure(host, address));
     }
 
     /** Returns a resolver that leaves the resolution to this class. */
@@ -156,9 +164,11 @@ final class NodeSockets extends SocketFactory {
             int limit = i + 1 < addresses.size() ? NEXT_ADDRESS_MILLIS : CONNECT_TIMEOUT_MILLIS;
             try {
                 socket.connect(new InetSocketAddress(addresses.get(i), toPort), limit);
+                connectedTo = Optional.of(addresses.get(i));
                 return socket;
             } catch (SocketTimeoutException e) {
                 socket.close();
+                NAMES.noteFailure(to, addresses.get(i));
                 // The type tells callers that no request was sent.
                 failure = new ConnectException("no connection within " + limit + " ms");
             } catch (IOException e) {
