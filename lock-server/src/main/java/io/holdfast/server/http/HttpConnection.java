@@ -105,6 +105,10 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
                     + " HOLDFAST_TLS_KEY for a client of Holdfast, use curl with --cert and --key, or"
                     + " import the certificate into the browser");
 
+    private static final List<Metadata.Key<String>> CALL_HEADERS = List.of(
+            Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER),
+            Metadata.Key.of("holdfast-cluster-id", Metadata.ASCII_STRING_MARSHALLER));
+
     private final HttpSite site;
     private final Duration timeout;
 
@@ -419,7 +423,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
             HttpHeaders headers, HttpRoute route, RequestForm form, CallOrigin origin, Executor connectionThread) {
         Message.Builder message = form.message();
         ApiExchange started = exchange(client().channel(), headers, route, form, origin);
-        FieldDescriptor wait = message.getDescriptorForType().findFieldByName("wait_ms");
+        FieldDescriptor wait = JsonMapping.field(message.getDescriptorForType(), "wait_ms");
         boolean waits = started instanceof HttpEventStream || (wait != null && message.hasField(wait));
         Message request = message.build();
         connectionThread.execute(() -> adopt(started, waits));
@@ -523,10 +527,10 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     /** {@return the only headers that gRPC calls of HTTP clients have} */
     private static Metadata headers(HttpHeaders from) {
         Metadata headers = new Metadata();
-        for (String name : List.of("authorization", "holdfast-cluster-id")) {
-            String value = from.get(name);
+        for (Metadata.Key<String> key : CALL_HEADERS) {
+            String value = from.get(key.name());
             if (value != null) {
-                headers.put(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), value);
+                headers.put(key, value);
             }
         }
         return headers;

@@ -13,10 +13,8 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.util.RawValue;
-import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageOrBuilder;
-import com.google.protobuf.util.JsonFormat;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.v1.ErrorReason;
 import java.io.IOException;
@@ -49,18 +47,12 @@ final class MessageJson {
                     .build())
             .build();
 
-    /** Writes unset numbers, texts and booleans too, so that clients need no defaults. */
-    private static final JsonFormat.Printer PRINTER =
-            JsonFormat.printer().includingDefaultValueFields().omittingInsignificantWhitespace();
-
     private MessageJson() {}
 
     static String write(MessageOrBuilder message) {
-        try {
-            return PRINTER.print(message);
-        } catch (InvalidProtocolBufferException e) {
-            throw new IllegalStateException("only a google.protobuf.Any cannot be written, and the API has none", e);
-        }
+        StringBuilder json = new StringBuilder(512);
+        JsonMapping.write(message, json);
+        return json.toString();
     }
 
     /**
@@ -71,7 +63,8 @@ final class MessageJson {
      * @throws ApiException if the body is not such a message
      */
     static RequestForm read(Message prototype, byte[] json) {
-        String text = utf8(json, "the body").replaceFirst("^\uFEFF", "");
+        String text = utf8(json, "the body");
+        text = text.startsWith("\uFEFF") ? text.substring(1) : text;
         return new RequestForm(prototype, text.isEmpty() ? JsonNodeFactory.instance.objectNode() : parse(text));
     }
 
@@ -168,10 +161,13 @@ final class MessageJson {
     }
 
     private static String text(JsonParser parser) throws IOException {
-        if (!UTF_8.newEncoder().canEncode(parser.getText())) {
-            throw new IOException("a text contains half of a surrogate pair, which is not a character");
+        String text = parser.getText();
+        for (int i = 0; i < text.length(); i += Character.charCount(text.codePointAt(i))) {
+            if (Character.isSurrogate(text.charAt(i)) && Character.isBmpCodePoint(text.codePointAt(i))) {
+                throw new IOException("a text contains half of a surrogate pair, which is not a character");
+            }
         }
-        return parser.getText();
+        return text;
     }
 
     private static ApiException tooLarge(String limit) {

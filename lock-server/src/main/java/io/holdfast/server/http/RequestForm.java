@@ -10,7 +10,6 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
-import com.google.protobuf.util.JsonFormat;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.Bounds.Violation;
 import io.holdfast.protocol.DurationText;
@@ -31,7 +30,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -54,9 +52,6 @@ final class RequestForm {
 
     /** The search for an invalid value parses each value alone, which is slow. */
     private static final int MAX_CHECKED_VALUES = 2_000;
-
-    private static final Pattern UNDERSCORE = Pattern.compile("_([a-z])");
-    private static final JsonFormat.Parser PARSER = JsonFormat.parser();
 
     private final Message.Builder message;
 
@@ -83,7 +78,7 @@ final class RequestForm {
             checkStrict(strict.isTextual() ? strict.asText() : strict.toString());
         }
         try {
-            PARSER.merge(expand(prototype.getDescriptorForType(), json, "", "").toString(), message);
+            JsonMapping.read(expand(prototype.getDescriptorForType(), json, "", ""), message);
         } catch (InvalidProtocolBufferException e) {
             scalars.stream().limit(MAX_CHECKED_VALUES).forEach(RequestForm::check);
             throw ApiException.because(ErrorReason.INVALID_FIELD, "the request is not valid: " + e.getMessage());
@@ -103,6 +98,9 @@ final class RequestForm {
      * no effect, so it is refused. A plain request can have any query, because existing clients may rely on that.
      */
     void readQueryOfPost(String query) {
+        if (query.isEmpty()) {
+            return;
+        }
         List<String> others = new ArrayList<>();
         for (String parameter : query.split("[&;]", -1)) {
             String[] parts = parameter.split("=", 2);
@@ -134,7 +132,10 @@ final class RequestForm {
     }
 
     private static String jsonName(String path) {
-        return UNDERSCORE.matcher(path).replaceAll(it -> it.group(1).toUpperCase(Locale.ROOT));
+        int i = path.indexOf('_');
+        return i < 0 || i == path.length() - 1
+                ? path
+                : path.substring(0, i) + Character.toUpperCase(path.charAt(i + 1)) + jsonName(path.substring(i + 2));
     }
 
     /** {@return whether the request starts a lease} The locks of a session use the lease of the session. */
@@ -178,16 +179,14 @@ final class RequestForm {
         } else if (key.equals("owner") && type.equals(RenewRequest.getDescriptor())) {
             set(full, type.findFieldByName("owner_id"), path, name, ownerId(name, value));
         } else {
-            return type.findFieldByName("terms") != null
+            return JsonMapping.field(type, "terms") != null
                     && add(full.withObjectProperty("terms"), Terms.getDescriptor(), path + "terms.", key, name, value);
         }
         return true;
     }
 
     private static Optional<FieldDescriptor> find(Descriptor type, String key) {
-        return type.getFields().stream()
-                .filter(it -> it.getName().equals(key) || it.getJsonName().equals(key))
-                .findFirst();
+        return Optional.ofNullable(JsonMapping.field(type, key));
     }
 
     private static boolean isDuration(FieldDescriptor field) {
@@ -297,7 +296,7 @@ final class RequestForm {
         ObjectNode alone = JsonNodeFactory.instance.objectNode();
         alone.set(field.getName(), field.isRepeated() ? alone.arrayNode().add(scalar.value()) : scalar.value());
         try {
-            PARSER.merge(alone.toString(), DynamicMessage.newBuilder(field.getContainingType()));
+            JsonMapping.read(alone, DynamicMessage.newBuilder(field.getContainingType()));
         } catch (InvalidProtocolBufferException e) {
             throw invalid(scalar.name(), shown(scalar.value()), allowed(field));
         }

@@ -55,6 +55,9 @@ final class StrictRequestDecoder extends HttpRequestDecoder {
 
     /** Accepts a whole URL as the target. Its host replaces the header {@code Host} (section 3.2.2). */
     private static void useOriginForm(HttpRequest request) {
+        if (request.uri().startsWith("/")) {
+            return;
+        }
         Matcher url = ABSOLUTE_FORM.matcher(request.uri());
         if (url.matches()) {
             request.headers().set(HttpHeaderNames.HOST, url.group(1));
