@@ -1,6 +1,7 @@
 """Tests with fake nodes, for faults that real nodes do not show on demand."""
 
 import asyncio
+import http.client
 import json
 import os
 import socket
@@ -22,6 +23,7 @@ import holdfast
 import holdfast.aio
 from holdfast._acquire import Acquire
 from holdfast._call_limit import CallLimit
+from holdfast._connections import Connection
 from holdfast._failures import Failures
 from holdfast.guard import fenced_update
 
@@ -59,6 +61,27 @@ class Faults(unittest.TestCase):
         self.addCleanup(server.server_close)
         self.addCleanup(server.shutdown)
         return f"127.0.0.1:{server.server_port}"
+
+    def test_a_connection_reads_the_answers_of_nodes_and_of_proxies_one_after_the_other(self):
+        head = b"HTTP/1.1 200 OK\r\ncontent-type: application/json\r\n"
+        ours, theirs = socket.socketpair()
+        with closing(Connection(urlsplit("http://lock-1:80"), 9, None, None)) as connection, theirs:
+            connection.sock = ours
+            large = b"[" + b" " * 20_000 + b"]"
+            for response, expected, is_usual in (
+                (head + b"cache-control: no-store\r\ncontent-length: 2\r\n\r\n{}", (200, b"{}"), True),
+                (head + b"content-length: 20002\r\n\r\n" + large, (200, large), False),
+                (head + b"transfer-encoding: chunked\r\n\r\n1\r\n{\r\n1\r\n}\r\n0\r\n\r\n", (200, b"{}"), False),
+                (b"HTTP/1.1 502 Bad Gateway\r\nContent-Length: 1\r\n\r\nx", (502, None), False),
+                (head + b"connection: close\r\ncontent-length: 2\r\n\r\n{}", (200, b"{}"), False),
+            ):
+                theirs.sendall(response)
+                with patch("http.client.parse_headers", wraps=http.client.parse_headers) as slow_parser:
+                    self.assertEqual(connection.exchange("/v1/a", "", b"[]", 9), expected)
+                self.assertEqual(slow_parser.called, not is_usual)
+                request = theirs.recv(999)
+                self.assertRegex(request, rb"(?s)^POST /v1/a HTTP/1.1\r\nHost: lock-1\r\n.*Length: 2\r\n\r\n\[]$")
+            self.assertIsNone(connection.sock)
 
     def test_the_first_call_of_a_program_passes_a_silent_node(self):
         with socket.create_server(("127.0.0.1", 0)) as silent:

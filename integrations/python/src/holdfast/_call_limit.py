@@ -9,6 +9,7 @@ from contextlib import contextmanager
 
 from ._errors import Unavailable
 from ._failures import Failures
+from ._threads import Signal
 from ._timing import MAX_LOCAL_PAUSE, now
 
 
@@ -19,9 +20,9 @@ class CallLimit:
         self._failures = failures
         self._limit = limit
         self._lock = threading.RLock()  # its holder never waits
-        self._running: set[threading.Event] = set()
-        self._urgent: OrderedDict[threading.Event, None] = OrderedDict()
-        self._others: OrderedDict[threading.Event, None] = OrderedDict()
+        self._running: set[Signal] = set()
+        self._urgent: OrderedDict[Signal, None] = OrderedDict()
+        self._others: OrderedDict[Signal, None] = OrderedDict()
 
     @contextmanager
     def permit(self, started: float, timeout: float, max_wait: float = 0, is_urgent: bool = False) -> Iterator[float]:
@@ -33,13 +34,14 @@ class CallLimit:
         def left() -> float:
             return min(max(started, self._failures.answered_at) + timeout, started + max(timeout, max_wait)) - now()
 
-        admitted, queue = threading.Event(), self._urgent if is_urgent else self._others
+        admitted, queue = Signal(), self._urgent if is_urgent else self._others
         try:
             with self._lock:
                 queue[admitted] = None
                 self._admit()
-            while not admitted.wait(min(left(), MAX_LOCAL_PAUSE)):
-                if left() <= 0:
+            while not admitted.is_set:
+                admitted.wait(min(left(), MAX_LOCAL_PAUSE))
+                if not admitted.is_set and left() <= 0:
                     raise self._timed_out(timeout)
             yield left()
         finally:

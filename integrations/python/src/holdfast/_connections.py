@@ -3,14 +3,41 @@
 from __future__ import annotations
 
 import http.client
+import io
 import json
 import re
 import socket
 import ssl
+from functools import cached_property
+from typing import Any, cast
 from urllib.parse import SplitResult
 
 from ._names import Names
 from ._timing import now
+
+_RECEIVE_BYTES = 16_384
+_USUAL_HEAD = re.compile(
+    rb"HTTP/1\.1 ([24]0[09]) [^\r\n]*\r\ncontent-type: application/(?:problem\+)?json\r\n"
+    rb"(?:(?!transfer-encoding|connection|content-length)[a-z-]+: [^\r\n]*\r\n)*"
+    rb"content-length: ([0-9]{1,9})\r\n(?:idempotency-key: [^\r\n]*\r\n)?\r\n"
+)
+"""How a node begins its answers. A proxy can send other headers, or spell them in another way."""
+
+
+class _Received(io.RawIOBase):
+    """Gives `http.client` a response whose first bytes were already read from the socket."""
+
+    def __init__(self, first: bytes, sock: socket.socket) -> None:
+        self._first, self._sock = io.BytesIO(first), sock
+
+    def makefile(self, _mode: str) -> io.BufferedIOBase:
+        return io.BufferedReader(self)
+
+    def readable(self) -> bool:
+        return True
+
+    def readinto(self, buffer: Any) -> int:
+        return self._first.readinto(buffer) or self._sock.recv_into(buffer)
 
 
 class Connection(http.client.HTTPConnection):
@@ -20,6 +47,13 @@ class Connection(http.client.HTTPConnection):
         self.default_port = http.client.HTTPS_PORT if tls else http.client.HTTP_PORT
         super().__init__(url.netloc, timeout=timeout)
         self.created, self.tls, self._names = now(), tls, names
+        self._netloc = url.netloc
+
+    @cached_property
+    def _host(self) -> str:
+        """The header `Host`, as `http.client` writes it."""
+        host = self._netloc.removesuffix(f":{self.default_port}")
+        return re.sub(r"%[^\]]*", "", host) if host.isascii() else host.encode("idna").decode()
 
     def connect(self) -> None:
         # Another kind of context can verify the certificate in `wrap_socket`, so its handshake cannot be deferred.
@@ -41,6 +75,30 @@ class Connection(http.client.HTTPConnection):
         page = json.loads(self.getresponse().read())
         if not self.sock or not isinstance(page, dict) or page.get("clusterId") != cluster_id:
             raise ConnectionRefusedError("the server there has not shown the id of the cluster")
+
+    def exchange(self, target: str, headers: str, body: bytes | None, timeout: float) -> tuple[int, bytes | None]:
+        """Sends a GET, or a POST with a body, on the open connection. Returns the status, and the body if it is JSON.
+
+        `http.client` needs more processor time than all the rest of a call, so it reads only the unusual responses.
+        """
+        sock = self.sock
+        if sock.gettimeout() != timeout:
+            sock.settimeout(timeout)
+        head = f"{target} HTTP/1.1\r\nHost: {self._host}\r\nAccept-Encoding: identity\r\n{headers}"
+        if body is None:
+            sock.sendall(f"GET {head}\r\n".encode("ascii"))
+        else:
+            sock.sendall(f"POST {head}Content-Length: {len(body)}\r\n\r\n".encode("ascii") + body)
+        received = sock.recv(_RECEIVE_BYTES)
+        usual = _USUAL_HEAD.match(received)
+        if usual and len(received) == usual.end() + int(usual[2]):
+            return int(usual[1]), received[usual.end() :]
+        with http.client.HTTPResponse(cast(socket.socket, _Received(received, sock))) as response:
+            response.begin()
+            text = response.read()
+        if response.will_close:
+            self.close()
+        return response.status, text if "json" in response.getheader("Content-Type", "") else None
 
     def can_continue(self, error: BaseException) -> bool:
         """Tells whether `connect` has only timed out in its handshake."""

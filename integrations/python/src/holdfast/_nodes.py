@@ -13,7 +13,7 @@ import time
 from collections.abc import Callable, Iterable
 from concurrent.futures import Future
 from contextlib import closing, suppress
-from functools import partial
+from functools import lru_cache, partial
 from typing import Any, NamedTuple
 from urllib.parse import SplitResult, urlencode, urlsplit
 
@@ -105,6 +105,21 @@ def require_encryption(urls: list[SplitResult]) -> None:
             " Set tls_ca (HOLDFAST_TLS_CA), or accept that with allow_unencrypted_token"
             " (HOLDFAST_ALLOW_UNENCRYPTED_TOKEN=true)"
         )
+
+
+def _headers(token: str, cluster_id: str, pid: int) -> dict[str, str]:
+    headers = {
+        "Content-Type": "application/json",
+        "Authorization": token and "Bearer " + token,
+        "User-Agent": f"Python process {socket.gethostname()} {pid}",
+        "Holdfast-Cluster-Id": cluster_id,
+    }
+    return {name: re.sub(r"[^ -~]", "?", value) for name, value in headers.items() if value}
+
+
+@lru_cache(16)
+def _header_lines(token: str, cluster_id: str, pid: int) -> str:
+    return "".join(f"{name}: {value}\r\n" for name, value in _headers(token, cluster_id, pid).items())
 
 
 class Route:
@@ -265,7 +280,8 @@ class Nodes:
         if answer.get("serving") is not False:
             route.failures.note_answer()
             self._follow_cluster(route, node, path, answer)
-        _close_all([pool for other, pool in list(route.opening.items()) if other != node])  # no longer needed
+        if any(list(route.opening.values())):
+            _close_all([pool for other, pool in list(route.opening.items()) if other != node])  # no longer needed
         return Answer(answer, sent, cluster)
 
     def _follow_cluster(self, route: Route, node: int, path: str, answer: Json) -> None:
@@ -401,17 +417,12 @@ class Nodes:
         url = self._urls[node]
         with suppress(*_NO_ANSWER), closing(self._connect(route, url, _MAX_EVENT_WAIT)) as connection:
             self._check_server(connection, node)
-            connection.request("GET", f"{url.path}/v1/events?{query}", None, self._headers())
+            headers = _headers(self._token.get(), self.cluster_id, os.getpid())
+            connection.request("GET", f"{url.path}/v1/events?{query}", None, headers)
             with connection.getresponse() as lines:
                 if any(b'"kind"' in line or now() > end for line in lines):
                     return
         time.sleep(max(0, min(timing.with_jitter(0.5), end - now())))  # without a stream, the caller polls
-
-    def _headers(self) -> dict[str, str]:
-        token = self._token.get()
-        headers = {"Content-Type": "application/json", "Authorization": token and "Bearer " + token}
-        headers["User-Agent"] = re.sub(r"[^ -~]", "?", f"Python process {socket.gethostname()} {os.getpid()}")
-        return {name: value for name, value in {**headers, "Holdfast-Cluster-Id": self.cluster_id}.items() if value}
 
     def _connect(self, route: Route, url: SplitResult, timeout: float) -> Connection:
         if url.scheme != "https":
@@ -447,19 +458,17 @@ class Nodes:
 
     def _exchange(self, route: Route, node: int, path: str, body: Json | None, timeout: float) -> tuple[int, Json]:
         route.check_process()
-        headers, data = self._headers(), None if body is None else json.dumps(body).encode()
+        headers = _header_lines(self._token.get(), self.cluster_id, os.getpid())
+        data = None if body is None else json.dumps(body).encode()
         idle = route.idle.setdefault(node, [])
         try:
             connection = idle.pop()
-            connection.sock.settimeout(timeout)
         except IndexError:
             connection = self._open(route, node, timeout)
         sent = now()
         try:
-            connection.request("GET" if data is None else "POST", f"{self._urls[node].path}/v1/{path}", data, headers)
-            response = connection.getresponse()
-            text = response.read()
-            answer = json.loads(text) if "json" in response.getheader("Content-Type", "") else None
+            status, text = connection.exchange(f"{self._urls[node].path}/v1/{path}", headers, data, timeout)
+            answer = None if text is None else json.loads(text)
         except BaseException as e:
             connection.close()
             if isinstance(e, _NO_ANSWER):
@@ -472,11 +481,11 @@ class Nodes:
             connection.close()
         route.check_process()
         # The success of another service must not count as a renewal.
-        is_known = isinstance(answer, dict) and (response.status != 200 or answer.keys() & {"header", "nodeId", "term"})
+        is_known = isinstance(answer, dict) and (status != 200 or answer.keys() & {"header", "nodeId", "term"})
         if answer is None or not is_known:
-            raise _Retry(f"the answer with HTTP status {response.status} is not from Holdfast", True)
+            raise _Retry(f"the answer with HTTP status {status} is not from Holdfast", True)
         if path == "node" and "nodeId" in answer:
             self._members.note_id(node, answer["nodeId"])
         took = now() - sent
         self.round_trip = took if self.round_trip is None else min(self.round_trip, took)
-        return response.status, answer
+        return status, answer
