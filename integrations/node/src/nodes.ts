@@ -248,6 +248,7 @@ export class Nodes implements Transport {
   /** One caller at a time asks for the lease time, and the others use its result. */
   readonly #discovery = new CallLimit(1, this.failures);
   readonly #token: AccessToken;
+  readonly #userAgent = `Node.js process ${hostname()} ${process.pid}`.replace(/[^ -~]/g, "?");
   readonly #names: Names;
   /** Whether requests without TLS must stay on this host. */
   readonly #needsTls: boolean;
@@ -498,26 +499,24 @@ export class Nodes implements Transport {
   /** Returns when a lock has changed, and otherwise after a few seconds. */
   async awaitEvent(name: string, afterIndex: string, signal: AbortSignal): Promise<void> {
     const query = new URLSearchParams({ name, fromIndex: String(BigInt(afterIndex) + 1n) });
-    const request = this.#request(this.route, this.route.node, "GET", `events?${query}`, signal);
+    const request = this.#request(this.route, this.route.node, `events?${query}`);
+    destroyOnAbort(request, signal);
     const timer = setTimeout(() => request.destroy(), MAX_EVENT_WAIT_MS);
     const hasChanged = await new Promise<boolean>((resolve) => {
       request.on("response", (events) => events.on("data", (text) => text.includes('"kind"') && resolve(true)));
       request.on("error", () => resolve(false)).on("close", () => resolve(false));
-      request.end();
     });
     clearTimeout(timer);
     request.destroy();
     if (!hasChanged && !signal.aborted) await sleep(timing.withJitter(500)); // without a stream, the caller polls
   }
 
-  headers(): http.OutgoingHttpHeaders {
+  headers(): Record<string, string> {
     const token = this.#token.get();
-    return {
-      "Content-Type": "application/json",
-      "User-Agent": `Node.js process ${hostname()} ${process.pid}`.replace(/[^ -~]/g, "?"),
-      ...(token && { Authorization: `Bearer ${token}` }),
-      ...(this.clusterId && { "Holdfast-Cluster-Id": this.clusterId }),
-    };
+    const headers: Record<string, string> = { "Content-Type": "application/json", "User-Agent": this.#userAgent };
+    if (token) headers.Authorization = `Bearer ${token}`;
+    if (this.clusterId) headers["Holdfast-Cluster-Id"] = this.clusterId;
+    return headers;
   }
 
   apiOf(node: number): string {
@@ -525,23 +524,36 @@ export class Nodes implements Transport {
     return `${url.origin}${url.pathname.replace(/\/+$/, "")}/v1/`;
   }
 
-  #request(route: Route, node: number, method: string, path: string, signal?: AbortSignal): http.ClientRequest {
-    const { protocol, hostname: host } = this.urls[node]!;
-    const options = { method, agent: route.agents[protocol], headers: this.headers(), signal };
-    if (protocol === "http:") return http.request(this.apiOf(node) + path, options);
+  /** Sends a GET, or a POST with a body. The caller must destroy the request if it leaves. */
+  #request(route: Route, node: number, path: string, text?: string): http.ClientRequest {
+    const url = this.urls[node]!;
+    // Node.js checks and copies less if the headers are a list, and if it gets no URL.
+    const headers = ["Host", url.host];
+    for (const [name, value] of Object.entries(this.headers())) headers.push(name, value);
+    if (text !== undefined) headers.push("Content-Length", String(Buffer.byteLength(text)));
+    const options = {
+      method: text === undefined ? "GET" : "POST",
+      host: url.hostname.replace(/^\[|]$/g, ""),
+      port: url.port,
+      path: `${url.pathname.replace(/\/+$/, "")}/v1/${path}`,
+      agent: route.agents[url.protocol],
+      headers,
+    };
+    if (url.protocol === "http:") return http.request(options).end(text);
     // A request that has no connection yet emits no event when it is destroyed, so its agent must be told.
     const abandoned = new AbortController();
-    const withSignal: TlsRequestOptions = { ...options, ...serverName(host), abandoned: abandoned.signal };
-    const request = https.request(this.apiOf(node) + path, withSignal);
+    const withSignal: TlsRequestOptions = { ...options, ...serverName(url.hostname), abandoned: abandoned.signal };
+    const request = https.request(withSignal);
     const destroy = request.destroy.bind(request);
     request.destroy = (error) => (destroy(error), abandoned.abort(), request);
-    return request;
+    return request.end(text);
   }
 
   #exchange(route: Route, node: number, path: string, data: object | null, ms: number, signal?: AbortSignal) {
     return new Promise<{ status: number; body: Body }>((resolve, reject) => {
-      const text = data ? JSON.stringify(data) : undefined;
-      const request = this.#request(route, node, data ? "POST" : "GET", path, signal);
+      signal?.throwIfAborted();
+      const request = this.#request(route, node, path, data ? JSON.stringify(data) : undefined);
+      if (signal) destroyOnAbort(request, signal);
       // A blocked event loop counts as one tick however long it lasts, so the timeout measures the node.
       let ticks = TICKS_PER_TIMEOUT;
       let hasProgressed = () => false;
@@ -566,16 +578,21 @@ export class Nodes implements Transport {
           received = socket.bytesRead;
           return received > before;
         };
-        json(response).then(
-          (parsed) => {
-            const body = (parsed ?? {}) as Body;
+        const fail = () => {
+          reject(new Retry(`the answer with HTTP status ${status} is incomplete or not from Holdfast`, true));
+        };
+        const parts: Buffer[] = [];
+        response.on("data", (part: Buffer) => parts.push(part)).on("error", fail);
+        response.on("end", () => {
+          try {
+            const body = (JSON.parse(Buffer.concat(parts).toString()) ?? {}) as Body;
             if (path === "node" && body.nodeId) this.members.noteId(node, body.nodeId);
             resolve({ status, body });
-          },
-          () => reject(new Retry(`the answer with HTTP status ${status} is incomplete or not from Holdfast`, true)),
-        );
+          } catch {
+            fail();
+          }
+        });
       });
-      request.end(text);
     });
   }
 }
@@ -583,6 +600,14 @@ export class Nodes implements Transport {
 /** @internal TLS forbids the final dot of an absolute name. */
 export function serverName(host: string): { servername?: string } {
   return host.endsWith(".") ? { servername: host.slice(0, -1) } : {};
+}
+
+/** Does what the option `signal` of a request does, which adds a dozen listeners to each request. */
+function destroyOnAbort(request: http.ClientRequest, signal: AbortSignal): void {
+  const destroy = () => request.destroy(new Error("aborted"));
+  if (signal.aborted) destroy();
+  signal.addEventListener("abort", destroy);
+  request.on("close", () => signal.removeEventListener("abort", destroy));
 }
 
 /** Stops waiting for work that continues without its caller. */
