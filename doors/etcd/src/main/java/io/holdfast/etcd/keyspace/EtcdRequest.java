@@ -36,7 +36,11 @@ record EtcdRequest(
     }
 
     void chargeSearch(String key) {
-        budget.chargeScan(16L * (16 + key.length()));
+        budget.chargeWork(searchWork(key));
+    }
+
+    static long searchWork(String key) {
+        return (16L + key.length()) / 4;
     }
 
     /** {@return a lease; null if it does not exist or is due} */

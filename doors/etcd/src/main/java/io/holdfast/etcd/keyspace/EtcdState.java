@@ -55,6 +55,7 @@ final class EtcdState {
             RevisionsRecord.newBuilder().setCurrent(1).build();
 
     private final NavigableMap<String, StoredKeyValue> keys = new TreeMap<>();
+    private final KeyTotals totals = new KeyTotals(keys);
     private final NavigableMap<Long, LeaseRecord> leases = new TreeMap<>(Long::compareUnsigned);
     private final NavigableMap<Long, HistoryRecord> history = new TreeMap<>();
     private RevisionsRecord revisions = FIRST;
@@ -102,10 +103,19 @@ final class EtcdState {
         return range.in(keys);
     }
 
+    KeyTotals.Total total(KeyRange range) {
+        return totals.of(range);
+    }
+
     /** Stores a key, or deletes it if {@code after} is null. Returns its previous state. */
     @Nullable
     StoredKeyValue setKey(String key, @Nullable StoredKeyValue after) {
         StoredKeyValue before = after == null ? keys.remove(key) : keys.put(key, after);
+        if (before == null && after != null) {
+            totals.added(key);
+        } else if (before != null && after == null) {
+            totals.removed(key);
+        }
         if (before != null) {
             index(key, before, false);
         }

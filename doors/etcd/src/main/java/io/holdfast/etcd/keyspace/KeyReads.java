@@ -1,6 +1,7 @@
 package io.holdfast.etcd.keyspace;
 
 import com.google.protobuf.ByteString;
+import io.holdfast.core.keyspace.Budget;
 import io.holdfast.etcd.v1.Compare;
 import io.holdfast.etcd.v1.HistoryRecord;
 import io.holdfast.etcd.v1.KeyEvent;
@@ -13,13 +14,17 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
-import java.util.SortedMap;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** Executes the ranges and comparisons of one command. */
 final class KeyReads {
     private static final int BYTES_PER_RESULT = 32;
+    private static final long WORK_PER_KEY = 2;
     private static final Comparator<ByteString> BYTE_ORDER = ByteString.unsignedLexicographicalComparator();
 
     private final EtcdRequest request;
@@ -72,12 +77,25 @@ final class KeyReads {
 
     RangeResponse.Builder range(RangeRequest range) {
         KeyRange keys = KeyRange.of(range.getKey(), range.getRangeEnd());
-        List<KeyValue> found = range.getRevision() > 0 ? atRevision(keys, range.getRevision()) : current(keys);
+        KeyTotals.Total total = request.state().total(keys);
+        request.chargeSearch(keys.start());
+        charge(keys, WORK_PER_KEY * total.keys(), key -> WORK_PER_KEY);
+        NavigableMap<String, Optional<KeyValue>> earlier = new TreeMap<>();
+        if (range.getRevision() > 0) {
+            charge(keys, total.searchWork(), EtcdRequest::searchWork);
+            revertTo(range.getRevision(), keys, earlier);
+        }
         // As in etcd, the count ignores the limit and the filters by revision.
-        RangeResponse.Builder response = RangeResponse.newBuilder().setCount(found.size());
+        long count = total.keys();
+        for (Map.Entry<String, Optional<KeyValue>> key : earlier.entrySet()) {
+            count += (key.getValue().isPresent() ? 1 : 0) - (request.state().key(key.getKey()) != null ? 1 : 0);
+        }
+        RangeResponse.Builder response = RangeResponse.newBuilder().setCount(count);
         if (range.getCountOnly()) {
             return response;
         }
+        // One more key shows whether there are more.
+        List<KeyValue> found = first(isPage(range) ? Math.min(range.getLimit(), count) + 1 : count, keys, earlier);
         found.removeIf(it -> isOutside(it.getModRevision(), range.getMinModRevision(), range.getMaxModRevision())
                 || isOutside(it.getCreateRevision(), range.getMinCreateRevision(), range.getMaxCreateRevision()));
         int shown = range.getLimit() > 0 ? (int) Math.min(range.getLimit(), found.size()) : found.size();
@@ -86,6 +104,49 @@ final class KeyReads {
                     output(range.getKeysOnly() ? kv.toBuilder().clearValue().build() : kv));
         }
         return response.setMore(shown < found.size());
+    }
+
+    /** {@return whether only the first keys of a range can be in its result} */
+    private static boolean isPage(RangeRequest range) {
+        return range.getLimit() > 0
+                && range.getSortTarget() == RangeRequest.SortTarget.KEY
+                && range.getSortOrder() != RangeRequest.SortOrder.DESCEND
+                && (range.getMinModRevision()
+                                | range.getMaxModRevision()
+                                | range.getMinCreateRevision()
+                                | range.getMaxCreateRevision())
+                        == 0;
+    }
+
+    /**
+     * Charges work for each key of a range, also if it is not visited. Stored logs depend on these amounts, and on the
+     * key at which a command exceeds its budget.
+     */
+    private void charge(KeyRange range, long total, ToLongFunction<String> work) {
+        if (total <= Budget.MAX_WORK - request.budget().work()) {
+            request.budget().chargeWork(total);
+        } else {
+            request.state().keys(range).keySet().forEach(key -> request.budget().chargeWork(work.applyAsLong(key)));
+        }
+    }
+
+    /** {@return the first keys of a range in their order, with the earlier state of those that have one} */
+    private List<KeyValue> first(long limit, KeyRange range, NavigableMap<String, Optional<KeyValue>> earlier) {
+        List<KeyValue> found = new ArrayList<>();
+        for (Map.Entry<String, StoredKeyValue> key : request.state().keys(range).entrySet()) {
+            if (found.size() >= limit) {
+                return found;
+            }
+            boolean isUnchanged = !earlier.containsKey(key.getKey());
+            while (!earlier.isEmpty() && earlier.firstKey().compareTo(key.getKey()) <= 0) {
+                earlier.pollFirstEntry().getValue().ifPresent(found::add);
+            }
+            if (isUnchanged) {
+                found.add(key.getValue().getKv());
+            }
+        }
+        earlier.values().forEach(kv -> kv.ifPresent(found::add));
+        return found;
     }
 
     /** Charges a key that becomes a part of the reply. */
@@ -128,19 +189,17 @@ final class KeyReads {
         request.chargeSearch(range.start());
         List<KeyValue> found = new ArrayList<>();
         for (StoredKeyValue stored : request.state().keys(range).values()) {
-            request.budget().chargeWork(2);
+            request.budget().chargeWork(WORK_PER_KEY);
             found.add(stored.getKv());
         }
         return found;
     }
 
     /**
-     * Takes the current keys, and reverts the later changes from the newest to the oldest. The store keeps no old
-     * versions of a key, only the events that watches need.
+     * Finds the earlier state of the keys that have changed after a revision, from the newest change to the oldest. The
+     * store keeps no old versions of a key, only the events that watches need.
      */
-    private List<KeyValue> atRevision(KeyRange range, long revision) {
-        SortedMap<String, KeyValue> found = new TreeMap<>();
-        current(range).forEach(kv -> revert(found, range, KeyRange.latin1(kv.getKey()), kv));
+    private void revertTo(long revision, KeyRange range, Map<String, Optional<KeyValue>> found) {
         for (KeyWrites.Write write : request.writes().all().reversed()) {
             StoredKeyValue before = write.before();
             revert(found, range, write.key(), before == null ? null : before.getKv());
@@ -161,15 +220,12 @@ final class KeyReads {
                         event.hasPrevKv() ? event.getPrevKv() : null);
             }
         }
-        return new ArrayList<>(found.values());
     }
 
-    private void revert(SortedMap<String, KeyValue> found, KeyRange range, String key, @Nullable KeyValue before) {
+    private void revert(Map<String, Optional<KeyValue>> found, KeyRange range, String key, @Nullable KeyValue before) {
         request.chargeSearch(key);
-        if (before == null) {
-            found.remove(key);
-        } else if (range.contains(key)) {
-            found.put(key, before);
+        if (range.contains(key)) {
+            found.put(key, Optional.ofNullable(before));
         }
     }
 }
