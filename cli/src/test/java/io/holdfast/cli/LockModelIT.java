@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.holdfast.client.HoldfastClient;
+import io.holdfast.client.LockRequest;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.testing.RealHoldfast;
 import java.io.IOException;
@@ -12,8 +13,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -44,6 +50,28 @@ final class LockModelIT {
     @AfterAll
     static void stop() {
         node.close();
+    }
+
+    @Test
+    void a_long_list_is_printed_in_parts_with_one_head_and_each_lock_once() throws Exception {
+        List<String> names =
+                IntStream.range(10_000, 12_100).mapToObj(i -> "many/" + i).toList();
+        try (HoldfastClient client = HoldfastClient.connect(endpoint());
+                ExecutorService threads = Executors.newFixedThreadPool(100)) {
+            var unused = threads.invokeAll(names.stream()
+                    .<Callable<Object>>map(
+                            name -> () -> client.acquire(LockRequest.of(name).withTtl(Duration.ofMinutes(5))))
+                    .toList());
+        }
+
+        for (String[] words : List.of(new String[] {"list", "many/"}, new String[] {"list", "many/", "--stale"})) {
+            assertThat(holdfast(words)
+                            .out()
+                            .lines()
+                            .map(it -> it.substring(0, it.indexOf(' ')))
+                            .toList())
+                    .isEqualTo(Stream.concat(Stream.of("NAME"), names.stream()).toList());
+        }
     }
 
     @Test

@@ -443,12 +443,28 @@ public final class HoldfastClient implements AutoCloseable {
      */
     public List<LockInfo> list(String prefix, boolean stale) throws InterruptedException {
         List<LockInfo> all = new ArrayList<>();
+        forEachPage(prefix, stale, all::addAll);
+        return all;
+    }
+
+    /**
+     * Reads the same locks as {@link #list} in pages, so that a large store needs little memory.
+     *
+     * @param prefix the start of their names; empty for all locks
+     * @param stale as in {@link #get}
+     * @param receiver gets at least one page, which can be empty, in the order of the names and in this thread
+     * @throws HoldfastException if no node answers in time, or the request is invalid
+     * @throws InterruptedException if the thread is interrupted
+     */
+    public void forEachPage(String prefix, boolean stale, Consumer<List<LockInfo>> receiver)
+            throws InterruptedException {
+        List<LockInfo> locks = List.of();
         ListLocksResponse page;
         do {
-            page = router.call(LockServiceGrpc.getListLocksMethod(), StaleReads.pageRequest(prefix, all, stale));
-            page.getLocksList().forEach(lock -> all.add(ResponseReader.lock(lock)));
-        } while (page.getMore() && page.getLocksCount() > 0);
-        return all;
+            page = router.call(LockServiceGrpc.getListLocksMethod(), StaleReads.pageRequest(prefix, locks, stale));
+            locks = page.getLocksList().stream().map(ResponseReader::lock).toList();
+            receiver.accept(locks);
+        } while (page.getMore() && !locks.isEmpty());
     }
 
     /** {@return reads from one node that tell how old the answer can be, and work without a leader} */

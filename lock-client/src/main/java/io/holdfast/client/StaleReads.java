@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
  * Reads the state of one node without the leader, so these calls work even if there is none. The answers tell how old
@@ -70,15 +71,34 @@ public final class StaleReads {
      */
     public Seen<List<LockInfo>> list(String prefix) throws InterruptedException {
         List<LockInfo> all = new ArrayList<>();
+        Seen<?> last = forEachPage(prefix, page -> all.addAll(page.value()));
+        return new Seen<>(List.copyOf(all), last.node(), last.appliedIndex(), last.age());
+    }
+
+    /**
+     * Reads the same locks as {@link #list} in pages, so that a large store needs little memory.
+     *
+     * @param prefix the start of their names; empty for all locks
+     * @param receiver gets at least one page, which can be empty, with the greatest age of the pages until then
+     * @return the last page
+     * @throws HoldfastException if no node answers, or the request is invalid
+     * @throws InterruptedException if the thread is interrupted
+     */
+    public Seen<List<LockInfo>> forEachPage(String prefix, Consumer<Seen<List<LockInfo>>> receiver)
+            throws InterruptedException {
         Optional<Duration> oldest = Optional.of(Duration.ZERO);
-        ListLocksResponse page;
-        do {
-            page = call(LockServiceGrpc.getListLocksMethod(), pageRequest(prefix, all, true));
-            page.getLocksList().forEach(lock -> all.add(ResponseReader.lock(lock)));
+        List<LockInfo> locks = List.of();
+        while (true) {
+            ListLocksResponse page = call(LockServiceGrpc.getListLocksMethod(), pageRequest(prefix, locks, true));
+            locks = page.getLocksList().stream().map(ResponseReader::lock).toList();
             Optional<Duration> age = age(page.getHeader());
             oldest = oldest.flatMap(before -> age.map(it -> it.compareTo(before) > 0 ? it : before));
-        } while (page.getMore() && page.getLocksCount() > 0);
-        return seen(List.copyOf(all), page.getHeader(), oldest);
+            Seen<List<LockInfo>> seen = seen(locks, page.getHeader(), oldest);
+            receiver.accept(seen);
+            if (!page.getMore() || locks.isEmpty()) {
+                return seen;
+            }
+        }
     }
 
     /** Asks one node after the other until one answers. */

@@ -3,8 +3,12 @@ package io.holdfast.cli.inspect;
 import io.holdfast.cli.output.Durations;
 import io.holdfast.cli.output.JsonObject;
 import io.holdfast.cli.output.Printer;
+import io.holdfast.client.HoldfastClient;
+import io.holdfast.client.LockInfo;
 import io.holdfast.client.Seen;
+import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import picocli.CommandLine.Option;
 
 /** Reads from one node instead of the leader, and shows which node that was and how old its answer may be. */
@@ -28,6 +32,19 @@ final class StaleOption {
         Seen<T> answer = stale.run();
         seen = Optional.of(answer);
         return answer.value();
+    }
+
+    /** Reads the locks whose names begin with a prefix, one page after the other. */
+    void forEachPage(HoldfastClient client, String prefix, Consumer<List<LockInfo>> receiver)
+            throws InterruptedException {
+        if (isStale) {
+            var unused = client.stale().forEachPage(prefix, page -> {
+                seen = Optional.of(page);
+                receiver.accept(page.value());
+            });
+        } else {
+            client.forEachPage(prefix, false, receiver);
+        }
     }
 
     /** Adds the node, its log index and the age of the answer to a result. */

@@ -22,7 +22,8 @@ import java.util.stream.Stream;
 
 /** Describes locks, holders and waiting clients for people. */
 public final class LockText {
-    private static final List<String> HEADS =
+    /** The heads of a table of locks. */
+    public static final List<String> HEADS =
             List.of("NAME", "MODE", "TOKEN", "LOG INDEX", "HELD", "REMAINING", "WAITING", "HOLDER");
 
     private static final String FROM_BACKUP =
@@ -76,9 +77,9 @@ public final class LockText {
                         .toList());
     }
 
-    /** A table with one row for each holder, and one for each lock that has only waiting clients. */
-    public static String table(List<LockInfo> locks) {
-        return TextTable.of(HEADS, locks.stream().flatMap(LockText::rows).toList());
+    /** {@return a row for each holder, with the columns of {@link #HEADS}} */
+    public static List<List<String>> rows(List<LockInfo> locks) {
+        return locks.stream().flatMap(LockText::rows).toList();
     }
 
     private static Stream<List<String>> rows(LockInfo lock) {

@@ -9,19 +9,36 @@ import java.util.stream.Stream;
 public final class TextTable {
     private static final int VARIATION_SELECTOR_16 = 0xFE0F;
 
-    private TextTable() {}
+    private final List<String> heads;
+    private final int[] widths;
+    private boolean hasBegun;
+
+    /** Begins a table whose rows arrive in parts. */
+    public TextTable(List<String> heads) {
+        this.heads = heads;
+        this.widths = heads.stream().mapToInt(TextTable::width).toArray();
+    }
 
     /** {@return a table whose columns are as wide as their widest cell on a terminal} */
     public static String of(List<String> heads, List<List<String>> rows) {
-        int[] widths = heads.stream().mapToInt(TextTable::width).toArray();
+        return new TextTable(heads).next(rows);
+    }
+
+    /** {@return whether the first part was made} */
+    public boolean hasBegun() {
+        return hasBegun;
+    }
+
+    /** {@return the next part, whose columns are at least as wide as before} The first part has the heads. */
+    public String next(List<List<String>> rows) {
+        Stream<List<String>> first = hasBegun ? Stream.empty() : Stream.of(heads);
+        hasBegun = true;
         for (List<String> row : rows) {
             for (int i = 0; i < widths.length; i++) {
                 widths[i] = Math.max(widths[i], width(row.get(i)));
             }
         }
-        return Stream.concat(Stream.of(heads), rows.stream())
-                .map(row -> line(row, widths))
-                .collect(Collectors.joining("\n"));
+        return Stream.concat(first, rows.stream()).map(row -> line(row, widths)).collect(Collectors.joining("\n"));
     }
 
     private static String line(List<String> row, int[] widths) {
