@@ -1,5 +1,6 @@
 package io.holdfast.bench;
 
+import io.holdfast.bench.features.FeaturesCommand;
 import io.holdfast.bench.load.BenchWorkload;
 import io.holdfast.bench.profile.ProfileCommand;
 import io.holdfast.bench.system.SystemChoice;
@@ -11,7 +12,13 @@ import picocli.CommandLine.ScopeType;
 @Command(
         name = "holdfast-bench",
         description = "Measures Holdfast: beside other lock services, its costs, and its core alone.",
-        subcommands = {CompareCommand.class, ProfileCommand.class, CoreCommand.class, MeasureCommand.class},
+        subcommands = {
+            CompareCommand.class,
+            FeaturesCommand.class,
+            ProfileCommand.class,
+            CoreCommand.class,
+            MeasureCommand.class
+        },
         mixinStandardHelpOptions = true,
         scope = ScopeType.INHERIT)
 public final class BenchMain {

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.bench.load.BenchWorkload;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -12,11 +14,24 @@ import picocli.CommandLine;
 
 class BenchMainTest {
     @ParameterizedTest
-    @ValueSource(strings = {"compare", "profile", "core"})
+    @ValueSource(strings = {"compare", "features", "profile", "core"})
     void each_command_explains_itself(String command) {
         CommandLine.ParseResult parsed = BenchMain.commands().parseArgs(command, "--help");
 
         assertThat(CommandLine.printHelpIfRequested(parsed)).isTrue();
+    }
+
+    @Test
+    void the_rows_of_features_are_filtered_and_checked_before_a_server_starts() {
+        StringWriter said = new StringWriter();
+        CommandLine commands =
+                BenchMain.commands().setOut(new PrintWriter(said)).setErr(new PrintWriter(said));
+
+        assertThat(commands.execute("features", "--list", "--rows", "^command: (run|why)"))
+                .isZero();
+        assertThat(said.toString().lines()).containsExactly("command: why", "command: run", "command: run --once-per");
+        assertThat(commands.execute("features", "--rows", "cobol")).isEqualTo(2);
+        assertThat(said.toString()).contains("--rows is 'cobol', which matches no row");
     }
 
     @Test

@@ -52,13 +52,14 @@ public final class Tables {
     }
 
     /** {@return the number with three digits, or more if it is large} */
-    private static String number(double value) {
+    public static String number(double value) {
         return value >= 100 || value == Math.rint(value)
                 ? String.format(Locale.ROOT, "%,.0f", value)
                 : String.format(Locale.ROOT, value < 10 ? "%.2f" : "%.1f", value);
     }
 
-    private static String aligned(List<List<String>> rows) {
+    /** {@return a table in Markdown, whose first row has the heads} */
+    public static String aligned(List<List<String>> rows) {
         int[] widths = new int[rows.get(0).size()];
         for (List<String> row : rows) {
             for (int i = 0; i < widths.length; i++) {

@@ -61,6 +61,16 @@ final class CuratorLocks {
         return new Caller(List.copyOf(connections), number);
     }
 
+    /** Creates the children of one node. */
+    void store(String parent, int count) throws Exception {
+        var unused = connection().create().forPath("/" + parent);
+        CallerThreads.each(count, i -> connection().create().forPath("/" + parent + "/" + i));
+    }
+
+    int list(String parent) throws Exception {
+        return connection().getChildren().forPath("/" + parent).size();
+    }
+
     void disconnect() {
         connections.forEach(CuratorFramework::close);
         connections.clear();

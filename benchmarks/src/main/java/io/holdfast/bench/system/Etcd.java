@@ -100,12 +100,19 @@ final class Etcd extends EtcdLocks implements LockSystem.Leader {
 
     @Override
     public void killLeader() throws Exception {
+        servers.kill(leader());
+    }
+
+    List<String> endpoints() {
+        return servers.endpoints();
+    }
+
+    String leader() throws Exception {
         for (String endpoint : servers.endpoints()) {
             StatusResponse status =
                     anyClient().getMaintenanceClient().statusMember(endpoint).get(2, TimeUnit.SECONDS);
             if (status.getLeader() == status.getHeader().getMemberId()) {
-                servers.kill(endpoint);
-                return;
+                return endpoint;
             }
         }
         throw new IllegalStateException("etcd has no leader");

@@ -2,6 +2,7 @@ package io.holdfast.bench.system;
 
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
+import io.etcd.jetcd.kv.GetResponse;
 import io.etcd.jetcd.lease.LeaseKeepAliveResponse;
 import io.etcd.jetcd.options.GetOption;
 import io.grpc.stub.StreamObserver;
@@ -13,8 +14,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 
 /** The lock API of jetcd, with any server. Each caller has one lease, which is renewed, as in the sessions of etcd. */
-abstract class EtcdLocks implements LockSystem, LockSystem.Leases, LockSystem.Reads {
+abstract class EtcdLocks implements LockSystem, LockSystem.Leases, LockSystem.Reads, LockSystem.Listing {
     private static final int CONNECTIONS = 4;
+    private static final int PAGE_KEYS = 100;
     private static final int CALLER_TTL_SECONDS = 30;
 
     private final List<Client> connections = new ArrayList<>();
@@ -102,6 +104,33 @@ abstract class EtcdLocks implements LockSystem, LockSystem.Leases, LockSystem.Re
         GetOption option =
                 GetOption.builder().withSerializable(isStale).isPrefix(true).build();
         var unused = client.getKVClient().get(bytes(name), option).get();
+    }
+
+    @Override
+    public void store(String prefix, int count) throws Exception {
+        CallerThreads.each(
+                count,
+                i -> anyClient()
+                        .getKVClient()
+                        .put(bytes(prefix + i), bytes("x"))
+                        .get());
+    }
+
+    /** Reads all pages at the revision of the first, as Kubernetes does. */
+    @Override
+    public int list(String prefix) throws Exception {
+        GetOption.Builder option =
+                GetOption.builder().withRange(bytes(prefix + "~")).withLimit(PAGE_KEYS);
+        GetResponse page =
+                anyClient().getKVClient().get(bytes(prefix), option.build()).get();
+        GetOption later = option.withRevision(page.getHeader().getRevision()).build();
+        int count = page.getKvs().size();
+        while (page.isMore()) {
+            ByteSequence next = page.getKvs().getLast().getKey().concat(bytes("\0"));
+            page = anyClient().getKVClient().get(next, later).get();
+            count += page.getKvs().size();
+        }
+        return count;
     }
 
     static ByteSequence bytes(String text) {

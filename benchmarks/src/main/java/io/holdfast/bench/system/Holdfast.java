@@ -35,6 +35,7 @@ import org.jspecify.annotations.Nullable;
 final class Holdfast
         implements LockSystem,
                 LockSystem.Reads,
+                LockSystem.Listing,
                 LockSystem.Leader,
                 LockSystem.Replicated,
                 LockSystem.Filling,
@@ -80,6 +81,9 @@ final class Holdfast
 
     @Override
     public void start() throws IOException, InterruptedException {
+        if (client != null) {
+            return; // the clients of several ports share this cluster
+        }
         JsonNode cluster = up("--fresh");
         if (!settings.isEmpty()) {
             var unused = run(List.of("down"));
@@ -227,6 +231,16 @@ final class Holdfast
     }
 
     @Override
+    public void store(String prefix, int count) throws Exception {
+        fill(prefix, count, System.nanoTime() + Duration.ofHours(1).toNanos());
+    }
+
+    @Override
+    public int list(String prefix) throws InterruptedException {
+        return client().list(prefix, false).size();
+    }
+
+    @Override
     public long leases() {
         return client().admin().nodes().nodes().stream()
                 .filter(node -> node.role().equals("LEADER"))
@@ -292,6 +306,7 @@ final class Holdfast
     public void stop() throws IOException, InterruptedException {
         if (client != null) {
             client.close();
+            client = null;
         }
         others.values().forEach(HoldfastClient::close);
         others.clear();

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.util.List;
 
 /** Holdfast with the same client as {@link ZooKeeper}, connected to the ZooKeeper ports of all nodes. */
-final class HoldfastForZooKeeper implements LockSystem, LockSystem.Replicated {
+final class HoldfastForZooKeeper implements LockSystem, LockSystem.Listing, LockSystem.Replicated {
     private final Holdfast cluster;
     private final CuratorLocks locks = new CuratorLocks();
 
@@ -21,6 +21,16 @@ final class HoldfastForZooKeeper implements LockSystem, LockSystem.Replicated {
     @Override
     public BenchCaller caller(int number) {
         return locks.caller(number);
+    }
+
+    @Override
+    public void store(String prefix, int count) throws Exception {
+        locks.store(prefix, count);
+    }
+
+    @Override
+    public int list(String prefix) throws Exception {
+        return locks.list(prefix);
     }
 
     @Override

@@ -75,6 +75,15 @@ public interface LockSystem {
         void readStale(String name) throws Exception;
     }
 
+    /** A lock service that lists what it stores. */
+    interface Listing {
+        /** Stores locks or keys for at least an hour. Each name is the prefix and a number. */
+        void store(String prefix, int count) throws Exception;
+
+        /** {@return the number of names with a prefix, after all were read} */
+        int list(String prefix) throws Exception;
+    }
+
     /** A lock service that has a leader. */
     interface Leader {
         /** Kills the process of the leader. */

@@ -1,12 +1,17 @@
 package io.holdfast.bench.system;
 
+import io.lettuce.core.KeyScanCursor;
 import io.lettuce.core.RedisClient;
+import io.lettuce.core.ScanArgs;
+import io.lettuce.core.ScanCursor;
 import io.lettuce.core.ScriptOutputType;
 import io.lettuce.core.SetArgs;
 import io.lettuce.core.api.async.RedisAsyncCommands;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
@@ -18,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * The lock that many applications build on Redis: acquired with SET NX PX, and released by a script that checks the
  * owner. If SET fails, it is repeated after 1 to 10 ms.
  */
-abstract class RedisLocks implements LockSystem, LockSystem.Leases, LockSystem.Reads {
+abstract class RedisLocks implements LockSystem, LockSystem.Leases, LockSystem.Reads, LockSystem.Listing {
     private static final int CONNECTIONS = 4;
     private static final int CALLER_TTL_MILLIS = 30_000;
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
@@ -58,6 +63,25 @@ abstract class RedisLocks implements LockSystem, LockSystem.Leases, LockSystem.R
     @Override
     public BenchCaller caller(int number) {
         return new Caller(number, CALLER_TTL_MILLIS);
+    }
+
+    @Override
+    public void store(String prefix, int count) throws Exception {
+        CallerThreads.each(
+                count, i -> connections.getFirst().setex(prefix + i, 3_600, "x").get());
+    }
+
+    @Override
+    public int list(String prefix) throws Exception {
+        ScanArgs pages = ScanArgs.Builder.matches(prefix + "*").limit(100);
+        Set<String> keys = new HashSet<>();
+        for (ScanCursor cursor = ScanCursor.INITIAL; !cursor.isFinished(); ) {
+            KeyScanCursor<String> page =
+                    connections.getFirst().scan(cursor, pages).get();
+            keys.addAll(page.getKeys());
+            cursor = page;
+        }
+        return keys.size();
     }
 
     /** A caller with a new random owner for each lock. */

@@ -71,7 +71,11 @@ public record SystemChoice(String name, SystemType type, Path launcher, String s
      */
     public LockSystem in(Path folder) {
         Path own = folder.resolve(name.replaceAll("[^\\w.-]", "_"));
-        Holdfast cluster = new Holdfast(own, launcher, settings);
+        return in(own, new Holdfast(own, launcher, settings));
+    }
+
+    /** {@return the same in its own folder, or with these nodes if it is Holdfast without TLS} */
+    LockSystem in(Path own, Holdfast cluster) {
         return switch (type) {
             case HOLDFAST -> cluster;
             case HOLDFAST_REDIS -> new HoldfastForRedis(cluster);

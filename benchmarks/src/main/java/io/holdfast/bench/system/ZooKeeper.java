@@ -18,7 +18,8 @@ import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
 
 /** Three ZooKeeper servers, and the InterProcessMutex of Curator. */
-final class ZooKeeper implements LockSystem, LockSystem.Leases, LockSystem.Reads, LockSystem.Leader {
+final class ZooKeeper
+        implements LockSystem, LockSystem.Listing, LockSystem.Leases, LockSystem.Reads, LockSystem.Leader {
     private final Path folder;
     private final ZooKeeperServers servers;
     private final CuratorLocks locks = new CuratorLocks();
@@ -130,6 +131,16 @@ final class ZooKeeper implements LockSystem, LockSystem.Leases, LockSystem.Reads
     @Override
     public void readStale(String name) throws Exception {
         var unused = locks.connection().getChildren().forPath("/locks/" + name);
+    }
+
+    @Override
+    public void store(String prefix, int count) throws Exception {
+        locks.store(prefix, count);
+    }
+
+    @Override
+    public int list(String prefix) throws Exception {
+        return locks.list(prefix);
     }
 
     @Override
