@@ -116,9 +116,16 @@ export interface Transport {
   awaitEvent(name: string, afterIndex: string, signal: AbortSignal): Promise<void>;
 }
 
-/** @internal */
+const MAX_UPTIME_AGE_MS = 100;
+let measured: Answer["sent"] | undefined;
+
+/** @internal Linux reads a file for the uptime, so a recent value is advanced instead while the other clocks agree. */
 export function readClocks(): Answer["sent"] {
-  return { monotonic: performance.now(), wall: Date.now(), uptime: uptime() * 1000 };
+  const [monotonic, wall] = [performance.now(), Date.now()];
+  if (!measured || Math.max(monotonic - measured.monotonic, Math.abs(wall - measured.wall)) > MAX_UPTIME_AGE_MS) {
+    measured = { monotonic, wall, uptime: uptime() * 1000 };
+  }
+  return { monotonic, wall, uptime: measured.uptime + monotonic - measured.monotonic };
 }
 
 /** @internal Sends a request as soon as the limit of open calls allows it. */
