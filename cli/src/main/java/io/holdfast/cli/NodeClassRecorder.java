@@ -56,7 +56,7 @@ final class NodeClassRecorder {
             new PortPhase(PROTOCOLS, 64),
             new PortPhase(List.of("zookeeper"), 1),
             new PortPhase(List.of("etcd"), 1),
-            new PortPhase(List.of("etcd", "zookeeper"), 64));
+            new PortPhase(List.of("etcd", "zookeeper", "http"), 64));
 
     private record OtherPort(String node, String protocol, HostPort address) {}
 
