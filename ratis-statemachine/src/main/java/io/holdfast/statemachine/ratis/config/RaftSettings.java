@@ -87,7 +87,8 @@ public final class RaftSettings {
         // At its start, Ratis keeps the entries of this many files in memory, whatever their size. The default is 6.
         RaftServerConfigKeys.Log.setSegmentCacheNumMax(properties, 2);
         RaftServerConfigKeys.Log.Appender.setBufferByteLimit(properties, APPEND_BUFFER);
-        RaftServerConfigKeys.Log.setWriteBufferSize(properties, SizeInBytes.valueOf("8MB"));
+        // This buffer always occupies memory. Ratis needs room for the largest entry with its length and checksum.
+        RaftServerConfigKeys.Log.setWriteBufferSize(properties, SizeInBytes.valueOf(APPEND_BUFFER.getSize() + 4096));
     }
 
     private static void setSnapshots(RaftProperties properties) {
