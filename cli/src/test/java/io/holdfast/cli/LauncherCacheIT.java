@@ -72,6 +72,16 @@ class LauncherCacheIT {
     }
 
     @Test
+    void only_java_25_gets_the_diagnostic_options_for_its_cache() throws Exception {
+        assertThat(run("holdfast", "server", Map.of())).contains("-XX:ArchiveRelocationMode=0");
+
+        write("runtime/release", "JAVA_VERSION=\"26.0.1\"\n");
+        run("holdfast", "up", Map.of("HOLDFAST_WAIT_FOR_ARCHIVES", "true"));
+
+        assertThat(run("holdfast", "server", Map.of())).contains(USES_CACHE).doesNotContain("Diagnostic");
+    }
+
+    @Test
     void each_path_to_the_launcher_finds_the_same_cache() throws Exception {
         assertThat(run("lib/../holdfast", "server", Map.of())).contains(USES_CACHE);
     }
