@@ -54,8 +54,8 @@ final class HttpTraining extends TrainingClient {
     }
 
     private void post(String method, String ownHeader, String body) throws IOException {
-        send("POST /v1/lock/" + method + " HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: application/json\r\n" + ownHeader
-                + "\r\nContent-Length: " + body.length() + "\r\n\r\n" + body);
+        send("POST /v1/lock/" + method + " HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: application/json\r\n"
+                + ownHeader + "\r\nContent-Length: " + body.length() + "\r\n\r\n" + body);
         String status = readLine();
         int length = 0;
         for (String header = readLine(); !header.isEmpty(); header = readLine()) {
