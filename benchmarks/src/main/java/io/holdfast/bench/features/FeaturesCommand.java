@@ -42,7 +42,7 @@ import picocli.CommandLine.Spec;
             "  holdfast-bench features --rows '^(python|node|go): lock'"
         })
 public final class FeaturesCommand implements Callable<Integer> {
-    @Option(names = "--quick", description = "One short round, which takes about 5 minutes instead of 25.")
+    @Option(names = "--quick", description = "One short round, which takes less than 5 minutes instead of about 25.")
     private boolean isQuick;
 
     @Option(names = "--rows", paramLabel = "REGEX", description = "Only the rows whose names contain a match.")
@@ -54,13 +54,13 @@ public final class FeaturesCommand implements Callable<Integer> {
     @Option(names = "--rounds", paramLabel = "N", description = "Rounds of each row (default: 3; quick: 1).")
     private @Nullable Integer rounds;
 
-    @Option(names = "--seconds", paramLabel = "S", description = "Length of a round (default: 3; quick: 0.8).")
+    @Option(names = "--seconds", paramLabel = "S", description = "Length of a round (default: 3; quick: 0.6).")
     private @Nullable Double seconds;
 
     @Option(
             names = "--warm",
             paramLabel = "S",
-            description = "Load at each port of a JVM before its first row (default: 30; quick: 4).")
+            description = "Load at each port of a JVM before its first row (default: 30; quick: 3).")
     private @Nullable Double warmSeconds;
 
     @Option(
@@ -84,8 +84,8 @@ public final class FeaturesCommand implements Callable<Integer> {
     @Override
     public Integer call() throws Exception {
         int count = Objects.requireNonNullElse(rounds, isQuick ? 1 : 3);
-        double length = Objects.requireNonNullElse(seconds, isQuick ? 0.8 : 3.0);
-        double warm = Objects.requireNonNullElse(warmSeconds, isQuick ? 4.0 : 30.0);
+        double length = Objects.requireNonNullElse(seconds, isQuick ? 0.6 : 3.0);
+        double warm = Objects.requireNonNullElse(warmSeconds, isQuick ? 3.0 : 30.0);
         require(count >= 1, "--rounds is " + count + "; it must be at least 1");
         require(length >= 0.1, "--seconds is " + length + "; it must be at least 0.1");
         require(warm >= 0, "--warm is " + warm + "; it must be at least 0");
@@ -94,7 +94,7 @@ public final class FeaturesCommand implements Callable<Integer> {
                 LanguageDrivers drivers = new LanguageDrivers(testbed, folder)) {
             Path launcher = Objects.requireNonNullElse(command, holdfast.launcher());
             List<FeatureRow> rows = new FeatureRows(
-                            testbed, drivers, launcher, warm, Duration.ofSeconds(isQuick ? 15 : 60))
+                            testbed, drivers, launcher, warm, Duration.ofSeconds(isQuick ? 12 : 60))
                     .all().stream()
                             .filter(it -> filter.matcher(it.name()).find())
                             .toList();

@@ -10,6 +10,8 @@ import org.HdrHistogram.Histogram;
 /** Short measurements of a running lock service that each give one figure. */
 public final class StepTimes {
     private static final double QUIET_PAUSE_MILLIS = 100;
+    private static final double MIN_SECONDS = 0.05;
+    private static final double MAX_EXTRA_SECONDS = 30;
 
     private StepTimes() {}
 
@@ -36,13 +38,24 @@ public final class StepTimes {
 
     private static double millisPerStep(int callers, double seconds, ClosedLoop.Callers steps) throws Exception {
         try (ClosedLoop loop = ClosedLoop.start(callers, steps)) {
-            LoadInterval interval = loop.measure(seconds);
-            long count = interval.latencies().getTotalCount();
-            if (interval.errors() > 0 || count == 0) {
+            var unused = millisPerStep(loop, callers, 0); // the first steps open connections and sessions
+            return millisPerStep(loop, 1, seconds);
+        }
+    }
+
+    /** Measures for some seconds, and longer if fewer steps than {@code least} have ended by then. */
+    private static double millisPerStep(ClosedLoop loop, int least, double seconds) throws InterruptedException {
+        long count = 0;
+        double elapsed = 0;
+        while (count < least) {
+            LoadInterval interval = loop.measure(Math.max(seconds, MIN_SECONDS));
+            count += interval.latencies().getTotalCount();
+            elapsed += interval.seconds();
+            if (interval.errors() > 0 || (count < least && elapsed > seconds + MAX_EXTRA_SECONDS)) {
                 throw new IllegalStateException(count + " calls succeeded, and " + interval.errors() + " failed");
             }
-            return interval.seconds() * 1_000 / (double) count;
         }
+        return elapsed * 1_000 / (double) count;
     }
 
     /** {@return the ns of each acquire after a first period, if about ten come each second, at random times} */

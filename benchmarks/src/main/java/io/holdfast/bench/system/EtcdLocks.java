@@ -27,6 +27,7 @@ abstract class EtcdLocks implements LockSystem, LockSystem.Leases, LockSystem.Re
             connections.add(Client.builder()
                     .endpoints(endpoints.toArray(String[]::new))
                     .loadBalancerPolicy("round_robin")
+                    .keepaliveWithoutCalls(false) // etcd closes a connection for such pings
                     .build());
         }
     }
