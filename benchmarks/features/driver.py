@@ -9,7 +9,6 @@ import sys
 import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import AbstractContextManager
 from functools import cache
 from typing import Any
 
@@ -23,7 +22,7 @@ def client(system: str) -> Any:
     )
 
 
-FEATURES: dict[str, Callable[[Any, int], AbstractContextManager[object]]] = {
+FEATURES: dict[str, Callable[[Any, int], Any]] = {
     "lock": lambda locks, caller: locks.lock(f"python/{caller}"),
     "hand-off": lambda locks, _: locks.lock("python/one"),
     "shared": lambda locks, _: locks.lock("python/shared", shared=True),
