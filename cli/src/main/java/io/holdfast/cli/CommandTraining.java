@@ -1,6 +1,5 @@
 package io.holdfast.cli;
 
-import io.holdfast.cli.options.TransportStart;
 import io.holdfast.cli.process.JobWatchdog;
 import io.holdfast.cli.process.Subreaper;
 import java.util.List;
@@ -68,8 +67,7 @@ final class CommandTraining {
     }
 
     private static int run(String command, List<String> more) {
-        return Main.run(
-                Stream.concat(Stream.of(command.split(" ")), more.stream()).toArray(String[]::new),
-                TransportStart::beginFor);
+        return Main.runAlone(
+                Stream.concat(Stream.of(command.split(" ")), more.stream()).toArray(String[]::new));
     }
 }

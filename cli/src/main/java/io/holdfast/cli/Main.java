@@ -21,7 +21,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
@@ -43,22 +42,24 @@ public final class Main {
     public static void main(String[] arguments) {
         Optional<JobWatchdog> watchdog = JobWatchdog.current();
         HostZone.use();
-        int code = run(arguments, TransportStart::beginFor);
-        watchdog.ifPresent(it -> it.exit(code));
+        int code = runAlone(arguments);
+        if (watchdog.isPresent()) {
+            watchdog.get().exit(code); // without a lambda, which the AOT cache would not contain
+        }
         System.exit(code);
     }
 
     /** {@return the exit code of one command} */
     static int run(String... arguments) {
-        return run(arguments, command -> {});
+        return run(arguments, false);
     }
 
-    /**
-     * {@return the exit code of one command}
-     *
-     * @param prepare gets the name of the command, before its options are read
-     */
-    static int run(String[] arguments, Consumer<String> prepare) {
+    /** {@return the exit code of one command}, which may change settings of the whole JVM. */
+    static int runAlone(String... arguments) {
+        return run(arguments, true);
+    }
+
+    private static int run(String[] arguments, boolean ownsJvm) {
         boolean isJson = wantsJson(arguments);
         try {
             // With 'run' and 'elect', the words of the user's command may have any encoding: it gets their bytes.
@@ -71,7 +72,9 @@ public final class Main {
             if (words.isEmpty() || !words.get(0).equals("server")) {
                 SilentLogging.use();
             }
-            prepare.accept(words.isEmpty() ? "" : words.get(0));
+            if (ownsJvm) {
+                TransportStart.beginFor(words);
+            }
             return execute(words, null);
         } catch (CommandFailure e) {
             return report(e, isJson);

@@ -31,7 +31,7 @@ final class TrainingNodes {
     }
 
     /** What uses the nodes. */
-    interface Load {
+    interface Work {
         void run() throws Exception;
     }
 
@@ -41,7 +41,7 @@ final class TrainingNodes {
      * @param configurations the text for each node, by the name of its file in the folder
      * @return the highest exit code of the nodes
      */
-    static int run(Path folder, Map<String, String> configurations, Load load) throws Exception {
+    static int run(Path folder, Map<String, String> configurations, Work load) throws Exception {
         List<Consumer<String>> signalHandlers = new CopyOnWriteArrayList<>();
         List<Future<Integer>> codes = new ArrayList<>();
         try (ExecutorService nodes = Executors.newCachedThreadPool()) {

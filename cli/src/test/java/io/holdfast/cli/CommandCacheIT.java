@@ -5,12 +5,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.holdfast.cli.cluster.CertificateFiles;
+import io.holdfast.server.config.ConfigText;
+import io.holdfast.server.config.MemberConfig;
 import io.holdfast.testing.RealHoldfast;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyStore;
+import java.security.cert.CertificateFactory;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -62,6 +70,34 @@ class CommandCacheIT {
                         .as(name)
                         .isTrue();
             }
+        }
+    }
+
+    /** {@code TransportStart} hides these authorities for a moment. */
+    @Test
+    void a_command_can_trust_the_authorities_of_the_machine() throws Exception {
+        run(REAL_PACKAGE + WITH_CACHE);
+        CertificateFiles.make(folder, List.of("node"), Map.of("node", List.of(TrainingNodes.HOST)));
+        KeyStore authorities = KeyStore.getInstance("JKS");
+        authorities.load(null, null);
+        try (InputStream pem = Files.newInputStream(folder.resolve("ca.pem"));
+                OutputStream store = Files.newOutputStream(folder.resolve("authorities"))) {
+            authorities.setCertificateEntry(
+                    "ca", CertificateFactory.getInstance("X.509").generateCertificate(pem));
+            authorities.store(store, new char[0]);
+        }
+        MemberConfig node = TrainingNodes.member("n1");
+        String configuration = ConfigText.of("test", node.id(), Path.of("data"), List.of(node))
+                + "tls: {certificate: node.pem, key: node.key, ca: ca.pem}\n";
+
+        Path file = Files.writeString(folder.resolve("node.yaml"), configuration);
+        Process server = CommandLineRun.start("server", "--config", file.toString());
+        try {
+            assertThat(run("HOLDFAST_COMMAND_OPTS=-Djavax.net.ssl.trustStore=authorities app/holdfast list"
+                            + " --tls-ca system --timeout 1m --endpoints " + node.client()))
+                    .contains("no lock is held");
+        } finally {
+            server.destroyForcibly().waitFor();
         }
     }
 

@@ -1,5 +1,8 @@
 package io.holdfast.cli.options;
 
+import java.security.GeneralSecurityException;
+import java.security.KeyPairGenerator;
+import java.security.spec.ECGenParameterSpec;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -12,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
  * own context, and reads them later.
  */
 public final class TransportStart {
-    /** The commands that scripts call often. None of them uses the default context. */
+    /** The commands that scripts call often. None of them uses the default context, or writes a key store. */
     private static final Set<String> COMMANDS = Set.of(
             "acquire",
             "release",
@@ -43,17 +46,47 @@ public final class TransportStart {
 
     private TransportStart() {}
 
-    /** Begins the work if this command needs it. Only for a JVM that runs nothing but commands. */
-    public static void beginFor(String command) {
-        if (COMMANDS.contains(command)) {
-            done = CompletableFuture.runAsync(
-                    TransportStart::initialize, Thread.ofPlatform().daemon().name("holdfast-transport")::start);
+    /**
+     * Begins the work if this command needs it. Only for a JVM that runs nothing but commands.
+     *
+     * @param words the name of the command, and its arguments
+     */
+    public static void beginFor(List<String> words) {
+        if (words.isEmpty() || !COMMANDS.contains(words.getFirst())) {
+            return;
         }
+        // gRPC encrypts the client's key with an empty password, and decrypts it at once. No such store is written.
+        System.setProperty("keystore.pkcs12.keyPbeIterationCount", "1");
+        boolean hasTls = !System.getenv().getOrDefault("HOLDFAST_TLS_CA", "").isEmpty()
+                || words.stream().anyMatch(it -> it.startsWith("--tls-"));
+        CompletableFuture<Void> initialized = new CompletableFuture<>();
+        done = initialized;
+        Thread.ofPlatform().daemon().name("holdfast-transport").start(() -> {
+            try {
+                initialize();
+            } finally {
+                initialized.complete(null);
+            }
+            if (hasTls) {
+                prepareHandshake();
+            }
+        });
     }
 
     /** Returns when the authorities of the machine are visible again. */
     static void await() {
         done.join();
+    }
+
+    /** The first use of the curve P-256 computes a table, which takes longer than the rest of a handshake. */
+    private static void prepareHandshake() {
+        try {
+            KeyPairGenerator keys = KeyPairGenerator.getInstance("EC");
+            keys.initialize(new ECGenParameterSpec("secp256r1"));
+            var unused = keys.generateKeyPair();
+        } catch (GeneralSecurityException e) {
+            return; // then no handshake uses this curve
+        }
     }
 
     private static void initialize() {
