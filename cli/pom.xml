@@ -82,6 +82,15 @@
         <directory>../config/systemd</directory>
         <targetPath>io/holdfast/cli/setup</targetPath>
       </resource>
+      <!-- `holdfast init` writes them for a new cluster. -->
+      <resource>
+        <directory>../config/monitoring</directory>
+        <targetPath>io/holdfast/cli/setup</targetPath>
+        <includes>
+          <include>alerts.yaml</include>
+          <include>grafana-dashboard.json</include>
+        </includes>
+      </resource>
     </resources>
     <plugins>
       <plugin>

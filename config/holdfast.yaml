@@ -142,6 +142,19 @@ disk:
   # Default: 64MiB. Allowed: 0B to 1024GiB.
   reserve: 64MiB
 
+backup:
+  # The node makes and verifies its own backups in this folder, which must be outside of the data folder. The value
+  # beside-data-folder means the path in "data" with the ending ".backups". A backup leaves disk.reserve and twice
+  # snapshot.log-bytes free.
+  # Default: none. Allowed: a folder, beside-data-folder, or none.
+  folder: none
+  # Time between two backups.
+  # Default: 6h. Allowed: 1m to 24h.
+  interval: 6h
+  # Number of backups to keep. Those of another cluster, as from before a restore, stay until you delete them.
+  # Default: 8. Allowed: 1 to 1000.
+  keep: 8
+
 # max-feature-level has no value here, because a number in a copy of this file would hold back the next upgrade.
 upgrade:
   # The highest feature level that this node permits. When all members know and permit a higher level, the leader raises

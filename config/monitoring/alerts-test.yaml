@@ -150,6 +150,30 @@ tests:
       - <<: *firing
         exp_samples:
           - { labels: '{alertname="HoldfastCertificateExpires", cluster="a", severity="warning"}', value: 1 }
+  - name: a node of a gives notice 80 days before the end of its certificate, one of b does not
+    interval: 1m
+    input_series:
+      - { series: 'up{job="holdfast", cluster="a", instance="a1"}', values: 1x30 }
+      - { series: 'up{job="holdfast", cluster="b", instance="b1"}', values: 1x30 }
+      - { series: 'holdfast_certificate_expiry_timestamp_seconds{job="holdfast", cluster="a", instance="a1"}', values: 6912000x30 }
+      - { series: 'holdfast_certificate_expiry_timestamp_seconds{job="holdfast", cluster="b", instance="b1"}', values: 6912000x30 }
+      - { series: 'holdfast_trouble{job="holdfast", cluster="a", instance="a1", kind="CERTIFICATE_EXPIRES"}', values: 1x30 }
+      - { series: 'holdfast_trouble{job="holdfast", cluster="b", instance="b1", kind="CERTIFICATE_EXPIRES"}', values: 0x30 }
+    promql_expr_test:
+      - <<: *firing
+        exp_samples:
+          - { labels: '{alertname="HoldfastCertificateExpires", cluster="a", severity="warning"}', value: 1 }
+  - name: a node of a cannot make its backup, one of b can
+    interval: 1m
+    input_series:
+      - { series: 'up{job="holdfast", cluster="a", instance="a1"}', values: 1x30 }
+      - { series: 'up{job="holdfast", cluster="b", instance="b1"}', values: 1x30 }
+      - { series: 'holdfast_trouble{job="holdfast", cluster="a", instance="a1", kind="BACKUP_OLD"}', values: 1x30 }
+      - { series: 'holdfast_trouble{job="holdfast", cluster="b", instance="b1", kind="BACKUP_OLD"}', values: 0x30 }
+    promql_expr_test:
+      - <<: *firing
+        exp_samples:
+          - { labels: '{alertname="HoldfastBackupFails", cluster="a", severity="warning"}', value: 1 }
   - name: an access token of a expires soon, none of b
     interval: 1m
     input_series:

@@ -48,11 +48,15 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations: { summary: "New data, or the locks of one principal, will soon be refused: see holdfast cluster limits" }
+      # A node gives notice for a quarter of the lifetime of its certificate, but at most for 180 days.
       - alert: HoldfastCertificateExpires
-        expr: holdfast_certificate_expiry_timestamp_seconds{job="holdfast"} - time() < 14 * 86400
+        expr: >-
+          holdfast_certificate_expiry_timestamp_seconds{job="holdfast"} - time() < 14 * 86400
+          or holdfast_certificate_expiry_timestamp_seconds{job="holdfast"} - time()
+          and on (cluster, instance) holdfast_trouble{job="holdfast", kind="CERTIFICATE_EXPIRES"} == 1
         for: 10m
         labels: { severity: warning }
-        annotations: { summary: "The certificate of this node expires within 14 days: renew it" }
+        annotations: { summary: "The certificate of this node expires soon: run holdfast doctor" }
       - alert: HoldfastTokenExpires
         expr: max by (cluster) (holdfast_access_tokens_expiring{job="holdfast"}) > 0
         for: 10m
@@ -112,14 +116,19 @@ groups:
         expr: max by (cluster) (max_over_time((holdfast_jobs_overdue{job="holdfast"} * holdfast_leading{job="holdfast"})[5m:1m])) > 0
         labels: { severity: warning }
         annotations: { summary: "A job has not succeeded as often as it must: holdfast jobs shows it" }
-      # A node forgets its last backup when it restarts, so Prometheus remembers it. A new cluster gets two hours.
+      # A node forgets a backup that it has sent when it restarts, so Prometheus remembers it. A new cluster gets two hours.
       - alert: HoldfastBackupOld
         expr: >-
           time() - max by (cluster) (max_over_time(holdfast_backup_last_success_timestamp_seconds{job="holdfast"}[26h]))
           > 26 * 3600 and on (cluster) max by (cluster) (up{job="holdfast"}) == 1
         for: 2h
         labels: { severity: warning }
-        annotations: { summary: "No node has sent a backup for more than a day: check the job that makes them" }
+        annotations: { summary: "No node has made a backup for more than a day: set backup.folder, or run holdfast doctor" }
+      - alert: HoldfastBackupFails
+        expr: holdfast_trouble{job="holdfast", kind="BACKUP_OLD"} == 1
+        for: 10m
+        labels: { severity: warning }
+        annotations: { summary: "A backup of this node is due, and it cannot make one: run holdfast doctor" }
       - alert: HoldfastLogLost
         expr: holdfast_trouble{job="holdfast", kind=~"AUDIT_FAILED|LOG_STALLED"} == 1
         for: 1m

@@ -1,4 +1,5 @@
-# For nodes with TLS, client certificates and permissions. Make the credentials with:
+# 'holdfast init' writes this file for its cluster. This one is for other clusters,
+# whose nodes have TLS, client certificates and permissions. Make the credentials with:
 #
 #   holdfast certs --client prometheus
 #   holdfast auth create prometheus --allow read=metrics/ > prometheus.token

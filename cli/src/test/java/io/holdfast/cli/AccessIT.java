@@ -12,10 +12,13 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiFunction;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -43,6 +46,57 @@ class AccessIT {
             assertThat(CommandLineRun.of("acquire", "a", "--endpoints", at, "--access-token-file", tokens.toString())
                             .code())
                     .isZero();
+        } finally {
+            node.close();
+        }
+    }
+
+    @Test
+    void the_folder_of_a_team_is_made_once_and_renewed_in_place() throws Exception {
+        Path tokens = Files.writeString(folder.resolve("tokens"), "a-token-0123456789\n");
+        MemberConfig member = new MemberConfig("n1", FreePort.next(), FreePort.next());
+        Path file = Files.writeString(
+                folder.resolve("n1.yaml"),
+                ConfigText.of("test", "n1", folder.resolve("n1"), List.of(member)) + "access: {tokens: tokens}\n");
+        Path token = folder.resolve("shop/token");
+        BiFunction<Path, String, CommandLineRun> as = (credentials, words) -> CommandLineRun.of(Stream.concat(
+                        Stream.of(words.split(" ", -1))
+                                .map(it ->
+                                        it.replace("DIR", folder.resolve("shop").toString())),
+                        Stream.of(
+                                "--timeout=1m", "--endpoints=" + member.client(), "--access-token-file=" + credentials))
+                .toArray(String[]::new));
+        String create = "auth create shop --allow acquire=orders/ --expires 90d --dir DIR";
+        Node node = Node.start(ConfigFile.load(file), reason -> {});
+        try {
+            assertThat(as.apply(tokens, create).code()).isZero();
+            Path first = Files.copy(token, folder.resolve("first"));
+            for (String same : List.of(create, create.replace(" --dir DIR", ""))) {
+                assertThat(as.apply(tokens, same)).satisfies(it -> {
+                    assertThat(it.code()).as("%s", it).isZero();
+                    assertThat(it.err()).contains("unchanged");
+                    assertThat(it.out()).isEmpty();
+                });
+            }
+            assertThat(as.apply(tokens, create.replace("orders/", "stock/")).err())
+                    .contains("with the permissions acquire=orders/");
+            assertThat(as.apply(tokens, create.replace("90d", "30d")).err()).contains("no token with this end date");
+            assertThat(as.apply(tokens, create + "2").err()).contains("the folder has no valid token");
+            assertThat(as.apply(tokens, create.replace("shop", "other")).err()).contains("or be the folder of 'other'");
+            assertThat(token).hasSameTextualContentAs(first);
+
+            Files.setPosixFilePermissions(token, PosixFilePermissions.fromString("rw-r-----"));
+            assertThat(as.apply(tokens, "auth token shop --dir DIR").code()).isZero();
+            Path second = Files.copy(token, folder.resolve("second"));
+            assertThat(as.apply(tokens, "auth token shop --dir DIR --replace").code())
+                    .isZero();
+
+            assertThat(Stream.of(first, second, token)
+                            .map(it -> as.apply(it, "auth whoami").code()))
+                    .containsExactly(0, ExitCode.DENIED.code(), 0);
+            assertThat(Files.getPosixFilePermissions(token)).isEqualTo(PosixFilePermissions.fromString("rw-r-----"));
+            // This is the rule of Docker's --env-file.
+            assertThat(Files.readAllLines(folder.resolve("shop/shop.env"))).allMatch(it -> it.matches("#.*|\\w+=.*"));
         } finally {
             node.close();
         }

@@ -273,14 +273,13 @@ final class OperatorsIT {
                 folder.resolve("two.yaml"),
                 ConfigText.of(
                         "next",
-                        "n1",
+                        "n2",
                         folder.resolve("new"),
                         List.of(fresh, new MemberConfig("n2", FreePort.next(), FreePort.next()))));
         assertThat(CommandLineRun.of("restore", backup.toString(), "--config", ofTwo.toString(), "--force-new-epoch"))
                 .satisfies(it -> {
                     assertThat(it.code()).isEqualTo(2);
-                    assertThat(it.err())
-                            .contains(" restore " + backup + " --config " + ofTwo + " --force-new-epoch --epoch 1");
+                    assertThat(it.err()).contains("n1 does not answer", "First restore n1 and start it");
                 });
         String[] confirmed = {"restore", backup.toString(), "--config", config.toString(), "--force-new-epoch"};
         assertThat(CommandLineRun.of(confirmed).out())

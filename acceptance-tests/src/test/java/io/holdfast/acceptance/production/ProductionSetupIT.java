@@ -591,9 +591,6 @@ class ProductionSetupIT {
     @Test
     void the_recipes_for_backups_work() throws IOException {
         assertThat(setup.run(ADMIN, script(Recipes.BACKUP))).contains("locks.zip is complete and undamaged");
-        setup.run(ADMIN, local(command("maintenance.md", "Backup by cron", "holdfast backup \"")));
-
-        assertThat(setup.run(ADMIN, "ls backups")).containsPattern("locks-\\d{4}-.*\\.zip");
     }
 
     @Test
@@ -949,8 +946,9 @@ class ProductionSetupIT {
     /** Restores {@code locks.zip} on all nodes. The new nodes also get a file with access tokens. */
     private static void restoreAllNodes() throws IOException {
         setup.run(STRANGER, "holdfast down --data cluster\n" + script(Recipes.TOKEN_FILE));
-        String restore = command("restore.md", "Restore", "holdfast restore")
-                .replace("$epoch", setup.run(STRANGER, "date +%s").strip());
+        String restore =
+                "holdfast restore locks.zip --config /etc/holdfast/node.yaml --replace --force-new-epoch --epoch "
+                        + setup.run(STRANGER, "date +%s").strip();
         for (int node = 1; node <= 3; node++) {
             Path config = folder.resolve("cluster/n" + node + "/config.yaml");
             Files.writeString(

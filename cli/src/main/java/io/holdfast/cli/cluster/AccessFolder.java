@@ -1,13 +1,15 @@
 package io.holdfast.cli.cluster;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.holdfast.cli.options.ClientOptions;
 import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.cli.output.Printer;
+import io.holdfast.cli.output.ShellWords;
 import io.holdfast.cli.process.SecretFiles;
 import io.holdfast.cli.process.TemporaryFolder;
 import io.holdfast.client.HoldfastClient;
+import io.holdfast.server.access.AccessTokens;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,8 +18,6 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -27,10 +27,13 @@ final class AccessFolder {
     private static final String TOKEN = "token";
     private static final String CERTIFICATE = "client";
 
+    /** The id of a token is the beginning of its hash. */
+    private static final int ID_DIGITS = 12;
+
     @Option(
             names = "--dir",
             paramLabel = "DIR",
-            description = "Instead of printing the token, make a new folder with it, the authority's certificate, and"
+            description = "Instead of printing the token, put it into a folder, with the authority's certificate, and"
                     + " the variables in NAME.env.")
     private @Nullable Path folder;
 
@@ -54,13 +57,62 @@ final class AccessFolder {
         if (folder == null) {
             return false;
         }
-        if (Files.exists(folder) || place().toString().chars().anyMatch(Character::isISOControl)) {
-            throw CommandFailure.usage(
-                    "dir",
-                    "--dir is '" + folder
-                            + "'; it must be a folder that does not exist yet, without control characters in its path");
+        if (place().toString().chars().anyMatch(Character::isISOControl)) {
+            throw CommandFailure.usage("dir", "--dir is '" + folder + "'; its path must have no control characters");
         }
         return true;
+    }
+
+    /** {@return the file of variables in the folder} */
+    Path variables(String principal) {
+        return Objects.requireNonNull(folder).resolve(principal + ".env");
+    }
+
+    /** {@return the id of the token in the folder, if that exists} Refuses a folder that is not the principal's. */
+    Optional<String> tokenId(String principal) {
+        if (folder == null || Files.notExists(folder)) {
+            return Optional.empty();
+        }
+        try {
+            if (!Files.isRegularFile(variables(principal)) || !Files.isRegularFile(folder.resolve(TOKEN))) {
+                throw CommandFailure.usage(
+                        "dir",
+                        "--dir is '" + folder + "'; it must not exist yet, or be the folder of '" + principal
+                                + "', with the files " + TOKEN + " and " + principal + ".env");
+            }
+            if (installPath != null
+                    && !Files.readString(variables(principal))
+                            .contains("="
+                                    + ShellWords.quoted(
+                                            installPath.resolve(TOKEN).toString()))) {
+                throw CommandFailure.usage(
+                        "install-path",
+                        "--install-path is '" + installPath + "', but " + variables(principal)
+                                + " names another place; edit that file, or make a new folder");
+            }
+            String token = Files.readString(folder.resolve(TOKEN)).strip();
+            return Optional.of(AccessTokens.hash(token).substring(0, ID_DIGITS));
+        } catch (IOException e) {
+            throw CommandFailure.usage("dir", "cannot read the folder " + folder + ": " + e);
+        }
+    }
+
+    /** Gives an existing folder the present authority and endpoints, and a new token. Its files keep their owners. */
+    private void renew(String principal, HoldfastClient client, ClientOptions operator, NewToken token)
+            throws InterruptedException {
+        Path target = Objects.requireNonNull(folder);
+        try {
+            Optional<Path> authority = operator.authorityFile();
+            if (authority.isPresent() && Files.exists(target.resolve(AUTHORITY))) {
+                SecretFiles.update(target.resolve(AUTHORITY), CertificateFiles.certificatesIn(authority.get()));
+            }
+            SecretFiles.update(
+                    variables(principal),
+                    ApplicationEndpoints.renewed(Files.readString(variables(principal), ISO_8859_1), client));
+            SecretFiles.update(target.resolve(TOKEN), token.make() + "\n");
+        } catch (IOException e) {
+            throw CommandFailure.usage("dir", "cannot renew the folder " + target + ": " + e);
+        }
     }
 
     private Path place() {
@@ -70,7 +122,7 @@ final class AccessFolder {
     }
 
     /**
-     * Makes the folder, which gets its name only when it is complete. The token is made last.
+     * Renews the folder, or makes it. A new one gets its name only when it is complete. The token is made last.
      *
      * @param operator the connection of this command, whose authority the application trusts too
      * @return the file of variables
@@ -78,6 +130,10 @@ final class AccessFolder {
     Path write(String principal, HoldfastClient client, ClientOptions operator, NewToken token)
             throws InterruptedException {
         Path target = Objects.requireNonNull(folder);
+        if (tokenId(principal).isPresent()) {
+            renew(principal, client, operator, token);
+            return variables(principal);
+        }
         Map<String, String> variables = new LinkedHashMap<>();
         variables.put("HOLDFAST_ENDPOINTS", ApplicationEndpoints.of(client));
         Optional.ofNullable(System.getenv("HOLDFAST_HTTP_ENDPOINTS"))
@@ -99,14 +155,14 @@ final class AccessFolder {
         } catch (IOException e) {
             throw CommandFailure.usage("dir", "cannot make the folder " + target + ": " + e);
         }
-        return target.resolve(principal + ".env");
+        return variables(principal);
     }
 
     private void addTls(String principal, ClientOptions operator, Path files, Map<String, String> variables)
             throws IOException {
         Optional<Path> authority = operator.authorityFile();
         if (authority.isPresent()) {
-            Files.writeString(files.resolve(AUTHORITY), certificatesIn(authority.get()));
+            Files.writeString(files.resolve(AUTHORITY), CertificateFiles.certificatesIn(authority.get()));
             variables.put("HOLDFAST_TLS_CA", place().resolve(AUTHORITY).toString());
         } else if (operator.usesTls()) {
             variables.put("HOLDFAST_TLS_CA", "system");
@@ -129,21 +185,13 @@ final class AccessFolder {
                 authority.orElseThrow(), key.get(), "client of " + principal, files.resolve(CERTIFICATE));
     }
 
-    /** The file of an authority can also contain its key, which no application may get. */
-    private static String certificatesIn(Path file) throws IOException {
-        return Pattern.compile("(?s)-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----")
-                .matcher(new String(Files.readAllBytes(file), UTF_8))
-                .results()
-                .map(it -> it.group() + "\n")
-                .collect(Collectors.joining());
-    }
-
     /** {@return what to do with the folder} */
     String advice(Path variables) {
         Path installed = place().resolve(variables.getFileName());
         return "made " + folder + ". Keep it secret, and let the user of the application own it"
                 + (installPath == null ? "" : " at " + installPath) + ". Load its variables:"
                 + "\n  shell, crontab   " + VariablesFile.loadCommand(installed)
-                + "\n  systemd unit     EnvironmentFile=" + installed;
+                + "\n  systemd unit     EnvironmentFile=" + installed
+                + "\n  docker, node     --env-file " + ShellWords.quoted(installed.toString());
     }
 }

@@ -71,6 +71,15 @@ public final class ApplicationEndpoints extends ClientCommand {
         return outdated;
     }
 
+    /** {@return the text of an application's file with the present endpoints, unless it also names HTTP endpoints} */
+    static String renewed(String text, HoldfastClient client) throws InterruptedException {
+        return HTTP_LINE.matcher(text).find() ? text : withEndpoints(text, of(client));
+    }
+
+    private static String withEndpoints(String text, String endpoints) {
+        return LINE.matcher(text).replaceAll("$1" + Matcher.quoteReplacement(ShellWords.quoted(endpoints)));
+    }
+
     @Override
     protected ExitCode run(HoldfastClient client) throws InterruptedException {
         try {
@@ -79,9 +88,8 @@ public final class ApplicationEndpoints extends ClientCommand {
                 texts.put(file, read(file));
             }
             String endpoints = of(client);
-            String replacement = "$1" + Matcher.quoteReplacement(ShellWords.quoted(endpoints));
             for (Map.Entry<Path, String> it : texts.entrySet()) {
-                Files.writeString(it.getKey(), LINE.matcher(it.getValue()).replaceAll(replacement), ISO_8859_1);
+                Files.writeString(it.getKey(), withEndpoints(it.getValue(), endpoints), ISO_8859_1);
             }
             List<String> names = files.stream().map(Path::toString).toList();
             return print(

@@ -6,6 +6,7 @@ import io.holdfast.cli.output.ExitCode;
 import io.holdfast.cli.output.JsonObject;
 import io.holdfast.cli.output.LocalTimes;
 import io.holdfast.cli.output.Printer;
+import io.holdfast.cli.output.ShellWords;
 import io.holdfast.cli.output.TextTable;
 import io.holdfast.client.AccessAdmin;
 import io.holdfast.client.HoldfastClient;
@@ -17,6 +18,8 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
@@ -77,7 +80,11 @@ public final class AuthCommand {
     }
 
     private static boolean exists(AccessAdmin access, String name) throws InterruptedException {
-        return access.principals().stream().anyMatch(it -> it.name().equals(name));
+        return find(access, name).isPresent();
+    }
+
+    private static Optional<PrincipalInfo> find(AccessAdmin access, String name) throws InterruptedException {
+        return access.principals().stream().filter(it -> it.name().equals(name)).findFirst();
     }
 
     /** A command for one principal. */
@@ -99,9 +106,10 @@ public final class AuthCommand {
             JsonObject json = new JsonObject().put("name", name);
             String text;
             if (folder.isGiven()) {
+                boolean isRenewing = folder.tokenId(name).isPresent();
                 Path variables = folder.write(name, client, cluster(), newToken);
                 json.put("envFile", variables.toString());
-                text = folder.advice(variables);
+                text = isRenewing ? "renewed " + variables.getParent() : folder.advice(variables);
             } else {
                 text = newToken.make();
                 json.put("token", text);
@@ -119,7 +127,8 @@ public final class AuthCommand {
                 "",
                 "The token is not stored anywhere: keep it in a file that only its program can read, and name the file"
                         + " with --access-token-file. A client certificate whose common name is NAME works too.",
-                "With -o json: name, expires, and token or envFile.",
+                "A repetition changes nothing, and prints no token.",
+                "With -o json: name, expires, unchanged, and token or envFile.",
                 "",
                 "Examples:",
                 "  holdfast auth create shop --allow acquire=orders/ --dir shop",
@@ -134,13 +143,51 @@ public final class AuthCommand {
         protected ExitCode run(HoldfastClient client) throws InterruptedException {
             AccessAdmin access = client.admin().access();
             List<PermissionInfo> parsed = parse(permissions);
-            if (exists(access, name)) {
-                throw CommandFailure.usage(
-                        "name",
-                        "principal '" + name
-                                + "' already exists; 'holdfast auth allow' changes its permissions, and 'holdfast auth token' makes another token");
+            Optional<PrincipalInfo> present = find(access, name);
+            if (present.isEmpty()) {
+                return deliver(client, () -> create(access, parsed));
             }
-            return deliver(client, () -> create(access, parsed));
+            PrincipalInfo principal = present.get();
+            if (!Set.copyOf(principal.permissions()).equals(Set.copyOf(parsed))) {
+                throw exists("with the permissions " + text(principal.permissions())
+                        + "; 'holdfast auth allow' changes them");
+            }
+            requireSameToken(principal);
+            JsonObject json = new JsonObject().put("name", name).put("unchanged", true);
+            if (isJson()) {
+                Printer.result((folder.isGiven()
+                                ? json.put("envFile", folder.variables(name).toString())
+                                : json)
+                        .toString());
+            } else {
+                Printer.note("unchanged: " + describe(name, parsed)
+                        + (folder.isGiven() ? "" : ". No token was made; 'holdfast auth token' makes another one"));
+            }
+            return ExitCode.YES;
+        }
+
+        /** The cluster stores no token, so a repetition can only confirm one that the caller still has. */
+        private void requireSameToken(PrincipalInfo principal) {
+            Optional<String> id = folder.tokenId(name);
+            List<PrincipalInfo.Token> valid = principal.tokens().stream()
+                    .filter(it -> it.expires().map(Instant.now()::isBefore).orElse(true))
+                    .filter(it -> !folder.isGiven() || id.equals(Optional.of(it.id())))
+                    .toList();
+            String remedy = "; 'holdfast auth token " + name + (folder.isGiven() ? " --dir DIR" : "") + "' makes one";
+            if (valid.isEmpty()) {
+                throw exists((folder.isGiven() ? "but the folder has no valid token of it" : "but has no valid token")
+                        + remedy);
+            }
+            if (valid.stream().noneMatch(expiry::fits)) {
+                throw exists("but has no token with this end date" + remedy);
+            }
+            if (!folder.isGiven() && !isJson() && Printer.isResultFileEmpty()) {
+                throw exists("so there is no new token for the file of the output" + remedy);
+            }
+        }
+
+        private CommandFailure exists(String problem) {
+            return CommandFailure.usage("name", "principal '" + name + "' already exists, " + problem);
         }
 
         private String create(AccessAdmin access, List<PermissionInfo> parsed) throws InterruptedException {
@@ -198,16 +245,36 @@ public final class AuthCommand {
             description = "Prints another access token for a principal. The others stay valid.",
             footer = {
                 "",
-                "To replace a token, give the new one to all clients, and remove the old one with 'auth revoke' when 'auth list' shows that it is no longer used.",
+                "--dir renews an existing folder in place. To replace a token, give the new one to all clients, and remove the old one with 'auth revoke' when 'auth list' shows that it is no longer used.",
                 "With -o json: name, expires, and token or envFile.",
                 "",
                 "Examples:",
-                "  holdfast auth token shop --expires 90d > shop-token"
+                "  holdfast auth token shop --expires 90d > shop-token",
+                "  holdfast auth token shop --dir shop --replace"
             })
     static final class AddToken extends WithNewToken {
+        @Option(
+                names = "--replace",
+                description = "Then revoke the token that the folder had. Copies of it stop working.")
+        private boolean isReplacing;
+
         @Override
         protected ExitCode run(HoldfastClient client) throws InterruptedException {
-            return deliver(client, () -> expiry.addToken(client.admin().access(), name));
+            AccessAdmin access = client.admin().access();
+            Optional<String> before = folder.tokenId(name);
+            if (isReplacing && before.isEmpty()) {
+                throw CommandFailure.usage(
+                        "replace", "--replace needs --dir with the existing folder of '" + name + "'");
+            }
+            ExitCode code = deliver(client, () -> expiry.addToken(access, name));
+            if (before.isPresent() && !isReplacing) {
+                explain("when all clients have the new token, run: " + ShellWords.program() + " auth revoke " + name
+                        + " " + before.get());
+            } else if (before.isPresent()) {
+                explain("the earlier token " + before.get()
+                        + (access.removeToken(name, before.get()) ? " was revoked" : " was not valid"));
+            }
+            return code;
         }
     }
 

@@ -2,6 +2,7 @@ package io.holdfast.cli.cluster;
 
 import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.cli.output.Printer;
+import io.holdfast.cli.process.SecretFiles;
 import io.holdfast.server.config.ConfigException;
 import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.MemberConfig;
@@ -12,12 +13,13 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -86,8 +88,20 @@ public final class CertificateFiles {
         }
     }
 
+    /**
+     * {@return only the certificates in a file} The file of an authority can also contain its key, which no application
+     * may get.
+     */
+    public static String certificatesIn(Path file) throws IOException {
+        return Pattern.compile("(?s)-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----")
+                .matcher(new String(Files.readAllBytes(file), StandardCharsets.UTF_8))
+                .results()
+                .map(it -> it.group() + "\n")
+                .collect(Collectors.joining());
+    }
+
     /** Makes the files {@code .pem} and {@code .key} of a client, whose names begin with a path. */
-    static void issueForClient(Path authorityCertificate, Path authorityKey, String name, Path files)
+    public static void issueForClient(Path authorityCertificate, Path authorityKey, String name, Path files)
             throws IOException {
         try (CertificateAuthority authority = CertificateAuthority.open(authorityCertificate, authorityKey)) {
             authority.issue(name, List.of(), Path.of(files + ".pem"), Path.of(files + ".key"));
@@ -139,7 +153,7 @@ public final class CertificateFiles {
             }
             Map<Path, Instant> expiries = new LinkedHashMap<>();
             for (Map.Entry<Path, CertificateRenewal.Renewed> entry : renewed.entrySet()) {
-                replace(entry.getKey().toRealPath(), entry.getValue().text());
+                SecretFiles.update(entry.getKey().toRealPath(), entry.getValue().text());
                 expiries.put(entry.getKey(), entry.getValue().expires());
                 String name = entry.getKey().getFileName().toString().replaceFirst("\\.pem$", "");
                 Path forBrowsers = folder.resolve(name + BrowserCertificate.ENDING);
@@ -147,7 +161,7 @@ public final class CertificateFiles {
                     Printer.note("not renewed: " + forBrowsers + " was made by another program; make it again");
                 }
             }
-            if (expiries.containsValue(renewal.authorityExpires())) {
+            if (renewal.authorityExpires().isBefore(Instant.now().plus(Duration.ofDays(365)))) {
                 Printer.note(
                         "the certificates expire with their authority, in less than a year; docs/operators/tls.md shows how to change it");
             }
@@ -155,22 +169,5 @@ public final class CertificateFiles {
         } catch (IOException e) {
             throw CommandFailure.usage("dir", "cannot renew the certificates in " + folder + ": " + e.getMessage());
         }
-    }
-
-    /** Replaces a file in one step, because a running node may read it. Keeps its owner and its mode. */
-    private static void replace(Path file, String text) throws IOException {
-        Path draft = file.resolveSibling("." + file.getFileName() + ".new");
-        Files.copy(file, draft, StandardCopyOption.COPY_ATTRIBUTES, StandardCopyOption.REPLACE_EXISTING);
-        boolean wasReadOnly = !Files.isWritable(draft) && draft.toFile().setWritable(true);
-        Files.writeString(
-                draft,
-                text,
-                StandardCharsets.ISO_8859_1,
-                StandardOpenOption.TRUNCATE_EXISTING,
-                StandardOpenOption.SYNC);
-        if (wasReadOnly && !draft.toFile().setWritable(false)) {
-            throw new IOException("cannot make " + draft + " read-only");
-        }
-        Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     }
 }

@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
             "",
             "Makes an authority (ca.pem, ca.key), a certificate for each node, and one for clients, and prints how to"
                     + " use them. Overwrites no file, except with --renew. If the folder contains an authority, it signs the new"
-                    + " certificates, which are valid for a year. A client also gets NAME.p12 for browsers.",
+                    + " certificates, which last as long as it does. A client also gets NAME.p12 for browsers.",
             "",
             "Examples:",
             "  holdfast certs lock-1 lock-2 lock-3,10.0.0.3",
@@ -65,7 +65,7 @@ public final class CertsCommand implements Callable<ExitCode> {
     @Option(
             names = "--renew",
             description =
-                    "Make the named certificates, or all in the folder, valid for a year from now. Their keys stay.")
+                    "Make the named certificates, or all in the folder, last as long as the authority. Their keys stay.")
     private boolean isRenewing;
 
     @Mixin

@@ -4,6 +4,7 @@ import io.holdfast.cli.output.JsonObject;
 import io.holdfast.cli.output.LocalTimes;
 import io.holdfast.cli.output.Printer;
 import io.holdfast.client.AccessAdmin;
+import io.holdfast.client.PrincipalInfo;
 import io.holdfast.protocol.DurationText;
 import io.holdfast.protocol.InvisibleCharacters;
 import java.time.DateTimeException;
@@ -24,6 +25,7 @@ import picocli.CommandLine.TypeConversionException;
 final class ExpiryOption {
     private static final String FORMS =
             "write a duration such as 90d, 12w, 6mo or 1y, or a date such as 2030-03-31 or 2030-03-31T18:00";
+    private static final String DATE = "\\d{4}-.*";
     private static final Instant LATEST = Instant.parse("9999-12-31T23:59:59Z");
 
     /** Years, months and weeks, and a rest for {@link DurationText}. */
@@ -41,15 +43,18 @@ final class ExpiryOption {
             description = "When the token stops working: after a duration (90d, 12w, 6mo, 1y; m is a minute), at the"
                     + " start of a day (2030-03-31), or at a time (2030-03-31T18:00Z). Local time without an offset"
                     + " (default: never).")
-    private @Nullable Instant expires;
+    private @Nullable End expires;
+
+    /** The value of the option, which was typed as a date or as a duration. */
+    record End(Instant time, boolean isDate) {}
 
     /** Reads the value of the option. */
-    static final class Converter implements ITypeConverter<Instant> {
+    static final class Converter implements ITypeConverter<End> {
         @Override
-        public Instant convert(String text) {
+        public End convert(String text) {
             Instant end = parse(text, ZonedDateTime.now(ZoneId.systemDefault()));
             warning(text).ifPresent(it -> Printer.note("holdfast: warning: " + it));
-            return end;
+            return new End(end, InvisibleCharacters.strip(text).strip().matches(DATE));
         }
     }
 
@@ -66,7 +71,7 @@ final class ExpiryOption {
         String text = InvisibleCharacters.strip(typed).strip();
         Instant end;
         try {
-            end = text.matches("\\d{4}-.*")
+            end = text.matches(DATE)
                     ? LocalTimes.parseWithDate(text, now).orElseThrow(IllegalArgumentException::new)
                     : after(text, now);
         } catch (IllegalArgumentException | ArithmeticException e) {
@@ -98,11 +103,23 @@ final class ExpiryOption {
 
     /** {@return a new access token of a principal} */
     String addToken(AccessAdmin access, String principal) throws InterruptedException {
-        return expires == null ? access.addToken(principal) : access.addToken(principal, expires);
+        return expires == null ? access.addToken(principal) : access.addToken(principal, expires.time());
+    }
+
+    /** {@return whether this option can have made a token} A duration counted from the time at which it was added. */
+    boolean fits(PrincipalInfo.Token token) {
+        if (expires == null || token.expires().isEmpty() || expires.isDate()) {
+            return token.expires().equals(end());
+        }
+        Duration wanted = Duration.between(Instant.now(), expires.time());
+        Duration difference =
+                Duration.between(token.added(), token.expires().get()).minus(wanted);
+        // Months differ in their length, and clocks by a little.
+        return difference.abs().compareTo(wanted.dividedBy(8).plusMinutes(1)) < 0;
     }
 
     Optional<Instant> end() {
-        return Optional.ofNullable(expires);
+        return Optional.ofNullable(expires).map(End::time);
     }
 
     /** Adds the field {@code expires}, if there is an end date. */

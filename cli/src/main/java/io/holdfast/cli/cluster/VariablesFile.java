@@ -19,17 +19,21 @@ public final class VariablesFile {
 
     private VariablesFile() {}
 
-    /** {@return a text that both a shell and systemd can read} systemd ignores the lines without an equals sign. */
+    /**
+     * {@return a text that a shell, systemd, Docker and Node.js can read} Docker refuses a line that is no assignment,
+     * so the commands for a shell follow one. The other programs take them for a part of its value.
+     */
     public static String text(Map<String, String> variables) {
         StringBuilder text = new StringBuilder(
-                "# Load this file with '. FILE' in a shell or crontab, or with EnvironmentFile in a systemd unit.\n");
+                "# Load this file with '. FILE' in a shell, EnvironmentFile in systemd, or --env-file in docker and node.\n");
         variables.forEach((name, value) ->
                 text.append(name).append('=').append(ShellWords.quoted(value)).append('\n'));
-        // The comments keep the last name valid if an editor adds carriage returns.
-        text.append("export ").append(String.join(" ", variables.keySet())).append(" # for a shell\n");
         List<String> unused =
                 OTHERS.stream().filter(it -> !variables.containsKey(it)).toList();
-        return text.append("unset ")
+        // The comment keeps the last name valid if an editor adds carriage returns.
+        return text.append("FOR_SHELLS=1; export ")
+                .append(String.join(" ", variables.keySet()))
+                .append("; unset FOR_SHELLS ")
                 .append(String.join(" ", unused))
                 .append(" # from another file\n")
                 .toString();

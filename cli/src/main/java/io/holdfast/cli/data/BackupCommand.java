@@ -177,7 +177,7 @@ public final class BackupCommand extends ClientCommand {
         private Path file = Path.of("");
 
         @Override
-        public ExitCode call() {
+        public ExitCode call() throws InterruptedException {
             return BackupFiles.verify(file, output);
         }
     }

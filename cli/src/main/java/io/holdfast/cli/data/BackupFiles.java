@@ -8,11 +8,13 @@ import io.holdfast.cli.output.ExitCode;
 import io.holdfast.cli.output.JsonObject;
 import io.holdfast.cli.output.Printer;
 import io.holdfast.cli.output.TextTable;
+import io.holdfast.cli.setup.SystemService;
 import io.holdfast.client.BackupInfo;
 import io.holdfast.protocol.InvisibleCharacters;
 import io.holdfast.server.backup.BackupHolds;
 import io.holdfast.server.backup.BackupManifest;
 import io.holdfast.server.backup.BackupReader;
+import io.holdfast.server.backup.EpochAgreement;
 import io.holdfast.server.backup.RestoreEpoch;
 import io.holdfast.server.backup.Sha256;
 import io.holdfast.server.backup.UnusableBackupException;
@@ -45,10 +47,10 @@ final class BackupFiles {
 
     /** An operation on a backup. */
     private interface Work {
-        ExitCode run() throws IOException, UnusableBackupException;
+        ExitCode run() throws IOException, InterruptedException;
     }
 
-    private static ExitCode with(Path backup, Work work) {
+    private static ExitCode with(Path backup, Work work) throws InterruptedException {
         if (!Files.isRegularFile(backup)) {
             throw CommandFailure.usage("FILE", backup + ": there is no such file");
         }
@@ -111,7 +113,7 @@ final class BackupFiles {
         });
     }
 
-    static ExitCode verify(Path backup, OutputOptions output) {
+    static ExitCode verify(Path backup, OutputOptions output) throws InterruptedException {
         return with(backup, () -> {
             BackupManifest manifest = load(backup);
             BackupManifest.Facts facts = manifest.facts();
@@ -135,7 +137,7 @@ final class BackupFiles {
                             + "\nmade at    " + manifest.createdAt() + " by Holdfast " + manifest.product()
                             + "\ncluster    " + facts.cluster()
                             + "\nindex      " + facts.index() + ", term " + facts.term()
-                            + "\ndigest     " + facts.digest()
+                            + digestLine(facts)
                             + "\nsize       " + bytes + " bytes (" + ByteSize.text(manifest.contentBytes()) + " in "
                             + manifest.files().size() + " files unpacked)");
         });
@@ -144,24 +146,36 @@ final class BackupFiles {
     /**
      * Restores a backup.
      *
+     * @param config empty for the node of the service, which is then stopped and started
      * @param typed returns the command line of the user with further arguments
      */
     static ExitCode restore(
             Path backup,
-            Path config,
+            Optional<Path> config,
             boolean isConfirmed,
             boolean isReplacing,
             boolean isBackupTrusted,
             OptionalLong epoch,
             Function<List<String>, String> typed,
-            OutputOptions output) {
+            OutputOptions output)
+            throws InterruptedException {
+        if (config.isEmpty() && !Files.isReadable(SystemService.configuration())) {
+            throw CommandFailure.usage(
+                    "config",
+                    SystemService.configuration() + " cannot be read: use sudo, first run 'holdfast setup --no-start',"
+                            + " or name a configuration with --config");
+        }
+        Optional<SystemService> service = config.isEmpty() ? SystemService.installed() : Optional.empty();
         return with(backup, () -> {
             try {
-                ServerConfig node = ConfigFile.loadWithoutNode(config);
+                ServerConfig node = ConfigFile.loadWithoutNode(config.orElseGet(SystemService::configuration));
                 if (!isConfirmed) {
-                    throw notConfirmed(
-                            BackupReader.verify(backup),
-                            epoch.isEmpty() && node.members().size() > 1);
+                    throw notConfirmed(BackupReader.verify(backup));
+                }
+                if (service.isPresent()) {
+                    var unused = BackupReader.verify(backup);
+                    BackupRestorer.requireNoMajority(node);
+                    requireDone(service.get().stop(), "nothing was restored, because the service has not stopped");
                 }
                 BackupRestorer.Restored restored = isReplacing
                         ? BackupRestorer.replace(
@@ -172,7 +186,13 @@ final class BackupFiles {
                                 it -> Printer.note(
                                         "holdfast: the old data is now in " + it + "; nothing of it was deleted"))
                         : BackupRestorer.run(backup, node, epoch, isBackupTrusted);
-                return output.print(json(backup, node, restored), text(backup, node, restored));
+                if (service.isPresent()) {
+                    requireDone(service.get().start(node), node.node() + " was restored, but has not started");
+                }
+                Optional<String> warning = warning(node, restored, epoch.isPresent());
+                return output.print(
+                        json(backup, node, restored, warning),
+                        text(backup, node, restored, warning, next(node, epoch, service.isPresent())));
             } catch (RestoredAccess.UndecidedException e) {
                 throw new CommandFailure(
                         ExitCode.USAGE,
@@ -182,17 +202,20 @@ final class BackupFiles {
                                 + " again, unless another host knows of their removal: "
                                 + typed.apply(List.of(TRUST_OPTION)));
             } catch (RestoreEpoch.BadEpochException e) {
-                String command = epoch.isPresent()
-                        ? ""
-                        : ". On this host: " + typed.apply(List.of("--epoch", Long.toString(e.presentEpoch())));
-                throw CommandFailure.usage("epoch", "nothing was restored: " + e.getMessage() + command);
+                throw CommandFailure.usage("epoch", "nothing was restored: " + e.getMessage());
             } catch (ConfigException | StartException e) {
                 throw CommandFailure.usage("config", String.valueOf(e.getMessage()));
             }
         });
     }
 
-    private static CommandFailure notConfirmed(BackupManifest backup, boolean lacksEpoch) {
+    private static void requireDone(Optional<String> failure, String what) {
+        if (failure.isPresent()) {
+            throw CommandFailure.usage("config", what + ":\n" + failure.get());
+        }
+    }
+
+    private static CommandFailure notConfirmed(BackupManifest backup) {
         return new CommandFailure(
                 ExitCode.USAGE,
                 "NEW_EPOCH_NOT_CONFIRMED",
@@ -200,30 +223,43 @@ final class BackupFiles {
                 "nothing was restored: the backup was made at " + backup.createdAt() + ", log index "
                         + backup.facts().index() + ", and all later changes of cluster "
                         + backup.facts().cluster()
-                        + " would be lost. If none of its nodes runs any more, confirm with --force-new-epoch"
-                        + (lacksEpoch ? ", and " + RestoreEpoch.advice(Instant.now()) : ""));
+                        + " would be lost. If none of its nodes runs any more, confirm with --force-new-epoch");
     }
 
-    private static String text(Path backup, ServerConfig node, BackupRestorer.Restored restored) {
-        BackupManifest.Facts facts = restored.backup().facts();
+    private static String next(ServerConfig node, OptionalLong epoch, boolean isStarted) {
+        if (node.members().size() == 1) {
+            return isStarted ? "run 'holdfast doctor'" : "start the node";
+        }
         String others = node.members().stream()
                 .map(MemberConfig::id)
                 .filter(id -> !id.equals(node.node()))
                 .collect(Collectors.joining(", "));
+        if (epoch.isPresent()) {
+            return "start all nodes, once you have also restored " + others + " from the same file with --epoch "
+                    + epoch.getAsLong();
+        }
+        return (isStarted ? "" : "start this node; ") + "the cluster begins when " + others
+                + " also run with this backup";
+    }
+
+    private static String text(
+            Path backup, ServerConfig node, BackupRestorer.Restored restored, Optional<String> warning, String next) {
+        BackupManifest.Facts facts = restored.backup().facts();
         return "restored   " + node.node() + " of cluster " + node.cluster() + ", in " + node.data()
                 + "\nfrom       " + backup + ": cluster " + facts.cluster() + ", index " + facts.index() + ", made at "
                 + restored.backup().createdAt()
-                + "\ndigest     " + facts.digest()
+                + digestLine(facts)
                 + "\nlog        continues after index " + restored.index()
                 + "\ncluster id " + restored.clusterId()
-                + warning(restored).map(it -> "\nwarning    " + it).orElse("")
+                + warning.map(it -> "\nwarning    " + it).orElse("")
                 + "\naccess     " + access(restored)
                 + text(restored.holds())
                 + "\nnext       "
-                + (others.isEmpty()
-                        ? "start the node"
-                        : "start all nodes, once you have also restored " + others + " from the same file with --epoch "
-                                + restored.epoch());
+                + next;
+    }
+
+    private static String digestLine(BackupManifest.Facts facts) {
+        return facts.digest().isEmpty() ? "" : "\ndigest     " + facts.digest();
     }
 
     private static String access(BackupRestorer.Restored restored) {
@@ -261,11 +297,19 @@ final class BackupFiles {
                 .put("remainingMs", hold.remaining());
     }
 
-    private static Optional<String> warning(BackupRestorer.Restored restored) {
-        return RestoreEpoch.warning(restored.epoch(), Instant.now());
+    private static Optional<String> warning(ServerConfig node, BackupRestorer.Restored restored, boolean isGiven) {
+        Instant now = Instant.now();
+        return RestoreEpoch.warning(
+                restored.epoch(),
+                now,
+                isGiven
+                        ? "empty the data folder, repeat this command and " + RestoreEpoch.advice(now)
+                        : EpochAgreement.remedy(
+                                node.members().stream().map(MemberConfig::id).toList()));
     }
 
-    private static JsonObject json(Path backup, ServerConfig node, BackupRestorer.Restored restored) {
+    private static JsonObject json(
+            Path backup, ServerConfig node, BackupRestorer.Restored restored, Optional<String> warning) {
         BackupManifest.Facts facts = restored.backup().facts();
         return new JsonObject()
                 .put("file", backup)
@@ -283,7 +327,7 @@ final class BackupFiles {
                 .put("index", restored.index())
                 .put("clusterId", restored.clusterId())
                 .put("epoch", restored.epoch())
-                .put("warning", warning(restored).orElse(""))
+                .put("warning", warning.orElse(""))
                 .put("accessWarning", access(restored))
                 .put("holdCount", restored.holds().total())
                 .put(

@@ -22,6 +22,7 @@ final class ClusterDoctor {
     private static final Set<String> CERTIFICATE =
             Set.of("CERTIFICATE_EXPIRES", "CERTIFICATE_INVALID", "RAFT_PORT_OPEN");
     private static final String TOKEN = "TOKEN_EXPIRES";
+    private static final String BACKUP = "BACKUP_OLD";
 
     /** The time between two readings of the clocks, which show whether all clocks run at the same rate. */
     private static final Duration BETWEEN_READINGS = Duration.ofSeconds(1);
@@ -75,6 +76,7 @@ final class ClusterDoctor {
         Priorities.check(status).ifPresent(findings::add);
         slowNodes(status).ifPresent(findings::add);
         tokens(status).ifPresent(findings::add);
+        backups(status).ifPresent(findings::add);
         AccessCheck.check(client, status, options, isLocal).ifPresent(findings::add);
         SharesCheck.check(client, status, options).ifPresent(findings::add);
         return findings;
@@ -142,7 +144,8 @@ final class ClusterDoctor {
     private static void addTroubles(ClusterStatus status, Node node, List<String> problems) {
         ClusterProblems.troubles(status, node).stream()
                 .filter(trouble -> !DISK.contains(trouble.kind()) && !CERTIFICATE.contains(trouble.kind()))
-                .filter(trouble -> !trouble.kind().equals(TOKEN))
+                .filter(trouble ->
+                        !trouble.kind().equals(TOKEN) && !trouble.kind().equals(BACKUP))
                 .forEach(trouble -> problems.add(node.id() + ": " + trouble.message()));
     }
 
@@ -214,9 +217,19 @@ final class ClusterDoctor {
                 "certificates",
                 problems,
                 List.of(
-                        "see docs/operators/tls.md: 'holdfast certs --renew' renews certificates, and nodes use them without a restart"),
+                        "see docs/operators/tls.md: 'holdfast init --renew' or 'holdfast certs --renew' renews certificates, and nodes use them without a restart"),
                 first.map(expiry -> "the first one expires on " + expiry)
                         .orElse("none in use: connections are not encrypted"));
+    }
+
+    private static Optional<Finding> backups(ClusterStatus status) {
+        List<String> problems = status.nodes().stream()
+                .flatMap(node -> node.health().troubles().stream()
+                        .filter(trouble -> trouble.kind().equals(BACKUP))
+                        .map(trouble -> node.id() + ": " + trouble.message()))
+                .toList();
+        List<String> next = List.of("free or repair the disk of backup.folder; the node retries each minute");
+        return problems.isEmpty() ? Optional.empty() : Optional.of(Finding.of("backups", problems, next, ""));
     }
 
     /** All nodes report the same tokens. */

@@ -56,10 +56,13 @@ final class LockCheck {
                         .filter(lock -> !lock.holders().isEmpty() && lock.waiterCount() > 0)
                         .ifPresent(blocked::add);
             }
+            int waitedFor = names.size()
+                    - (int) blocked.stream().filter(LockCheck::isElection).count();
+            blocked.removeIf(LockCheck::isElection);
             blocked.sort(
                     Comparator.comparing((LockInfo lock) -> oldest(lock).held()).reversed());
             return withOldHolds(
-                    finding(blocked, names.size(), graph.isCut() || names.size() > MAX_CHECKED),
+                    finding(blocked, waitedFor, graph.isCut() || names.size() > MAX_CHECKED),
                     client.inspect().longestHeld(MAX_CHECKED),
                     options);
         } catch (HoldfastException e) {
@@ -67,8 +70,13 @@ final class LockCheck {
         }
     }
 
+    /** The candidates of an election are meant to wait as long as its leader lives. */
+    static boolean isElection(LockInfo lock) {
+        return !oldest(lock).terms().value().isEmpty() && !oldest(lock).isFromBackup();
+    }
+
     private Finding finding(List<LockInfo> blocked, int locks, boolean isCut) {
-        if (locks == 0) {
+        if (locks == 0 && !isCut) {
             return Finding.ok("locks", "no client waits for another one");
         }
         List<String> messages = new ArrayList<>();

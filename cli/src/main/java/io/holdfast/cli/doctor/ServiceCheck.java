@@ -63,7 +63,7 @@ public final class ServiceCheck {
     }
 
     private void checkPath(ConfigKey<?> key, Path path) {
-        boolean isWritten = key.equals(ConfigKeys.DATA) || key.equals(ConfigKeys.AUDIT_FILE);
+        boolean isWritten = isFolder(key) || key.equals(ConfigKeys.AUDIT_FILE);
         if (isHidden(path)
                 && !isIn(path, mounts("BindPaths"))
                 && (isWritten || !isIn(path, mounts("BindReadOnlyPaths")))) {
@@ -71,7 +71,7 @@ public final class ServiceCheck {
                     + ", which the service cannot see: its unit hides home folders and temporary folders");
             next.add("move " + path + " to " + usualFolder(key));
         } else if (isWritten && "strict".equals(unit.get("ProtectSystem")) && !isIn(path, writable())) {
-            Path folder = key.equals(ConfigKeys.DATA) ? path : path.resolveSibling("");
+            Path folder = isFolder(key) ? path : path.resolveSibling("");
             problems.add(key + " is " + path + ", but the service can write only to "
                     + String.join(", ", writable().toList()));
             next.add(
@@ -79,8 +79,12 @@ public final class ServiceCheck {
         }
     }
 
+    private static boolean isFolder(ConfigKey<?> key) {
+        return key.equals(ConfigKeys.DATA) || key.equals(ConfigKeys.BACKUP_FOLDER);
+    }
+
     private static String usualFolder(ConfigKey<?> key) {
-        return key.equals(ConfigKeys.DATA)
+        return isFolder(key)
                 ? "/var/lib/holdfast"
                 : key.equals(ConfigKeys.AUDIT_FILE) ? "/var/log/holdfast" : "/etc/holdfast";
     }

@@ -2,8 +2,11 @@ package io.holdfast.cli.output;
 
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
+import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Objects;
 import java.util.function.IntSupplier;
 
@@ -62,5 +65,15 @@ public final class Printer {
     @SuppressWarnings("SystemConsoleNull") // with the property below it is null without a terminal
     public static boolean isWatched() {
         return System.console() != null;
+    }
+
+    /** {@return whether results go to an empty file of their own, as after {@code > FILE} in a shell} */
+    public static boolean isResultFileEmpty() {
+        Path out = Path.of("/dev/stdout");
+        try {
+            return Files.isRegularFile(out) && Files.size(out) == 0 && !Files.isSameFile(out, Path.of("/dev/stderr"));
+        } catch (IOException e) {
+            return false; // a system without these names
+        }
     }
 }

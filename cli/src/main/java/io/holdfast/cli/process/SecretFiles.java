@@ -34,4 +34,21 @@ public final class SecretFiles {
         Files.write(draft, content, StandardOpenOption.SYNC, StandardOpenOption.WRITE);
         Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     }
+
+    /** Replaces a file in one step, because a running program may read it. Keeps its owner and its mode. */
+    public static void update(Path file, String text) throws IOException {
+        Path draft = file.resolveSibling("." + file.getFileName() + ".new");
+        Files.copy(file, draft, StandardCopyOption.COPY_ATTRIBUTES, StandardCopyOption.REPLACE_EXISTING);
+        boolean wasReadOnly = !Files.isWritable(draft) && draft.toFile().setWritable(true);
+        Files.writeString(
+                draft,
+                text,
+                StandardCharsets.ISO_8859_1,
+                StandardOpenOption.TRUNCATE_EXISTING,
+                StandardOpenOption.SYNC);
+        if (wasReadOnly && !draft.toFile().setWritable(false)) {
+            throw new IOException("cannot make " + draft + " read-only");
+        }
+        Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+    }
 }

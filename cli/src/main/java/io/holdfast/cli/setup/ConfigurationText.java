@@ -91,13 +91,21 @@ final class ConfigurationText {
         return text.replaceFirst("(?m)^members:", "audit:\n  file: " + ConfigKeys.IN_DATA_FOLDER + "\n$0");
     }
 
+    /** {@return a configuration whose node makes backups, unless it already has keys for them} */
+    static String withBackups(String text) {
+        if (Pattern.compile("(?m)^backup\\b").matcher(text).find()) {
+            return text;
+        }
+        return text.replaceFirst("(?m)^members:", "backup:\n  folder: " + ConfigKeys.BESIDE_DATA_FOLDER + "\n$0");
+    }
+
     private static String scalar(String text) {
         return text.matches("[A-Za-z/][A-Za-z0-9._/-]*") && !text.matches("(?i)null|true|false|yes|no|on|off")
                 ? text
                 : quoted(text);
     }
 
-    private static String quoted(Object value) {
+    static String quoted(Object value) {
         return "'" + value.toString().replace("'", "''") + "'";
     }
 

@@ -63,7 +63,7 @@ final class FolderTokens {
         return !linesOf(file).contains(UNEXPOSED) && !linesOf(ofHosts).contains(UNEXPOSED);
     }
 
-    private boolean doHostsGetHashes() throws IOException {
+    boolean doHostsGetHashes() throws IOException {
         return !canBeExposed()
                 || Files.exists(ofHosts)
                 || linesOf(file).stream().anyMatch(it -> it.startsWith("sha256 "));
@@ -164,8 +164,9 @@ final class FolderTokens {
      * Makes the file for the hosts, and keeps a copy.
      *
      * @param keys the key of each member by its id
+     * @param ofMetrics the token of Prometheus, if there is one
      */
-    byte[] packForHosts(Map<String, String> keys) throws IOException {
+    byte[] packForHosts(Map<String, String> keys, Optional<String> ofMetrics) throws IOException {
         if (!doHostsGetHashes()) {
             Printer.note("warning: the hosts get the tokens in " + file + " in clear text. When the cluster has feature"
                     + " level " + FeatureLevel.ACCESS_REPORTS + ", run 'holdfast init --harden'");
@@ -196,6 +197,7 @@ final class FolderTokens {
                 .filter(it -> !ofNodes.map(AccessTokens::hash).equals(Optional.of(it)))
                 .forEach(it -> lines.add("sha256 " + it));
         withdrawn.forEach(it -> lines.add("withdrawn " + it));
+        ofMetrics.ifPresent(it -> lines.add("metrics " + AccessTokens.hash(it)));
         new TreeMap<>(keys).forEach((id, key) -> lines.add("host " + id + " " + key));
         removedHosts.forEach((key, id) -> lines.add("removed " + id + " " + key));
         SecretFiles.replace(ofHosts, bytesOf(lines));
@@ -213,7 +215,7 @@ final class FolderTokens {
                 .toList();
     }
 
-    private static String newToken() {
+    static String newToken() {
         byte[] bytes = new byte[TOKEN_BYTES];
         new SecureRandom().nextBytes(bytes);
         return HexFormat.of().formatHex(bytes);

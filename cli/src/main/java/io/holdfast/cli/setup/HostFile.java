@@ -38,6 +38,7 @@ record HostFile(Map<String, byte[]> files) {
     static List<String> namedBy(ServerConfig config) {
         return config.values().entrySet().stream()
                 .filter(it -> !it.getKey().equals(ConfigKeys.AUDIT_FILE.name()))
+                .filter(it -> !it.getKey().equals(ConfigKeys.BACKUP_FOLDER.name()))
                 .flatMap(it -> it.getValue() instanceof Optional<?> value && value.orElse(null) instanceof Path file
                         ? Stream.of(file)
                         : Stream.empty())

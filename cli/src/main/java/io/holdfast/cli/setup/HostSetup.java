@@ -163,6 +163,10 @@ final class HostSetup {
         if (draft.data().startsWith(drafts)) {
             values.put(ConfigKeys.DATA.name(), folder.resolve(drafts.relativize(draft.data())));
         }
+        values.put(
+                ConfigKeys.BACKUP_FOLDER.name(),
+                draft.get(ConfigKeys.BACKUP_FOLDER)
+                        .map(it -> it.startsWith(drafts) ? folder.resolve(drafts.relativize(it)) : it));
         return new ServerConfig(configuration(), draft.members(), draft.doors(), values, draft.warnings());
     }
 

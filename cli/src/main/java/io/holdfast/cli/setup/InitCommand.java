@@ -5,6 +5,7 @@ import io.holdfast.cli.options.OutputOptions;
 import io.holdfast.cli.output.ExitCode;
 import io.holdfast.cli.output.JsonObject;
 import io.holdfast.cli.output.ShellWords;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -86,13 +87,13 @@ public final class InitCommand implements Callable<ExitCode> {
     @Option(names = "--remove", arity = "1..*", paramLabel = "HOST", description = "Remove hosts from those files.")
     private List<String> removed = List.of();
 
-    @Option(names = "--renew", description = "Make the hosts' certificates valid for a year from now.")
+    @Option(names = "--renew", description = "Make the hosts' certificates last as long as the authority.")
     private boolean isRenewing;
 
     @Option(
             names = "--harden",
             description =
-                    "If hosts can have had your tokens, as in a cluster of 0.7.0: withdraw all tokens in access-tokens, make a new one that hosts get only as a hash, and add an audit log. A running node must confirm that the cluster is upgraded, and that each host in the folder is a member.")
+                    "If hosts can have had your tokens, as in a cluster of 0.7.0: withdraw all tokens in access-tokens, make a new one that hosts get only as a hash, and add an audit log and backups. A running node must confirm that the cluster is upgraded, and that each host in the folder is a member.")
     private boolean isHardening;
 
     @Mixin
@@ -154,6 +155,10 @@ public final class InitCommand implements Callable<ExitCode> {
         } else {
             lines.add("\nThen become the administrator, and give an application its access:");
             lines.add("  " + load + "\n  " + program + " auth create shop --allow acquire=orders/ --dir shop");
+        }
+        Path monitoring = folder.resolve(MonitoringFolder.NAME);
+        if (Files.isDirectory(monitoring)) {
+            lines.add("\nThe files for Prometheus and Grafana are in " + monitoring + ".");
         }
         result.sharedName()
                 .ifPresent(

@@ -110,7 +110,8 @@ final class OperatorFolder {
                 gone = removedConfigurations(present, HostNames.parse("remove", removed));
                 texts = ofChangedCluster(present, HostNames.parse("add", added), gone);
                 if (isHardening) {
-                    texts.replaceAll((name, text) -> ConfigurationText.withAuditLog(text));
+                    texts.replaceAll(
+                            (name, text) -> ConfigurationText.withBackups(ConfigurationText.withAuditLog(text)));
                 }
             }
             List<ServerConfig> wanted = checked(texts);
@@ -215,7 +216,9 @@ final class OperatorFolder {
     private static Map<String, String> ofNewCluster(List<MemberConfig> members, ClusterOptions options)
             throws IOException {
         String first = ConfigurationText.withFirstHosts(
-                ConfigurationText.withAuditLog(ConfigurationText.create(members, options)), members);
+                ConfigurationText.withBackups(
+                        ConfigurationText.withAuditLog(ConfigurationText.create(members, options))),
+                members);
         ServerConfig model = checked(Map.of("n1.yaml", first)).getFirst();
         Map<String, String> texts = new LinkedHashMap<>();
         members.forEach(it -> texts.put(it.id() + ".yaml", copyFor(it, first, model, members)));
@@ -426,7 +429,11 @@ final class OperatorFolder {
             for (ServerConfig it : configs) {
                 keys.put(it.node(), keyOf(it));
             }
-            made.put(ConfigurationText.TOKENS, tokens.packForHosts(keys));
+            // Nodes that do not understand hashes would refuse the line for the token of Prometheus.
+            Optional<String> ofMetrics = tokens.doHostsGetHashes()
+                    ? new MonitoringFolder(folder.resolve(MonitoringFolder.NAME), tls).update(configs)
+                    : Optional.empty();
+            made.put(ConfigurationText.TOKENS, tokens.packForHosts(keys, ofMetrics));
         }
         List<Host> hosts = new ArrayList<>();
         for (ServerConfig it : configs) {

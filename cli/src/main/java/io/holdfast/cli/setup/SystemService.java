@@ -9,6 +9,7 @@ import io.holdfast.server.config.ServerConfig;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -16,14 +17,18 @@ import java.nio.file.attribute.UserPrincipalLookupService;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.regex.Matcher;
 
 /** The user, the folders and the systemd unit of a node. The Debian package brings them; an archive does not. */
-final class SystemService {
+public final class SystemService {
     static final String USER = "holdfast";
     static final Path CONFIGURATION_FOLDER = Path.of("/etc/holdfast");
 
     private static final Path STATE_FOLDER = Path.of("/var/lib/holdfast");
     private static final String UNIT = "holdfast.service";
+
+    /** Only a unit of {@code setup} has a line that begins like this. */
+    private static final String JAVA_LINE = "Environment=\"HOLDFAST_JAVA_HOME=";
 
     /** The unit hides these from the node. */
     private static final List<String> HIDDEN_FOLDERS = List.of("/home", "/root", "/tmp", "/var/tmp");
@@ -32,6 +37,23 @@ final class SystemService {
             STATE_FOLDER.getFileSystem().getUserPrincipalLookupService();
 
     private record Outcome(boolean isSuccess, String output) {}
+
+    /** {@return the configuration of the service's node} */
+    public static Path configuration() {
+        return CONFIGURATION_FOLDER.resolve(HostFile.CONFIGURATION);
+    }
+
+    /** {@return the service of this host, if systemd has its unit} */
+    public static Optional<SystemService> installed() throws InterruptedException {
+        return hasSystemd() && hasUnit() ? Optional.of(new SystemService()) : Optional.empty();
+    }
+
+    /** {@return why the service has not stopped; empty if it has} */
+    public Optional<String> stop() throws InterruptedException {
+        return Optional.of(attempt("systemctl", "stop", UNIT))
+                .filter(it -> !it.isSuccess)
+                .map(Outcome::output);
+    }
 
     static boolean hasSystemd() {
         return Files.isDirectory(Path.of("/run/systemd/system"));
@@ -61,7 +83,28 @@ final class SystemService {
     }
 
     private static Path launcher() throws IOException {
-        return Path.of(System.getProperty("holdfast.launcher", "holdfast")).toRealPath();
+        return launcher(
+                Path.of(System.getProperty("holdfast.launcher", "holdfast")),
+                System.getenv().getOrDefault("PATH", ""));
+    }
+
+    /** {@return the name under which users start a program} Its links stay, because an upgrade can move them. */
+    static Path launcher(Path program, String searchPath) throws IOException {
+        for (String folder : searchPath.split(":", -1)) {
+            Path named = Path.of(folder, "holdfast");
+            if (folder.startsWith("/") && !isHidden(named) && Files.exists(named) && Files.isSameFile(named, program)) {
+                return named;
+            }
+        }
+        return isHidden(program.toAbsolutePath()) ? program.toRealPath() : program.toAbsolutePath();
+    }
+
+    private static boolean isHidden(Path file) {
+        return HIDDEN_FOLDERS.stream().anyMatch(file::startsWith);
+    }
+
+    private static boolean canServiceRun(Path realLauncher) {
+        return Files.notExists(realLauncher.resolveSibling("pom.xml")) && !isHidden(realLauncher);
     }
 
     /** Refuses a user or a program with which the service cannot be installed. */
@@ -73,9 +116,8 @@ final class SystemService {
         if (!hasSystemd() || hasUnit()) {
             return;
         }
-        Path launcher = launcher();
-        if (Files.exists(launcher.resolveSibling("pom.xml"))
-                || HIDDEN_FOLDERS.stream().anyMatch(launcher::startsWith)) {
+        Path launcher = launcher().toRealPath();
+        if (!canServiceRun(launcher)) {
             throw CommandFailure.usage(
                     "dir",
                     "a service cannot run " + launcher
@@ -116,19 +158,40 @@ final class SystemService {
         view.setPermissions(PosixFilePermissions.fromString(mode));
     }
 
-    /** Writes the unit, unless there is one. It names this program and this Java, which need not be in the PATH. */
+    /**
+     * Writes the unit if there is none, and updates one that an earlier setup has written. It names this program and
+     * this Java, which need not be in the PATH of services.
+     */
     void installUnit() throws IOException, InterruptedException {
-        if (hasUnit()) {
+        Path unit = Path.of("/etc/systemd/system", UNIT);
+        Path launcher = launcher();
+        String before;
+        if (!hasUnit()) {
+            try (InputStream in = Objects.requireNonNull(SystemService.class.getResourceAsStream(UNIT))) {
+                before = new String(in.readAllBytes(), UTF_8);
+            }
+        } else if (Files.isRegularFile(unit, LinkOption.NOFOLLOW_LINKS) && canServiceRun(launcher.toRealPath())) {
+            before = Files.readString(unit);
+            if (!before.contains(JAVA_LINE)) {
+                return;
+            }
+        } else {
             return;
         }
-        try (InputStream in = Objects.requireNonNull(SystemService.class.getResourceAsStream(UNIT))) {
-            String start = "Environment=" + word("HOLDFAST_JAVA_HOME=" + System.getProperty("java.home"))
-                    + "\nExecStart=" + word(launcher().toString()) + " ";
-            Path unit = Path.of("/etc/systemd/system", UNIT);
-            Files.writeString(unit, new String(in.readAllBytes(), UTF_8).replace("ExecStart=holdfast ", start));
+        String text = withProgram(before, launcher, System.getProperty("java.home"));
+        if (!text.equals(before)) {
+            Files.writeString(unit, text);
             Files.setPosixFilePermissions(unit, PosixFilePermissions.fromString("rw-r--r--"));
+            run("systemctl", "daemon-reload");
         }
-        run("systemctl", "daemon-reload");
+    }
+
+    /** {@return a unit that starts a program with a Java} Its other lines stay. */
+    static String withProgram(String unit, Path launcher, String javaHome) {
+        return unit.replaceFirst(
+                "(?m)^(?:ExecStart=holdfast|" + JAVA_LINE + ".*\nExecStart=\".*?\")(?= server )",
+                Matcher.quoteReplacement("Environment=" + word("HOLDFAST_JAVA_HOME=" + javaHome) + "\nExecStart="
+                        + word(launcher.toString())));
     }
 
     private static String word(String text) {
@@ -136,7 +199,7 @@ final class SystemService {
     }
 
     /** {@return why the node has not started; empty if it listens} */
-    Optional<String> start(ServerConfig config) throws InterruptedException {
+    public Optional<String> start(ServerConfig config) throws InterruptedException {
         Optional<Finding> forbidden = ServiceCheck.check(config).filter(it -> it.state() == Finding.State.PROBLEM);
         if (forbidden.isPresent()) {
             return forbidden.map(it -> String.join("\n", it.messages()) + "\n" + String.join("\n", it.next()));

@@ -45,6 +45,18 @@ final class LockCheckTest {
                 .isEqualTo(NO_WAITS);
     }
 
+    @Test
+    void candidates_may_wait_for_a_leader_unless_it_is_from_a_backup() {
+        Terms leader = Terms.PLAIN.withValue("a:80");
+
+        assertThat(LockCheck.isElection(lock("leader", "", DAY, SHORT, leader, false)))
+                .isTrue();
+        assertThat(LockCheck.isElection(lock("leader", "", DAY, SHORT, leader, true)))
+                .isFalse();
+        assertThat(LockCheck.isElection(lock("job", "", DAY, SHORT, Terms.PLAIN, false)))
+                .isFalse();
+    }
+
     private static Finding check(LockInfo... locks) {
         return LockCheck.withOldHolds(NO_WAITS, List.of(locks), "");
     }

@@ -14,8 +14,6 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.ZoneOffset;
 import java.util.List;
 import java.util.UUID;
 import org.awaitility.core.ThrowingRunnable;
@@ -275,21 +273,28 @@ class HostsIT {
     }
 
     @Test
-    void backup_by_cron_and_restore() throws IOException {
+    void own_backups_and_restore() throws IOException {
         bootCluster();
         follow(bed, Procedure.BACKUP);
         assertThat(bed.attempt("unset HOLDFAST_TLS_CA; holdfast backup plain.zip")
                         .output())
                 .contains("no node answered", "its port uses TLS");
 
-        follow(bed, Procedure.BACKUP_BY_CRON);
-        bed.admin().run("sudo -u holdfast touch -d '3 days ago' /backups/locks-0-old.zip");
-        letCronReachMinuteFive();
-        eventually(() -> assertThat(bed.admin().run("ls /backups")).matches("locks-\\d{4}-[^\n]*\\.zip\n"));
+        // A node without a backup makes one at its start, and this one has the kept lock.
+        bed.hosts().forEach(host -> host.run("sudo rm -r " + DATA + ".backups"));
+        follow(bed, Procedure.RESTART);
+        bed.hosts()
+                .forEach(host -> eventually(() -> assertThat(
+                                host.attempt("sudo ls " + DATA + ".backups").output())
+                        .contains(".zip")));
+        follow(bed, Procedure.COPY_BACKUPS);
         lastToken = acquire("lock-1", "orders/lost");
         bed.hosts().forEach(HostsIT::loseDisk);
 
-        String output = follow(bed, Procedure.RESTORE);
+        List<String> restore = Procedure.RESTORE.blocks(3);
+        bed.type(restore.get(1));
+        String output = bed.type(restore.get(2).replace("--replace", "--replace --trust-backup-access"));
+        awaitRestoredCluster();
 
         assertThat(output).containsPattern("orders/kept +" + keptToken + " .* http client at 10.0.0.100:");
         assertHealthy(3);
@@ -300,13 +305,8 @@ class HostsIT {
         }
     }
 
-    /** The clock belongs to the real machine, but cron can get a time zone in which the next minute is the fifth. */
-    private void letCronReachMinuteFive() {
-        int minute = Instant.now().plusSeconds(15).atOffset(ZoneOffset.UTC).getMinute();
-        int minutesAhead = Math.floorMod(5 - (minute + 1), 60);
-        bed.admin()
-                .run("echo TZ=TEST-0:" + minutesAhead + " | sudo tee -a /etc/default/cron\n"
-                        + "sudo systemctl restart cron");
+    private void awaitRestoredCluster() {
+        bed.type("for host in $HOSTS; do " + CURL + "https://$host:7431/readyz; done");
     }
 
     @Test
@@ -326,11 +326,11 @@ class HostsIT {
         loseDisk(bed.host(2));
         loseDisk(bed.host(3));
 
-        List<String> restore = Procedure.RESTORE.blocks(4);
+        List<String> restore = Procedure.RESTORE.blocks(3);
         bed.type(restore.get(0));
         follow(bed, Procedure.BACKUP_FROM_STOPPED_NODE);
         bed.type(restore.get(2).replace("--replace", "--replace --trust-backup-access"));
-        bed.type(restore.get(3));
+        awaitRestoredCluster();
 
         assertHealthy(3);
     }
@@ -421,7 +421,7 @@ class HostsIT {
     @Test
     void new_addresses_for_all_members() throws IOException {
         bootCluster();
-        List<String> restore = Procedure.RESTORE.blocks(4);
+        List<String> restore = Procedure.RESTORE.blocks(3);
 
         bed.type(restore.get(0));
         follow(bed, Procedure.BACKUP_FROM_STOPPED_NODE);
@@ -438,7 +438,8 @@ class HostsIT {
                                 "n2 is stored with client lock-2:7401 and raft lock-2:7411, but configured with client node-2"));
         bed.host(1).run("sudo systemctl stop holdfast");
 
-        restore.subList(2, 4).forEach(bed::type);
+        bed.type(restore.get(2));
+        awaitRestoredCluster();
         assertHealthy(3);
         assertThat(bed.type("holdfast cluster members")).contains("node-3:7411").doesNotContain("lock-");
     }

@@ -28,7 +28,7 @@ enum Procedure {
     GO_BACK("maintenance.md", "Go back to the old version"),
     UNINSTALL("service.md", "Uninstall"),
     BACKUP("maintenance.md", "Backup"),
-    BACKUP_BY_CRON("maintenance.md", "Backup by cron"),
+    COPY_BACKUPS("maintenance.md", "Copy the backups"),
     BACKUP_FROM_STOPPED_NODE("restore.md", "Backup from a stopped node"),
     RESTORE("restore.md", "Restore"),
     LOST_DISK("recovery.md", "A lost disk"),

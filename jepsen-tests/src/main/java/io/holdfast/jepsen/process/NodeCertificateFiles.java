@@ -9,7 +9,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 
@@ -19,9 +18,6 @@ import java.util.List;
  * @param folder the folder of the cluster
  */
 record NodeCertificateFiles(Path folder) {
-    /** The product renews a certificate for this time. */
-    private static final Duration VALIDITY = Duration.ofDays(365);
-
     Path authority() {
         return folder.resolve("ca.pem");
     }
@@ -67,12 +63,12 @@ record NodeCertificateFiles(Path folder) {
         return "  client-ca: " + authority() + "\n  principals: all-ports\n";
     }
 
-    /** Replaces the certificate of a node by one that expires at a time within a year. */
+    /** Replaces the certificate of a node by one that expires at a given time. */
     void renew(String node, Instant end) {
         Path certificate = folder.resolve(node + ".pem");
         try {
             String text = new CertificateRenewal(authority(), authorityKey())
-                    .renew(certificate, end.minus(VALIDITY))
+                    .renewUntil(certificate, end)
                     .orElseThrow()
                     .text();
             Path draft = Files.writeString(folder.resolve(node + ".new"), text);

@@ -233,7 +233,7 @@ public final class RealCluster implements AutoCloseable {
                 : Optional.empty();
     }
 
-    /** Gives a node with TLS a certificate that expires at a time within a year. It reads the file by itself. */
+    /** Gives a node with TLS a certificate that expires at a given time. It reads the file by itself. */
     public void renewCertificate(NodeProcess node, Instant end) {
         new NodeCertificateFiles(folder).renew(node.id(), end);
     }

@@ -374,6 +374,15 @@ public final class AccessControl {
         return expected.isEmpty() ? headers.containsKey(FORWARDED_BY) : secret != null && isEqual(secret, expected);
     }
 
+    /** {@return whether a request has a token that the file {@code access.tokens} admits to the metrics} */
+    public boolean hasMetricsToken(Metadata headers) {
+        return Optional.ofNullable(headers.get(AUTHORIZATION))
+                .flatMap(AccessControl::bearer)
+                .map(AccessTokens::hash)
+                .flatMap(hash -> tokenFile().filter(it -> it.ofMetrics().contains(hash)))
+                .isPresent();
+    }
+
     private static Optional<String> bearer(String header) {
         return header.regionMatches(true, 0, SCHEME, 0, SCHEME.length())
                 ? Optional.of(header.substring(SCHEME.length()).strip())

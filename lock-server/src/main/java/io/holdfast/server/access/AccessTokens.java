@@ -30,7 +30,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A line has a token, or {@code sha256 HASH} for a token that the host cannot use itself. {@code holdfast init} adds
  * {@code withdrawn HASH} for each former token, {@code host ID KEY} for each member, and {@code removed ID KEY} for
- * each former one. See {@link FormerMembers#keyOf}.
+ * each former one. A token with a line {@code metrics HASH} can only read {@code /metrics}. See
+ * {@link FormerMembers#keyOf}.
  */
 public final class AccessTokens {
     /** In a file of {@code holdfast init}, the token below this line is the only one that hosts get written out. */
@@ -42,7 +43,7 @@ public final class AccessTokens {
 
     private static final Logger LOG = LoggerFactory.getLogger(AccessTokens.class);
     private static final Pattern FORM = Pattern.compile("[!-~]{16,256}");
-    private static final Pattern HASH = Pattern.compile("(sha256|withdrawn) +([0-9a-f]{64})");
+    private static final Pattern HASH = Pattern.compile("(sha256|withdrawn|metrics) +([0-9a-f]{64})");
     private static final Pattern HOST = Pattern.compile("(host|removed) +([!-~]{1,64}) +([0-9a-f]{64})");
     private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -59,6 +60,7 @@ public final class AccessTokens {
      * @param tokens the tokens that are written out
      * @param hashes the hashes of all valid tokens
      * @param withdrawn the hashes of tokens that must never work again
+     * @param ofMetrics the hashes of tokens that can only read the metrics
      * @param hosts the ids of members by their keys
      * @param removedHosts the same for former members
      */
@@ -67,6 +69,7 @@ public final class AccessTokens {
             List<String> tokens,
             Set<String> hashes,
             Set<String> withdrawn,
+            Set<String> ofMetrics,
             Map<String, String> hosts,
             Map<String, String> removedHosts) {}
 
@@ -139,6 +142,7 @@ public final class AccessTokens {
         List<String> tokens = new ArrayList<>();
         Set<String> hashes = new TreeSet<>();
         Set<String> withdrawn = new TreeSet<>();
+        Set<String> ofMetrics = new TreeSet<>();
         Map<String, String> hosts = new TreeMap<>();
         Map<String, String> removedHosts = new TreeMap<>();
         List<String> lines = AccessTokenLines.read(file);
@@ -149,7 +153,12 @@ public final class AccessTokens {
             }
             Matcher hash = HASH.matcher(line);
             if (hash.matches()) {
-                (hash.group(1).equals("sha256") ? hashes : withdrawn).add(hash.group(2));
+                Set<String> kind = switch (hash.group(1)) {
+                    case "sha256" -> hashes;
+                    case "metrics" -> ofMetrics;
+                    default -> withdrawn;
+                };
+                kind.add(hash.group(2));
                 continue;
             }
             Matcher host = HOST.matcher(line);
@@ -168,6 +177,7 @@ public final class AccessTokens {
             hashes.add(hash(line));
         }
         hashes.removeAll(withdrawn);
+        ofMetrics.removeAll(withdrawn);
         tokens.removeIf(it -> withdrawn.contains(hash(it)));
         if (hashes.isEmpty()) {
             throw new IOException(file + " contains no access token; write one on each line");
@@ -175,7 +185,7 @@ public final class AccessTokens {
         if (isOfNode) {
             requireNoTokenOfOperator(file, tokens);
         }
-        return new Content(changed, List.copyOf(tokens), hashes, withdrawn, hosts, removedHosts);
+        return new Content(changed, List.copyOf(tokens), hashes, withdrawn, ofMetrics, hosts, removedHosts);
     }
 
     /** {@code holdfast init} would later remove this host without replacing the tokens that it has. */

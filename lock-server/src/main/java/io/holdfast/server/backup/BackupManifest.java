@@ -34,7 +34,7 @@ public record BackupManifest(String product, Facts facts, Instant createdAt, Lis
      * @param leaseTimeNanos lease time at this index, in ns
      * @param lastToken the greatest token up to this index; 0 if there is none
      * @param featureLevel the feature level of the cluster at this index
-     * @param digest the digest of the state, 16 hexadecimal digits
+     * @param digest the digest of the state, 16 hexadecimal digits; empty in the backups that a node makes by itself
      */
     public record Facts(
             String cluster,

@@ -29,7 +29,7 @@ final class ManifestJson {
             .build();
 
     private static final Pattern NUMBER = Pattern.compile("0|[1-9][0-9]{0,18}");
-    private static final Pattern STATE_DIGEST = Pattern.compile("[0-9a-f]{16}");
+    private static final Pattern STATE_DIGEST = Pattern.compile("([0-9a-f]{16})?");
     private static final Pattern SHA256 = Pattern.compile("[0-9a-f]{64}");
 
     /** Without separators and leading dots, so that no name leads out of the folder on any operating system. */

@@ -153,12 +153,28 @@ public final class ConfigFile {
         return value.or(() -> oldValue);
     }
 
+    private Path backupFolder(Path named) {
+        Path folder = absolute(ConfigKeys.BACKUP_FOLDER, named);
+        if (values.get(ConfigKeys.DATA.name()) instanceof Path data) {
+            if (named.toString().equals(ConfigKeys.BESIDE_DATA_FOLDER)) {
+                return Path.of(data + ".backups");
+            }
+            if (folder.startsWith(data)) {
+                top.refuse(ConfigKeys.BACKUP_FOLDER.name(), "outside of the data folder " + data);
+            }
+        }
+        return folder;
+    }
+
     /** Makes paths absolute, and checks that the node can read the files that are set. */
     private Object resolve(ConfigKey<?> key, Object value) {
         if (value instanceof Path path) {
             return absolute(key, folderOfEarlierVersions(key).orElse(path));
         }
         if (value instanceof Optional<?> optional && optional.orElse(null) instanceof Path path) {
+            if (key.equals(ConfigKeys.BACKUP_FOLDER)) {
+                return Optional.of(backupFolder(path));
+            }
             boolean isOutput = key.equals(ConfigKeys.AUDIT_FILE);
             if (isOutput
                     && path.toString().equals(ConfigKeys.IN_DATA_FOLDER)

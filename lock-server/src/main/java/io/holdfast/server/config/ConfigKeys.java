@@ -139,6 +139,21 @@ public final class ConfigKeys {
             With less free space than this, a leader transfers leadership to another node, and the node reports the
             problem in its log, health and metrics. A node with a full disk stops. 0B: no warning before that."""));
 
+    /** The value of {@link #BACKUP_FOLDER} for a folder that moves with {@link #DATA}. */
+    public static final String BESIDE_DATA_FOLDER = "beside-data-folder";
+
+    public static final ConfigKey<Optional<Path>> BACKUP_FOLDER =
+            add(optionalFile("backup.folder", "a folder, " + BESIDE_DATA_FOLDER, """
+            The node makes and verifies its own backups in this folder, which must be outside of the data folder. The
+            value beside-data-folder means the path in "data" with the ending ".backups". A backup leaves disk.reserve
+            and twice snapshot.log-bytes free."""));
+
+    public static final ConfigKey<Duration> BACKUP_INTERVAL = add(duration("backup.interval", "6h", "1m", "24h", """
+            Time between two backups."""));
+
+    public static final ConfigKey<Integer> BACKUP_KEEP = add(count("backup.keep", "8", 1, 1_000, """
+            Number of backups to keep. Those of another cluster, as from before a restore, stay until you delete them."""));
+
     public static final ConfigKey<Integer> MAX_FEATURE_LEVEL = add(count(
             "upgrade.max-feature-level",
             Integer.toString(FeatureLevel.NEWEST),

@@ -57,6 +57,8 @@ public record Trouble(Kind kind, String message) {
         MEMBERS_DIFFER,
         /** A front door for another protocol has failed to execute a command or to notify its clients. */
         DOOR_FAILED,
+        /** A backup is due, and the node cannot make it. */
+        BACKUP_OLD,
         /** The audit log cannot be written. */
         AUDIT_FAILED,
         /** The program that receives the log of the node does not read it. */

@@ -552,7 +552,9 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         if (refusal.isPresent()) {
             respond(refusal.get());
         } else {
-            boolean isCallerUnknown = needsToken && !identify(request);
+            boolean isCallerUnknown = needsToken
+                    && !site.security().access().hasMetricsToken(headers(request.headers()))
+                    && !identify(request);
             boolean withMessages = !lacksCertificate() && checkHost(request).isEmpty();
             site.workers().execute(() -> {
                 Optional<StatusPages.Page> page = isCallerUnknown

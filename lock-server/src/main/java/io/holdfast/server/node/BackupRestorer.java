@@ -1,8 +1,10 @@
 package io.holdfast.server.node;
 
+import io.holdfast.server.backup.BackupFolder;
 import io.holdfast.server.backup.BackupHolds;
 import io.holdfast.server.backup.BackupManifest;
 import io.holdfast.server.backup.BackupReader;
+import io.holdfast.server.backup.EpochAgreement;
 import io.holdfast.server.backup.RestoreEpoch;
 import io.holdfast.server.backup.RestoreEpoch.BadEpochException;
 import io.holdfast.server.backup.UnusableBackupException;
@@ -10,13 +12,17 @@ import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.MemberConfig;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.doors.NodeKeyspaces;
+import io.holdfast.server.tls.NodeCertificates;
 import io.holdfast.server.withdrawal.RestoredAccess;
 import io.holdfast.server.withdrawal.RestoredAccess.UndecidedException;
 import io.holdfast.statemachine.disk.DamagedDataException;
 import io.holdfast.statemachine.disk.Folders;
+import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
 import io.holdfast.statemachine.ratis.folder.RaftSeed;
 import io.holdfast.statemachine.ratis.identity.ClusterId;
 import io.holdfast.statemachine.ratis.identity.NodeIdentity;
+import io.holdfast.statemachine.ratis.members.PeerProbe;
+import io.holdfast.statemachine.ratis.members.RestoreGate;
 import io.holdfast.statemachine.ratis.wire.PeerTls;
 import io.holdfast.statemachine.snapshot.BackupSeed;
 import io.holdfast.statemachine.snapshot.Checkpoint;
@@ -26,12 +32,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Restores a backup into the data folder of a node before its first start. All members of the new cluster must restore
@@ -45,6 +53,7 @@ public final class BackupRestorer {
     private final ServerConfig config;
 
     private final OptionalLong givenEpoch;
+    private @Nullable RestoreEpoch chosenEpoch;
     private BackupHolds holds = BackupHolds.NONE;
 
     private BackupRestorer(Path backup, ServerConfig config, OptionalLong givenEpoch) {
@@ -82,25 +91,22 @@ public final class BackupRestorer {
      * @param onReplaced receives the new name of the old folder, if there was any data
      * @return the state from which the node will start
      * @throws StartException if the node runs, the folder is not that of this node, or it cannot be written
-     * @throws BadEpochException if the epoch is missing or cannot be used
+     * @throws BadEpochException if the epoch cannot be learned or used
      * @throws IOException if the backup is damaged or cannot be read
      */
     public static Restored replace(
             Path backup, ServerConfig config, OptionalLong epoch, boolean isBackupTrusted, Consumer<Path> onReplaced)
             throws StartException, UndecidedException, BadEpochException, IOException {
         BackupManifest manifest = BackupReader.verify(backup);
-        RestoreEpoch chosen = new BackupRestorer(backup, config, epoch).epoch(manifest);
         Replacement replacement = new Replacement(config);
         replacement.end(); // of an attempt that was killed
-        Optional<ClusterId> earlier = earlierRestore(config);
-        if (earlier.isPresent()) {
-            chosen.requireAfter(earlier.get().index(), manifest.facts().index(), Instant.now());
-        }
+        BackupRestorer restorer = new BackupRestorer(backup, config, epoch);
+        var unused = restorer.epoch(manifest); // while the old data is in its place
         RestoredAccess access = new RestoredAccess(isBackupTrusted);
         FolderBackup.readAccess(config, access);
         try {
             Optional<Path> aside = replacement.begin(Instant.now());
-            Restored restored = run(backup, config, epoch, access);
+            Restored restored = restorer.run(access);
             aside.ifPresent(onReplaced);
             return restored;
         } finally {
@@ -126,22 +132,21 @@ public final class BackupRestorer {
      * @return the state from which the node will start
      * @throws UnusableBackupException if the backup is damaged or has an unknown format
      * @throws StartException if the data folder is not empty or cannot be used
-     * @throws BadEpochException if the epoch is missing or cannot be used
+     * @throws BadEpochException if the epoch cannot be learned or used
      */
     public static Restored run(Path backup, ServerConfig config, OptionalLong epoch, boolean isBackupTrusted)
             throws StartException, UnusableBackupException, BadEpochException, UndecidedException {
-        return run(backup, config, epoch, new RestoredAccess(isBackupTrusted));
+        return new BackupRestorer(backup, config, epoch).run(new RestoredAccess(isBackupTrusted));
     }
 
-    private static Restored run(Path backup, ServerConfig config, OptionalLong epoch, RestoredAccess access)
+    private Restored run(RestoredAccess access)
             throws StartException, UnusableBackupException, BadEpochException, UndecidedException {
-        BackupRestorer restorer = new BackupRestorer(backup, config, epoch);
         try {
             DataFolder folder = DataFolder.take(config);
             try {
-                restorer.requireEmpty();
+                requireEmpty();
                 DataFolder.makePrivate(config);
-                return restorer.restore(access);
+                return restore(access);
             } finally {
                 folder.close();
             }
@@ -192,7 +197,8 @@ public final class BackupRestorer {
         }
     }
 
-    private Restored restore(RestoredAccess access) throws IOException, UndecidedException, BadEpochException {
+    private Restored restore(RestoredAccess access)
+            throws IOException, StartException, UndecidedException, BadEpochException {
         boolean isDone = false;
         try {
             Path unpacked = config.data().resolve(UNPACKED);
@@ -205,8 +211,11 @@ public final class BackupRestorer {
             access.save(
                     config.data(),
                     id.index(),
-                    config.members().stream().map(MemberConfig::id).toList(),
+                    ids(config),
                     config.get(ConfigKeys.ACCESS_TOKENS).isPresent());
+            if (isAgreeing()) {
+                RestoreGate.close(config.data());
+            }
             // Last, because a node can start from the folder after this.
             DataFolder.claim(config);
             isDone = true;
@@ -218,13 +227,62 @@ public final class BackupRestorer {
         }
     }
 
-    private RestoreEpoch epoch(BackupManifest manifest) throws BadEpochException {
-        return RestoreEpoch.choose(
-                givenEpoch,
-                manifest.facts().index(),
-                manifest.createdAt(),
-                config.members().size(),
-                Instant.now());
+    private boolean isAgreeing() {
+        return givenEpoch.isEmpty() && config.members().size() > 1;
+    }
+
+    private RestoreEpoch epoch(BackupManifest manifest) throws BadEpochException, StartException, IOException {
+        if (chosenEpoch == null) {
+            OptionalLong seconds = isAgreeing()
+                    ? OptionalLong.of(askOthers(config).epoch(manifest, seed(manifest), Instant.now()))
+                    : givenEpoch;
+            try {
+                chosenEpoch = checked(seconds, manifest);
+            } catch (BadEpochException e) {
+                throw isAgreeing() ? e.withRemedy(EpochAgreement.remedy(ids(config))) : e;
+            }
+        }
+        return chosenEpoch;
+    }
+
+    /** The backups of this host outlast its data, and also show an earlier restore whose clock was ahead. */
+    private RestoreEpoch checked(OptionalLong seconds, BackupManifest manifest) throws BadEpochException, IOException {
+        Instant now = Instant.now();
+        long index = manifest.facts().index();
+        RestoreEpoch epoch = RestoreEpoch.choose(seconds, index, manifest.createdAt(), now);
+        epoch.requireAfter(earlierRestore(config).map(ClusterId::index).orElse(0L), index, now);
+        Optional<Path> backups = config.get(ConfigKeys.BACKUP_FOLDER);
+        if (backups.isPresent()) {
+            epoch.requireAfter(BackupFolder.highestIndexIn(backups.get()), index, now);
+        }
+        return epoch;
+    }
+
+    /**
+     * Checks that a node can be stopped for a restore.
+     *
+     * @param config the configuration of the node
+     * @throws BadEpochException if a majority of its cluster runs
+     * @throws StartException if its folder or certificates cannot be used
+     */
+    public static void requireNoMajority(ServerConfig config) throws BadEpochException, StartException, IOException {
+        boolean isRunning =
+                DataFolder.isInUse(config) && DataFolder.hasCluster(config) && !RestoreGate.isClosed(config.data());
+        askOthers(config).requireNoMajority(isRunning);
+    }
+
+    private static EpochAgreement askOthers(ServerConfig config) throws StartException {
+        PeerTls tls = StartCheck.security(config)
+                .certificates()
+                .map(NodeCertificates::raft)
+                .orElseGet(PeerTls::none);
+        RaftNodeConfig raft = RaftConnector.raftConfig(config, tls);
+        raft.members().forEach(it -> tls.addMembers(List.of(it.raftAddress())));
+        return new EpochAgreement(config.node(), ids(config), PeerProbe.clustersOfOthers(raft));
+    }
+
+    private static List<String> ids(ServerConfig config) {
+        return config.members().stream().map(MemberConfig::id).toList();
     }
 
     private ClusterId plant(BackupManifest manifest, Path unpacked, long indexesAhead, RestoredAccess access)
@@ -257,8 +315,8 @@ public final class BackupRestorer {
     }
 
     /**
-     * Returns what the id of the new cluster is made from, besides its first log index. Several members restore without
-     * contact with each other, so they can only use what they have in common.
+     * Returns what the id of the new cluster is made from, besides its first log index. It is the same on all members
+     * that restore the same backup.
      */
     private byte[] seed(BackupManifest manifest) {
         String seed = config.members().size() == 1

@@ -1,6 +1,7 @@
 package io.holdfast.server.node;
 
 import io.holdfast.server.access.DoorSecurity;
+import io.holdfast.server.backup.BackupSchedule;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.doors.DoorPort;
 import io.holdfast.server.health.Health;
@@ -13,6 +14,7 @@ import io.holdfast.server.routing.NodeRequests;
 import io.holdfast.server.tls.NodeCertificates;
 import io.holdfast.server.tls.TlsProblems;
 import io.holdfast.statemachine.ratis.RaftNode;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -40,6 +42,7 @@ final class HealthMonitor {
     private final DoorSecurity security;
     private final List<DoorPort> doorPorts;
     private final FeatureLevelRaiser levels;
+    private final Optional<BackupSchedule> backups;
     private final BooleanSupplier isStopping;
     private final RequestProbe probe;
     private final MemberPorts memberPorts;
@@ -68,6 +71,7 @@ final class HealthMonitor {
             List<DoorPort> doorPorts,
             NodeRequests path,
             FeatureLevelRaiser levels,
+            Optional<BackupSchedule> backups,
             BooleanSupplier isStopping) {
         this.config = config;
         this.raft = raft;
@@ -75,6 +79,7 @@ final class HealthMonitor {
         this.security = security;
         this.doorPorts = doorPorts;
         this.levels = levels;
+        this.backups = backups;
         this.isStopping = isStopping;
         this.probe = new RequestProbe(path, HealthRule.MAX_AGE, System::nanoTime);
         this.memberPorts = new MemberPorts(path::connectTo, System::nanoTime);
@@ -126,6 +131,7 @@ final class HealthMonitor {
                         raft.disk(),
                         raft.snapshotFailure(),
                         security.certificates().map(NodeCertificates::expires),
+                        security.certificates().map(NodeCertificates::lifetime).orElse(Duration.ZERO),
                         Stream.of(
                                         stalledPorts.trouble().stream(),
                                         memberPorts.trouble().stream(),
@@ -138,6 +144,7 @@ final class HealthMonitor {
                                         cluster.keyspaceFailures().troubles().stream(),
                                         peerTroubles.list(raft.wrongPeers(), view).stream(),
                                         doorPorts.stream().flatMap(it -> it.notifier().trouble().stream()),
+                                        backups.flatMap(BackupSchedule::trouble).stream(),
                                         security.access().audit().trouble().stream(),
                                         ProcessOutput.installed().flatMap(ProcessOutput::trouble).stream())
                                 .flatMap(Function.identity())

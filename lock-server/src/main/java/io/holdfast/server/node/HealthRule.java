@@ -25,8 +25,10 @@ final class HealthRule {
     /** Longer than an election takes. */
     static final Duration MAX_AGE = Duration.ofSeconds(5);
 
-    /** Enough time to renew a certificate by hand. */
-    static final Duration CERTIFICATE_NOTICE = Duration.ofDays(30);
+    // The notice for a certificate is a quarter of its lifetime, within these limits. Programs that renew certificates
+    // do so earlier.
+    private static final Duration MIN_NOTICE = Duration.ofDays(14);
+    private static final Duration MAX_NOTICE = Duration.ofDays(180);
 
     private HealthRule() {}
 
@@ -43,6 +45,7 @@ final class HealthRule {
      * @param disk the state of the disk
      * @param snapshotFailure the reason if the last snapshot failed
      * @param certificateExpires when the certificate of the node expires, if there is one
+     * @param certificateLifetime the time from its start to its end
      * @param others the problems that other parts of the node have found
      * @param now the wall clock
      */
@@ -57,6 +60,7 @@ final class HealthRule {
             DiskState disk,
             Optional<String> snapshotFailure,
             Optional<Instant> certificateExpires,
+            Duration certificateLifetime,
             List<Trouble> others,
             Instant now) {}
 
@@ -69,7 +73,7 @@ final class HealthRule {
                 .ifPresent(reason ->
                         troubles.add(new Trouble(Kind.SNAPSHOT_FAILED, "the last snapshot failed: " + reason)));
         seen.certificateExpires()
-                .flatMap(expiry -> certificate(expiry, seen.now()))
+                .flatMap(expiry -> certificate(expiry, seen.certificateLifetime(), seen.now()))
                 .ifPresent(troubles::add);
         troubles.addAll(seen.others());
         // A leader cannot commit anything while its disk does not respond.
@@ -168,12 +172,13 @@ final class HealthRule {
                                 + " expires in " + Duration.between(now, first).toDays() + " days, on " + first));
     }
 
-    static Optional<Trouble> certificate(Instant expiry, Instant now) {
+    static Optional<Trouble> certificate(Instant expiry, Duration lifetime, Instant now) {
         if (expiry.isBefore(now)) {
             return Optional.of(new Trouble(Kind.CERTIFICATE_EXPIRES, "the certificate expired on " + expiry));
         }
         Duration left = Duration.between(now, expiry);
-        return left.compareTo(CERTIFICATE_NOTICE) < 0
+        long notice = Math.clamp(lifetime.toSeconds() / 4, MIN_NOTICE.toSeconds(), MAX_NOTICE.toSeconds());
+        return left.toSeconds() < notice
                 ? Optional.of(new Trouble(
                         Kind.CERTIFICATE_EXPIRES,
                         "the certificate expires in " + left.toDays() + " days, on " + expiry))

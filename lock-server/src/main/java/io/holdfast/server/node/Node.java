@@ -7,6 +7,8 @@ import io.holdfast.server.api.ApiServices;
 import io.holdfast.server.api.GrpcConfig;
 import io.holdfast.server.api.Identity;
 import io.holdfast.server.api.convert.WatchEncoder;
+import io.holdfast.server.backup.BackupFolder;
+import io.holdfast.server.backup.BackupSchedule;
 import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.config.ServerConfig;
@@ -47,12 +49,14 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -114,6 +118,9 @@ public final class Node implements AutoCloseable {
     private final GrpcDoor grpc;
     private final FeatureLevelRaiser levels;
     private final AccessReporter accessReporter;
+    private final Optional<BackupSchedule> backups;
+    private final ExecutorService backupThread =
+            Executors.newSingleThreadExecutor(new DefaultThreadFactory("holdfast-own-backup", true));
     private @Nullable RaftNode raft;
     private volatile @Nullable LeaderReturn leaderReturn;
     private @Nullable MetricsPort metricsPort;
@@ -161,6 +168,16 @@ public final class Node implements AutoCloseable {
                 this::runLater);
         cluster.connect(proposer);
         operations = new NodeOperations(config.node(), version(), cluster, metrics.commits());
+        // The log must have room to grow until the next snapshot.
+        long reserve = config.get(ConfigKeys.DISK_RESERVE) + 2 * config.get(ConfigKeys.SNAPSHOT_LOG_BYTES);
+        backups = config.get(ConfigKeys.BACKUP_FOLDER)
+                .map(it -> new BackupSchedule(
+                        new BackupFolder(it, config.get(ConfigKeys.BACKUP_KEEP), reserve),
+                        config.get(ConfigKeys.BACKUP_INTERVAL),
+                        operations::backUpTo,
+                        backupThread,
+                        InstantSource.system(),
+                        System::nanoTime));
         limits = security.limits();
         GrpcConfig grpcConfig = new GrpcConfig(
                 config.get(ConfigKeys.MAX_REQUEST_BYTES).intValue(),
@@ -260,8 +277,8 @@ public final class Node implements AutoCloseable {
         security.access().closeToClientsWhile(accessReporter::restoreWait);
         NodeRequests requests = new NodeRequests(
                 path.router(), cluster, () -> operations.commits().count());
-        HealthMonitor health =
-                new HealthMonitor(config, started, cluster, security, doorPorts, requests, levels, isStopping::get);
+        HealthMonitor health = new HealthMonitor(
+                config, started, cluster, security, doorPorts, requests, levels, backups, isStopping::get);
         updateKnownHosts();
         started.usePriorities(health::priorityOf);
         leaderReturn = new LeaderReturn(
@@ -327,7 +344,7 @@ public final class Node implements AutoCloseable {
         NodeMeters meters = new NodeMeters(metrics);
         meters.watchLocks(proposer, config.doors());
         meters.watchStore(cluster);
-        meters.watchOperation(config.data(), started, operations);
+        meters.watchOperation(config.data(), started, operations, backups);
         meters.watchSecurity(security);
         meters.watchLimits(limits, watchers, config.doors(), started.portCounts());
     }
@@ -421,6 +438,9 @@ public final class Node implements AutoCloseable {
         Health present = health.poll();
         grpc.setServing(present.isServing());
         Objects.requireNonNull(leaderReturn).poll(present);
+        if (present.isServing()) {
+            started.clusterId().ifPresent(id -> backups.ifPresent(it -> it.poll(id.value())));
+        }
         security.access().recheckStreams();
         limits.registry().poll();
         limits.deadPeers().poll();
@@ -474,6 +494,7 @@ public final class Node implements AutoCloseable {
         LOG.info("Node {} is stopping", config.node());
         cluster.expectStop();
         accessReporter.close();
+        backupThread.shutdownNow();
         grpc.setServing(false);
         doorPorts.forEach(port -> port.drain(DOOR_TIMEOUT));
         try {

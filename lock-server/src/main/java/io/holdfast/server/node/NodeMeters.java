@@ -6,6 +6,7 @@ import io.holdfast.door.FrontDoor;
 import io.holdfast.door.NodeMemory;
 import io.holdfast.server.access.AuditLog;
 import io.holdfast.server.access.DoorSecurity;
+import io.holdfast.server.backup.BackupSchedule;
 import io.holdfast.server.metrics.JobMeters;
 import io.holdfast.server.metrics.NodeMetrics;
 import io.holdfast.server.metrics.OldestHolds;
@@ -16,7 +17,9 @@ import io.holdfast.server.watch.WatchHub;
 import io.holdfast.statemachine.ratis.RaftNode;
 import io.holdfast.statemachine.ratis.wire.RaftPortCounts;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Registers the metrics that read the parts of a node. */
@@ -87,12 +90,16 @@ final class NodeMeters {
                 it -> it.read(StoreMemory::of).usedPartOf(Limit.STORE_PERCENT_PER_PRINCIPAL));
     }
 
-    void watchOperation(Path dataFolder, RaftNode raft, NodeOperations operations) {
+    void watchOperation(Path dataFolder, RaftNode raft, NodeOperations operations, Optional<BackupSchedule> backups) {
         metrics.gauge(
                 "holdfast.backup.last.success.timestamp.seconds",
-                "When this node last sent a complete backup, in seconds since 1970; 0 if it has not since its start",
+                "When this node last stored or sent a complete backup, in seconds since 1970; 0 if it knows of none",
                 operations,
-                it -> it.lastBackup().getEpochSecond());
+                it -> Math.max(
+                        it.lastBackup().getEpochSecond(),
+                        backups.flatMap(BackupSchedule::newest)
+                                .orElse(Instant.EPOCH)
+                                .getEpochSecond()));
         metrics.counter(
                 "holdfast.log.lines.lost",
                 "Lines of the log that were dropped, because they could not be written",

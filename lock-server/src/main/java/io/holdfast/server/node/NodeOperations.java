@@ -3,6 +3,7 @@ package io.holdfast.server.node;
 import io.holdfast.server.api.Operations;
 import io.holdfast.server.api.Operations.PinnedSnapshot;
 import io.holdfast.server.api.Operations.SnapshotTaken;
+import io.holdfast.server.backup.BackupFolder;
 import io.holdfast.server.backup.BackupManifest;
 import io.holdfast.server.error.OperationRefusedException;
 import io.holdfast.server.error.OperationRefusedException.Why;
@@ -38,6 +39,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
@@ -245,13 +247,24 @@ final class NodeOperations implements Operations, AutoCloseable {
 
     @Override
     public PinnedSnapshot openBackup() throws IOException {
+        return open(RaftNode::pinSnapshot);
+    }
+
+    /** Adds a backup to the node's own folder. Clients wait no longer for it than for any snapshot. */
+    void backUpTo(BackupFolder folder, String clusterId) throws IOException {
+        try (PinnedSnapshot snapshot = open(RaftNode::pinSnapshotWithoutDigest)) {
+            folder.add(clusterId, snapshot.manifest(), snapshot.folder());
+        }
+    }
+
+    private PinnedSnapshot open(Function<RaftNode, CompletableFuture<PinnedState>> pinning) throws IOException {
         RaftNode started = raft;
         if (started == null) {
             throw notStarted();
         }
         PinnedState pin;
         try {
-            pin = started.pinSnapshot().get();
+            pin = pinning.apply(started).get();
         } catch (ExecutionException e) {
             throw noSnapshot(e);
         } catch (InterruptedException e) {

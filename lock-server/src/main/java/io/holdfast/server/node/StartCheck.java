@@ -49,7 +49,8 @@ public final class StartCheck {
         List<String> problems = new ArrayList<>();
         TlsProblems.openRaftPort(config).ifPresent(it -> problems.add(it.message()));
         security(config).certificates().ifPresent(certificates -> {
-            HealthRule.certificate(certificates.expires(), Instant.now()).ifPresent(it -> problems.add(it.message()));
+            HealthRule.certificate(certificates.expires(), certificates.lifetime(), Instant.now())
+                    .ifPresent(it -> problems.add(it.message()));
             certificates.problems().forEach(it -> problems.add(it.message()));
         });
         return problems;

@@ -18,20 +18,29 @@ import java.security.SecureRandom;
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 
-/** Makes certificates for a trial, with the {@code keytool} of the JDK. Only one thread may use it. */
+/** Makes certificates, with the {@code keytool} of the JDK. Only one thread may use it. */
 public final class CertificateAuthority implements AutoCloseable {
     private static final char[] PASSWORD = "changeit".toCharArray();
     private static final String AUTHORITY = "ca";
     private static final String ISSUED = "issued";
-    private static final int AUTHORITY_DAYS = 3_650;
-    static final int DAYS = 365;
+    private static final int AUTHORITY_YEARS = 30;
 
-    /** A new certificate is used at once, also by machines whose clocks are behind. */
-    static final Duration BACKDATED = Duration.ofHours(1);
+    /**
+     * The start of each certificate. macOS and iOS refuse a server's certificate that lasts more than 825 days, unless
+     * it starts before July 2019. An early start also suits machines whose clocks are behind.
+     */
+    static final Instant START = Instant.parse("2019-06-01T00:00:00Z");
+
+    private static final DateTimeFormatter KEYTOOL_TIME =
+            DateTimeFormatter.ofPattern("uuuu/MM/dd HH:mm:ss", Locale.ROOT).withZone(ZoneOffset.UTC);
 
     private final Path folder;
     private final Path store;
@@ -54,8 +63,12 @@ public final class CertificateAuthority implements AutoCloseable {
         try {
             // Clients that trust two authorities with the same name use only one of them.
             String name = "Holdfast CA " + Integer.toHexString(new SecureRandom().nextInt());
+            Instant end = Instant.now()
+                    .atZone(ZoneOffset.UTC)
+                    .plusYears(AUTHORITY_YEARS)
+                    .toInstant();
             // Clients that verify strictly, such as Python 3.13, refuse an authority without a key usage.
-            authority.keytool(AUTHORITY, name, AUTHORITY_DAYS, "-ext", "bc:c", "-ext", "ku:c=keyCertSign,cRLSign");
+            authority.keytool(AUTHORITY, name, end, "-ext", "bc:c", "-ext", "ku:c=keyCertSign,cRLSign");
             authority.write(AUTHORITY, certificate, key);
             return authority;
         } catch (IOException | RuntimeException e) {
@@ -95,7 +108,7 @@ public final class CertificateAuthority implements AutoCloseable {
     }
 
     /**
-     * Makes a certificate for a node or a client, which is valid for a year.
+     * Makes a certificate for a node or a client, which is valid as long as the authority.
      *
      * @param name the name of its owner
      * @param hosts the host names and IP addresses of a node; none for a client
@@ -118,7 +131,7 @@ public final class CertificateAuthority implements AutoCloseable {
                                     .map(host -> (isIpAddress(host) ? "ip:" : "dns:") + host)
                                     .toList()));
         }
-        keytool(ISSUED, name, DAYS, extensions.toArray(String[]::new));
+        keytool(ISSUED, name, expires(), extensions.toArray(String[]::new));
         write(ISSUED, certificate, key);
         try {
             KeyStore keys = KeyStore.getInstance(store.toFile(), PASSWORD);
@@ -131,18 +144,35 @@ public final class CertificateAuthority implements AutoCloseable {
         }
     }
 
+    private Instant expires() throws IOException {
+        try {
+            Certificate own = KeyStore.getInstance(store.toFile(), PASSWORD).getCertificate(AUTHORITY);
+            Instant end = ((X509Certificate) Objects.requireNonNull(own))
+                    .getNotAfter()
+                    .toInstant();
+            if (end.isBefore(Instant.now())) {
+                throw new IOException("the authority expired on " + end + "; make a new one in another folder");
+            }
+            return end;
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
     private static boolean isIpAddress(String host) {
         return NetUtil.isValidIpV4Address(host) || NetUtil.isValidIpV6Address(host);
     }
 
-    private void keytool(String alias, String name, int days, String... more) throws IOException {
+    private void keytool(String alias, String name, Instant end, String... more) throws IOException {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "keytool").toString()));
         command.addAll(List.of("-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC")); // halves the time of its start
         command.addAll(List.of("-genkeypair", "-keyalg", "EC", "-groupname", "secp256r1"));
         command.addAll(List.of("-alias", alias, "-dname", "CN=" + name.replaceAll("([,+\"\\\\<>;=])", "\\\\$1")));
-        command.addAll(List.of("-startdate", "-" + BACKDATED.toHours() + "H"));
-        command.addAll(List.of("-validity", Integer.toString(days)));
+        command.addAll(List.of("-J-Duser.timezone=UTC", "-startdate", KEYTOOL_TIME.format(START)));
+        // It counts whole days, so the end is rounded down.
+        command.addAll(
+                List.of("-validity", Long.toString(Duration.between(START, end).toDays())));
         command.addAll(List.of("-storetype", "PKCS12", "-keystore", store.toString()));
         command.addAll(List.of("-storepass", new String(PASSWORD)));
         command.addAll(List.of(more));

@@ -12,7 +12,6 @@ import java.security.PrivateKey;
 import java.security.SecureRandom;
 import java.security.Signature;
 import java.security.cert.X509Certificate;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -52,7 +51,7 @@ public final class CertificateRenewal {
      * A renewed certificate.
      *
      * @param text the new content of its file
-     * @param expires after a year, or with the authority if that is earlier
+     * @param expires the end of the new certificate
      */
     public record Renewed(String text, Instant expires) {}
 
@@ -101,7 +100,8 @@ public final class CertificateRenewal {
     }
 
     /**
-     * Renews the certificate in a file, which may have expired. Does not change the file.
+     * Renews the certificate in a file, which may have expired, until the end of the authority. Does not change the
+     * file.
      *
      * @param file a certificate, followed by those of authorities if there are any
      * @param now the present time
@@ -113,6 +113,11 @@ public final class CertificateRenewal {
             throw new IOException(
                     "the authority expired on " + authorityExpires() + "; make a new one in another folder");
         }
+        return renewUntil(file, authorityExpires());
+    }
+
+    /** Like {@link #renew}, but with a given end. */
+    public Optional<Renewed> renewUntil(Path file, Instant end) throws IOException {
         byte[] content = Files.readAllBytes(file);
         X509Certificate[] chain;
         try {
@@ -124,10 +129,8 @@ public final class CertificateRenewal {
         if (chain[0].getPublicKey().equals(authorities.getFirst().getPublicKey())) {
             return Optional.empty(); // a copy of the authority
         }
-        Instant inAYear = now.plus(Duration.ofDays(CertificateAuthority.DAYS));
-        Instant end = inAYear.isBefore(authorityExpires()) ? inAYear : authorityExpires();
         try {
-            byte[] signed = sign(chain[0], now.minus(CertificateAuthority.BACKDATED), end);
+            byte[] signed = sign(chain[0], CertificateAuthority.START, end);
             X509Certificate renewed = Pem.certificates(signed)[0];
             renewed.verify(authorities.getFirst().getPublicKey());
             // The rest of the file stays: it can contain authorities, or the key.

@@ -248,6 +248,13 @@ public final class NodeCertificates {
         return own().getNotAfter().toInstant();
     }
 
+    /** {@return how long the certificate of this node is valid, from its start to its end} */
+    public Duration lifetime() {
+        X509Certificate own = own();
+        return Duration.between(
+                own.getNotBefore().toInstant(), own.getNotAfter().toInstant());
+    }
+
     /** {@return the problem if the certificate of this node is valid only from a later time} */
     public Optional<Trouble> notValidYet(Instant now) {
         return Optional.of(own().getNotBefore().toInstant())

@@ -10,6 +10,7 @@ import io.holdfast.server.access.AccessTokens;
 import io.holdfast.server.routing.Cluster;
 import io.holdfast.server.tls.KnownHosts;
 import io.holdfast.statemachine.ratis.identity.FormerMembers;
+import io.holdfast.statemachine.ratis.members.RestoreGate;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,9 +43,6 @@ public final class AccessReporter implements AutoCloseable {
 
     /** A file that is being written can lack tokens. The node reads it again within a second. */
     private static final long STABLE_FILE_NANOS = Duration.ofMillis(1_500).toNanos();
-
-    /** With this file in the data folder, the operator ends the wait for members that cannot report after a restore. */
-    private static final String SKIP_FILE = "skip-missing-hosts";
 
     /** If a host is a member this long after the record of its removal, the removal has failed or was undone. */
     private static final long RETURN_MILLIS = Duration.ofMinutes(1).toMillis();
@@ -96,7 +94,7 @@ public final class AccessReporter implements AutoCloseable {
                         ? "this node was restored, and is reporting which access was removed after the backup; try again"
                         : "the restored cluster waits for " + String.join(", ", missing)
                                 + ", which can know of access that was removed after the backup. Restore and start each"
-                                + " member. To serve without that knowledge, create the file " + SKIP_FILE
+                                + " member. To serve without that knowledge, create the file " + RestoreGate.SKIP_FILE
                                 + " in the data folder of a running node");
     }
 
@@ -226,11 +224,11 @@ public final class AccessReporter implements AutoCloseable {
         boolean hasReported = progress.getReportedNodesList().contains(nodeId);
         if (hasReported && progress.getIsComplete()) {
             remember(memory.toBuilder().clearRestore().setState(policy.state()).build());
-            Files.deleteIfExists(dataFolder.resolve(SKIP_FILE));
+            Files.deleteIfExists(dataFolder.resolve(RestoreGate.SKIP_FILE));
             return;
         }
         List<String> missing = missingMembers(progress);
-        boolean isSkipping = !missing.isEmpty() && Files.exists(dataFolder.resolve(SKIP_FILE));
+        boolean isSkipping = !missing.isEmpty() && Files.exists(dataFolder.resolve(RestoreGate.SKIP_FILE));
         boolean endsWait = missing.isEmpty()
                 || isSkipping
                 || (memory.hasRestore() && !memory.getRestore().getAwaitsOthers());
@@ -243,7 +241,7 @@ public final class AccessReporter implements AutoCloseable {
                 .setRestore(differences.report().toBuilder().setNodeId(nodeId).setEndsWait(endsWait))
                 .build());
         if (isSkipping) {
-            LOG.warn("The restored cluster serves without {}, because of the file {}", missing, SKIP_FILE);
+            LOG.warn("The restored cluster serves without {}, because of the file {}", missing, RestoreGate.SKIP_FILE);
         }
         if (!differences.conflicts().isEmpty()) {
             LOG.warn(

@@ -133,7 +133,7 @@ class BackupRestorerTest {
     void a_replacement_needs_a_later_epoch_than_the_restore_that_it_replaces() throws Exception {
         long epoch = Instant.now().getEpochSecond() - 5;
         long index = 42
-                + RestoreEpoch.choose(OptionalLong.of(epoch), 42, Instant.EPOCH, 1, Instant.now())
+                + RestoreEpoch.choose(OptionalLong.of(epoch), 42, Instant.EPOCH, Instant.now())
                         .indexesAhead();
         DataFolder.open(config).close();
         NodeIdentity.write(config.data(), ClusterId.ofRestore(index, new byte[0]));

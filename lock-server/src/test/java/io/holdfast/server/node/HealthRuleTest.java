@@ -29,6 +29,7 @@ class HealthRuleTest {
     private DiskState disk = GOOD_DISK;
     private Optional<String> snapshotFailure = Optional.empty();
     private Optional<Instant> certificateExpires = Optional.empty();
+    private Duration certificateLifetime = Duration.ofDays(90);
     private List<Trouble> others = List.of();
 
     @Test
@@ -132,6 +133,21 @@ class HealthRuleTest {
     }
 
     @Test
+    void a_certificate_for_a_year_or_longer_is_reported_months_ahead() {
+        certificateLifetime = Duration.ofDays(365);
+        certificateExpires = Optional.of(NOW.plus(Duration.ofDays(92)));
+        assertThat(messages()).isEmpty();
+        certificateExpires = Optional.of(NOW.plus(Duration.ofDays(90)));
+        assertThat(messages()).singleElement().asString().contains("expires in 90 days");
+
+        certificateLifetime = Duration.ofDays(10_000);
+        certificateExpires = Optional.of(NOW.plus(Duration.ofDays(181)));
+        assertThat(messages()).isEmpty();
+        certificateExpires = Optional.of(NOW.plus(Duration.ofDays(179)));
+        assertThat(messages()).singleElement().asString().contains("expires in 179 days");
+    }
+
+    @Test
     void a_certificate_that_expires_soon_is_reported_as_a_problem() {
         certificateExpires = Optional.of(NOW.plus(Duration.ofDays(31)));
         assertThat(messages()).isEmpty();
@@ -175,6 +191,7 @@ class HealthRuleTest {
                         disk,
                         snapshotFailure,
                         certificateExpires,
+                        certificateLifetime,
                         others,
                         NOW));
     }

@@ -122,10 +122,11 @@ class NodeCertificatesIT {
     }
 
     @Test
-    void new_certificates_are_valid_for_a_clock_that_is_behind_and_name_their_usage() throws Exception {
-        assertThat(List.of(certificate("ca.pem"), certificate("first.pem")))
-                .allSatisfy(it ->
-                        assertThat(it.getNotBefore()).isBefore(Instant.now().minus(Duration.ofMinutes(59))));
+    void new_certificates_last_for_decades_start_before_the_limit_of_apple_and_name_their_usage() throws Exception {
+        assertThat(List.of(certificate("ca.pem"), certificate("first.pem"))).allSatisfy(it -> {
+            assertThat(it.getNotBefore()).isBefore(Instant.parse("2019-07-01T00:00:00Z"));
+            assertThat(it.getNotAfter()).isAfter(Instant.now().plus(Duration.ofDays(29 * 365)));
+        });
         assertThat(certificate("first.pem").getExtendedKeyUsage()).isEqualTo(SERVER_AND_CLIENT);
     }
 
@@ -163,6 +164,8 @@ class NodeCertificatesIT {
                     file, renewal.renew(file, Instant.now()).orElseThrow().text());
 
             assertThat(certificate("old.pem").getExtendedKeyUsage()).isEqualTo(SERVER_AND_CLIENT);
+            assertThat(certificate("old.pem").getNotAfter())
+                    .isEqualTo(certificate("ca.pem").getNotAfter());
             assertThat(certificate("old.pem").getSubjectAlternativeNames()).containsExactly(List.of(2, "lock-1"));
         }
     }

@@ -284,8 +284,8 @@ public final class LockStateMachine extends BaseStateMachine {
     }
 
     /** Does the same for a backup. The caller must close the result. */
-    CompletableFuture<PinnedState> requestPinned() {
-        return request(Snapshotter::requestPinned);
+    CompletableFuture<PinnedState> requestPinned(boolean withDigest) {
+        return request(it -> it.requestPinned(withDigest));
     }
 
     /** Protects a checkpoint that this node sends from deletion, until the returned action has run. */

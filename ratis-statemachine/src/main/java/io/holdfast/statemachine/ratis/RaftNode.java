@@ -28,6 +28,7 @@ import io.holdfast.statemachine.ratis.members.MembershipResult;
 import io.holdfast.statemachine.ratis.members.PeerProbe;
 import io.holdfast.statemachine.ratis.members.RemovalCheck;
 import io.holdfast.statemachine.ratis.members.RemovedException;
+import io.holdfast.statemachine.ratis.members.RestoreGate;
 import io.holdfast.statemachine.ratis.members.SuccessorCheck;
 import io.holdfast.statemachine.ratis.members.TransferResult;
 import io.holdfast.statemachine.ratis.snapshot.SnapshotTaken;
@@ -152,7 +153,13 @@ public final class RaftNode implements AutoCloseable {
         if (!hasData) {
             membership = StartChecks.checkWithoutLog(config, membership);
         }
-        if (membership == SavedMembership.MEMBER && (hasData || (isOnlyMember && NewClusterMark.allows(config)))) {
+        boolean awaitsRestore = RestoreGate.isClosed(config.folder());
+        if (awaitsRestore && !hasData) {
+            throw new IOException("Data folder " + config.folder() + " has lost its restored data; repeat the restore");
+        }
+        if (membership == SavedMembership.MEMBER
+                && !awaitsRestore
+                && (hasData || (isOnlyMember && NewClusterMark.allows(config)))) {
             RaftNode member = startUnchecked(config, stateMachine, RaftSettings.group(config));
             try {
                 NewClusterMark.remove(config.folder());
@@ -532,7 +539,14 @@ public final class RaftNode implements AutoCloseable {
      * @return the snapshot, which the caller must close. Fails like {@link #takeSnapshot}
      */
     public CompletableFuture<PinnedState> pinSnapshot() {
-        return stateMachine.requestPinned();
+        return stateMachine.requestPinned(true);
+    }
+
+    /**
+     * Like {@link #pinSnapshot}, but with an empty digest, so that the log does not wait while all records are read.
+     */
+    public CompletableFuture<PinnedState> pinSnapshotWithoutDigest() {
+        return stateMachine.requestPinned(false);
     }
 
     /** {@return why the last snapshot failed; empty if it succeeded or there was none} */

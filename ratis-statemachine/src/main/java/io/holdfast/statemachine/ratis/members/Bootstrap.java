@@ -14,6 +14,7 @@ import io.holdfast.statemachine.ratis.members.ProbeResult.HasData;
 import io.holdfast.statemachine.ratis.wire.PeerCheck;
 import io.holdfast.statemachine.snapshot.StateStore;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -34,7 +35,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes this node a member of the cluster if it starts without data, or does not know whether it is a member.
+ * Makes this node a member of the cluster if it starts without data, or does not know whether it is a member. A
+ * restored node waits here at its {@link RestoreGate}.
  *
  * <p>It asks the other nodes repeatedly, on its own thread, and executes what {@link JoinDecision} decides. Thread
  * safe.
@@ -131,6 +133,10 @@ public final class Bootstrap implements AutoCloseable {
         try {
             // Before the first question, because other nodes can wait until the log of this node is open.
             StateStore.warmUp(config.folder());
+            if (RestoreGate.isClosed(config.folder())) {
+                beginRestoredCluster();
+                return;
+            }
             do {
                 ProbeRound round = askOthers();
                 execute(decide(round), round);
@@ -145,6 +151,25 @@ public final class Bootstrap implements AutoCloseable {
         } finally {
             probe.close();
         }
+    }
+
+    private void beginRestoredCluster() throws IOException, InterruptedException {
+        ClusterId own = identity.clusterId().orElseThrow(() -> new IOException("the restored data has no cluster id"));
+        List<String> members =
+                config.members().stream().map(RaftNodeConfig.Member::nodeId).toList();
+        do {
+            boolean isSkipping = Files.exists(config.folder().resolve(RestoreGate.SKIP_FILE));
+            Optional<String> reason =
+                    RestoreGate.waitsFor(config.nodeId(), members, own, PeerProbe.clustersOfOthers(config), isSkipping);
+            if (reason.isEmpty()) {
+                RestoreGate.open(config.folder());
+                PendingData.of(config).restore();
+                openLog(RaftSettings.group(config));
+                waiting = Optional.empty();
+                return;
+            }
+            await(new Step.Wait(reason.get(), ""));
+        } while (!closed.await(POLL_INTERVAL_WITH_OPEN_LOG.toMillis(), TimeUnit.MILLISECONDS));
     }
 
     private long pauseMillis() {

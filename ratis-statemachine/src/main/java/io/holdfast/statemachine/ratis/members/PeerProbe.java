@@ -89,6 +89,42 @@ public final class PeerProbe implements AutoCloseable {
         }
     }
 
+    /**
+     * {@return the cluster of each other member that answers, by node id} The request names no cluster id, so that
+     * nodes of each cluster with this name answer. This node need not run.
+     */
+    public static Map<String, RestoreGate.Answer> clustersOfOthers(RaftNodeConfig config) {
+        List<RaftNodeConfig.Member> others = config.members().stream()
+                .filter(it -> !it.nodeId().equals(config.nodeId()))
+                .toList();
+        Map<String, RestoreGate.Answer> answers = new TreeMap<>();
+        forEachAtOnce(others, it -> clusterOf(config, it))
+                .forEach((nodeId, answer) -> answer.ifPresent(it -> answers.put(nodeId, it)));
+        return answers;
+    }
+
+    private static Optional<RestoreGate.Answer> clusterOf(RaftNodeConfig config, RaftNodeConfig.Member node) {
+        GroupListRequest question = new GroupListRequest(
+                ClientId.randomId(),
+                RaftPeerId.valueOf(node.nodeId()),
+                RaftSettings.groupId(config),
+                CallId.getAndIncrement());
+        RaftNettyServerRequestProto request = RaftNettyServerRequestProto.newBuilder()
+                .setUnknownFields(new PeerHeader(config.nodeId(), Optional.empty(), OptionalLong.empty()).fields())
+                .setGroupListRequest(ClientProtoUtils.toGroupListRequestProto(question))
+                .build();
+        try (PeerConnection connection = PeerConnection.open(node.raftAddress(), config.tls(), TIMEOUT)) {
+            RaftNettyServerReplyProto reply = connection.ask(request, TIMEOUT, it -> {});
+            return PeerHeader.of(reply)
+                    .filter(it -> it.node().equals(node.nodeId()))
+                    .map(it -> new RestoreGate.Answer(
+                            it.clusterId(), reply.getGroupListReply().getGroupIdCount() > 0));
+        } catch (IOException | RuntimeException e) {
+            LOG.debug("{} did not name its cluster", node.nodeId(), e);
+            return Optional.empty();
+        }
+    }
+
     /** {@return the answers of the nodes, by node id} */
     Map<String, ProbeResult> ask(Collection<RaftNodeConfig.Member> nodes) {
         return forEachAtOnce(nodes, this::ask);

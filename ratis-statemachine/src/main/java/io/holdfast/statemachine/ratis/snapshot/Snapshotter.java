@@ -153,8 +153,8 @@ public final class Snapshotter implements AutoCloseable {
      *
      * @return the snapshot, which the caller must close. Fails like {@link #request}
      */
-    public CompletableFuture<PinnedState> requestPinned() {
-        return submit(this::takePinned);
+    public CompletableFuture<PinnedState> requestPinned(boolean withDigest) {
+        return submit(() -> takePinned(withDigest));
     }
 
     private <T> CompletableFuture<T> submit(Job<T> job) {
@@ -248,12 +248,15 @@ public final class Snapshotter implements AutoCloseable {
         return saveNew(take((table, changes) -> changes), startNanos);
     }
 
-    private PinnedState takePinned() throws IOException {
+    private PinnedState takePinned(boolean withDigest) throws IOException {
         verify();
         long savedIndex = isDamaged ? 0 : store.newest().map(Checkpoint::index).orElse(0L);
         long startNanos = nanoTime.getAsLong();
         ChangesWithFacts taken = take((table, changes) -> new ChangesWithFacts(
-                changes, StateFacts.of(table, changes.changes().store())));
+                changes,
+                withDigest
+                        ? StateFacts.of(table, changes.changes().store())
+                        : StateFacts.withoutDigest(changes.changes().store())));
         if (taken.changes().index() != savedIndex) {
             var unused = saveNew(taken.changes(), startNanos);
         }

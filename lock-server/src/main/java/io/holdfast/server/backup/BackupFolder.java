@@ -1,0 +1,154 @@
+package io.holdfast.server.backup;
+
+import io.holdfast.statemachine.disk.Folders;
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * The folder in which a node keeps its own backups. Only one thread may add to it.
+ *
+ * <p>The name of a file has its time, the beginning of the cluster id, and the log index. A backup replaces only those
+ * of its own cluster, and the log index decides which are older, so neither a new cluster nor a wrong clock deletes the
+ * last good one.
+ */
+public final class BackupFolder {
+    private static final int ID_DIGITS = 12;
+    private static final Pattern NAME = Pattern.compile("(\\d{8}T\\d{6}Z)-([0-9a-f]{12})-(\\d{1,18})\\.zip");
+    private static final DateTimeFormatter TIME =
+            DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
+    private static final String DRAFT = ".unfinished";
+
+    private final Path folder;
+    private final int keep;
+    private final long reserveBytes;
+
+    private record Stored(Path file, Instant time, String cluster, long index) {}
+
+    /**
+     * Describes a folder, which need not exist yet.
+     *
+     * @param keep how many backups of one cluster stay
+     * @param reserveBytes the space that must stay free on its disk
+     */
+    public BackupFolder(Path folder, int keep, long reserveBytes) {
+        this.folder = folder;
+        this.keep = keep;
+        this.reserveBytes = reserveBytes;
+    }
+
+    /** {@return the highest log index of a backup of any cluster in a folder; 0 if it has none} */
+    public static long highestIndexIn(Path folder) throws IOException {
+        return list(folder).stream().mapToLong(Stored::index).max().orElse(0);
+    }
+
+    /** {@return when the newest backup of a cluster was made} */
+    Optional<Instant> newest(String clusterId) throws IOException {
+        return of(clusterId).stream().map(Stored::time).reduce((older, newer) -> newer);
+    }
+
+    /**
+     * Writes and verifies a backup, and then deletes those that exceed the limit.
+     *
+     * @param snapshot the folder with the files that the manifest names
+     */
+    public void add(String clusterId, BackupManifest manifest, Path snapshot) throws IOException {
+        if (Files.notExists(folder)) {
+            Folders.create(folder);
+            Folders.makePrivate(folder);
+        }
+        Path draft = folder.resolve(DRAFT);
+        Path file = folder.resolve(TIME.format(manifest.createdAt()) + "-" + clusterId.substring(0, ID_DIGITS) + "-"
+                + manifest.facts().index() + ".zip");
+        Files.deleteIfExists(draft);
+        List<Stored> earlier = new ArrayList<>(of(clusterId));
+        earlier.removeIf(it -> it.file().equals(file));
+        makeRoom(earlier, manifest.contentBytes());
+        try {
+            write(draft, manifest, snapshot);
+            var unused = BackupReader.verify(draft);
+            Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
+            Folders.force(folder);
+        } finally {
+            Files.deleteIfExists(draft);
+        }
+        while (earlier.size() >= keep) {
+            Files.deleteIfExists(earlier.removeFirst().file());
+        }
+    }
+
+    /** Gives up older backups if that makes enough room, but never the newest. */
+    private void makeRoom(List<Stored> earlier, long bytes) throws IOException {
+        long free = Files.getFileStore(folder).getUsableSpace();
+        long missing = bytes + reserveBytes - free;
+        int count = 0;
+        while (missing > 0 && count < earlier.size() - 1) {
+            missing -= Files.size(earlier.get(count++).file());
+        }
+        if (missing > 0) {
+            throw new IOException("the disk of " + folder + " has " + (free >> 20) + " MiB free, but a backup needs "
+                    + Math.ceilDiv(bytes, 1 << 20) + " MiB and leaves " + (reserveBytes >> 20) + " MiB to the node");
+        }
+        for (int i = 0; i < count; i++) {
+            Files.deleteIfExists(earlier.removeFirst().file());
+        }
+    }
+
+    private static void write(Path draft, BackupManifest manifest, Path snapshot) throws IOException {
+        try (FileChannel channel = FileChannel.open(draft, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+                OutputStream out = new BufferedOutputStream(Channels.newOutputStream(channel))) {
+            Folders.makePrivate(draft);
+            BackupWriter.write(manifest, snapshot, out);
+            channel.force(true);
+        }
+    }
+
+    private List<Stored> of(String clusterId) throws IOException {
+        return list(folder).stream()
+                .filter(it -> clusterId.startsWith(it.cluster()))
+                .sorted(Comparator.comparingLong(Stored::index).thenComparing(Stored::time))
+                .toList();
+    }
+
+    private static List<Stored> list(Path folder) throws IOException {
+        if (!Files.isDirectory(folder)) {
+            return List.of();
+        }
+        try (Stream<Path> files = Files.list(folder)) {
+            return files.flatMap(it -> parse(it).stream()).toList();
+        }
+    }
+
+    private static Optional<Stored> parse(Path file) {
+        Matcher name = NAME.matcher(String.valueOf(file.getFileName()));
+        try {
+            return name.matches()
+                    ? Optional.of(new Stored(
+                            file,
+                            TIME.parse(name.group(1), Instant::from),
+                            name.group(2),
+                            Long.parseLong(name.group(3))))
+                    : Optional.empty();
+        } catch (DateTimeParseException e) {
+            return Optional.empty(); // the file of somebody else
+        }
+    }
+}

@@ -1,0 +1,86 @@
+package io.holdfast.statemachine.ratis.members;
+
+import io.holdfast.statemachine.disk.Folders;
+import io.holdfast.statemachine.ratis.identity.ClusterId;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Keeps the log of a restored node closed until all members are restored.
+ *
+ * <p>The first member chooses the log index of a restore, and the others learn it from its cluster id. That is safe
+ * only while no node has opened its log with this id, because a second restore to the same index would repeat fencing
+ * tokens (invariant I2 in {@code docs/contributors/architecture.md}). So the first member opens its log before all
+ * others, and never closes it again: while it answers with a closed log, the restored cluster has not begun.
+ */
+public final class RestoreGate {
+    /** With this file in the data folder, the operator ends the wait for members after a restore. */
+    public static final String SKIP_FILE = "skip-missing-hosts";
+
+    private static final String MARK = "awaits-restored-members";
+
+    private RestoreGate() {}
+
+    /**
+     * What a running node says about itself.
+     *
+     * @param clusterId the id of its cluster, if it has one
+     * @param isLogOpen whether it takes part in that cluster
+     */
+    public record Answer(Optional<ClusterId> clusterId, boolean isLogOpen) {}
+
+    /** {@return the member that is restored first} n2 comes before n10. */
+    public static String first(Collection<String> members) {
+        return Collections.min(
+                members, Comparator.comparingInt(String::length).thenComparing(Comparator.naturalOrder()));
+    }
+
+    /** Makes a restored node wait at its start. */
+    public static void close(Path dataFolder) throws IOException {
+        Folders.write(dataFolder.resolve(MARK), new byte[0]);
+    }
+
+    /** {@return whether a node must wait at its start} */
+    public static boolean isClosed(Path dataFolder) {
+        return Files.exists(dataFolder.resolve(MARK));
+    }
+
+    /** Must be called before the node opens its log. */
+    static void open(Path dataFolder) throws IOException {
+        Files.delete(dataFolder.resolve(MARK));
+        Folders.force(dataFolder);
+    }
+
+    /**
+     * {@return what a node still waits for; empty if it may open its log}
+     *
+     * @param answers those of the other members that run
+     * @param isSkipping whether the node has the {@link #SKIP_FILE}
+     */
+    static Optional<String> waitsFor(
+            String self, List<String> members, ClusterId own, Map<String, Answer> answers, boolean isSkipping) {
+        String first = first(members);
+        List<String> missing = members.stream()
+                .filter(it -> !it.equals(self))
+                .filter(it -> !Optional.ofNullable(answers.get(it))
+                        .flatMap(Answer::clusterId)
+                        .equals(Optional.of(own)))
+                .toList();
+        boolean mayOpen = self.equals(first)
+                ? missing.isEmpty() || isSkipping
+                : answers.containsValue(new Answer(Optional.of(own), true));
+        return mayOpen
+                ? Optional.empty()
+                : Optional.of(
+                        "The restored cluster waits for " + (missing.isEmpty() ? first : String.join(", ", missing))
+                                + ". Restore the same backup on each member, and start it. To begin without a member, create the file "
+                                + SKIP_FILE + " in the data folder of " + first);
+    }
+}

@@ -1,0 +1,37 @@
+package io.holdfast.statemachine.ratis.members;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.holdfast.statemachine.ratis.identity.ClusterId;
+import io.holdfast.statemachine.ratis.members.RestoreGate.Answer;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class RestoreGateTest {
+    private static final ClusterId OWN = ClusterId.ofRestore(100, new byte[0]);
+    private static final Answer WAITS = new Answer(Optional.of(OWN), false);
+    private static final Answer BEGUN = new Answer(Optional.of(OWN), true);
+    private static final Answer OLD = new Answer(Optional.of(ClusterId.ofRestore(50, new byte[0])), true);
+
+    private static String waitOf(String self, Map<String, Answer> answers, boolean isSkipping) {
+        return RestoreGate.waitsFor(self, List.of("n1", "n2", "n3"), OWN, answers, isSkipping)
+                .orElse("");
+    }
+
+    @Test
+    void the_first_member_waits_for_all_others_unless_the_operator_skips_them() {
+        assertThat(waitOf("n1", Map.of("n2", WAITS), false)).contains("waits for n3.");
+        assertThat(waitOf("n1", Map.of("n2", WAITS, "n3", OLD), false)).contains("waits for n3.");
+        assertThat(waitOf("n1", Map.of("n2", WAITS, "n3", WAITS), false)).isEmpty();
+        assertThat(waitOf("n1", Map.of("n2", WAITS), true)).isEmpty();
+    }
+
+    @Test
+    void no_other_member_begins_before_the_first() {
+        assertThat(waitOf("n2", Map.of("n1", WAITS, "n3", WAITS), true)).contains("waits for n1.");
+        assertThat(waitOf("n2", Map.of("n1", WAITS, "n3", OLD), false)).contains("waits for n3.");
+        assertThat(waitOf("n2", Map.of("n3", BEGUN), false)).isEmpty();
+    }
+}
