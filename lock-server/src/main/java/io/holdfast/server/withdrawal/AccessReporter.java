@@ -228,7 +228,7 @@ public final class AccessReporter implements AutoCloseable {
             return;
         }
         List<String> missing = missingMembers(progress);
-        boolean isSkipping = !missing.isEmpty() && Files.exists(dataFolder.resolve(RestoreGate.SKIP_FILE));
+        boolean isSkipping = !missing.isEmpty() && RestoreGate.skips(dataFolder, missing);
         boolean endsWait = missing.isEmpty()
                 || isSkipping
                 || (memory.hasRestore() && !memory.getRestore().getAwaitsOthers());

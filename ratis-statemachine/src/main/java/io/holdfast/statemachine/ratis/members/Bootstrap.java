@@ -159,10 +159,10 @@ public final class Bootstrap implements AutoCloseable {
                 config.members().stream().map(RaftNodeConfig.Member::nodeId).toList();
         do {
             boolean isSkipping = Files.exists(config.folder().resolve(RestoreGate.SKIP_FILE));
-            Optional<String> reason =
-                    RestoreGate.waitsFor(config.nodeId(), members, own, PeerProbe.clustersOfOthers(config), isSkipping);
+            Map<String, RestoreGate.Answer> answers = PeerProbe.clustersOfOthers(config);
+            Optional<String> reason = RestoreGate.waitsFor(config.nodeId(), members, own, answers, isSkipping);
             if (reason.isEmpty()) {
-                RestoreGate.open(config.folder());
+                RestoreGate.open(config.folder(), RestoreGate.missing(config.nodeId(), members, own, answers));
                 PendingData.of(config).restore();
                 openLog(RaftSettings.group(config));
                 waiting = Optional.empty();

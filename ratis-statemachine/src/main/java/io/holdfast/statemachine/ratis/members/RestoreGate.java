@@ -26,6 +26,9 @@ public final class RestoreGate {
 
     private static final String MARK = "awaits-restored-members";
 
+    /** Lists the members that did not run when the {@link #SKIP_FILE} opened the gate. */
+    private static final String SKIPPED = "skipped-hosts";
+
     private RestoreGate() {}
 
     /**
@@ -52,8 +55,22 @@ public final class RestoreGate {
         return Files.exists(dataFolder.resolve(MARK));
     }
 
-    /** Must be called before the node opens its log. */
-    static void open(Path dataFolder) throws IOException {
+    /** {@return whether the operator lets the restored cluster serve without the reports of these members} */
+    public static boolean skips(Path dataFolder, List<String> members) throws IOException {
+        Path skipped = dataFolder.resolve(SKIPPED);
+        return Files.exists(dataFolder.resolve(SKIP_FILE))
+                || (Files.exists(skipped) && Files.readAllLines(skipped).containsAll(members));
+    }
+
+    /**
+     * Must be called before the node opens its log. The {@link #SKIP_FILE} then applies only to the missing members,
+     * because the others have had no chance yet to report changes of access.
+     */
+    static void open(Path dataFolder, List<String> missing) throws IOException {
+        if (Files.exists(dataFolder.resolve(SKIP_FILE))) {
+            Files.write(dataFolder.resolve(SKIPPED), missing);
+            Files.delete(dataFolder.resolve(SKIP_FILE));
+        }
         Files.delete(dataFolder.resolve(MARK));
         Folders.force(dataFolder);
     }
@@ -67,12 +84,7 @@ public final class RestoreGate {
     static Optional<String> waitsFor(
             String self, List<String> members, ClusterId own, Map<String, Answer> answers, boolean isSkipping) {
         String first = first(members);
-        List<String> missing = members.stream()
-                .filter(it -> !it.equals(self))
-                .filter(it -> !Optional.ofNullable(answers.get(it))
-                        .flatMap(Answer::clusterId)
-                        .equals(Optional.of(own)))
-                .toList();
+        List<String> missing = missing(self, members, own, answers);
         boolean mayOpen = self.equals(first)
                 ? missing.isEmpty() || isSkipping
                 : answers.containsValue(new Answer(Optional.of(own), true));
@@ -82,5 +94,15 @@ public final class RestoreGate {
                         "The restored cluster waits for " + (missing.isEmpty() ? first : String.join(", ", missing))
                                 + ". Restore the same backup on each member, and start it. To begin without a member, create the file "
                                 + SKIP_FILE + " in the data folder of " + first);
+    }
+
+    /** {@return the other members that do not run with the restored data} */
+    static List<String> missing(String self, List<String> members, ClusterId own, Map<String, Answer> answers) {
+        return members.stream()
+                .filter(it -> !it.equals(self))
+                .filter(it -> !Optional.ofNullable(answers.get(it))
+                        .flatMap(Answer::clusterId)
+                        .equals(Optional.of(own)))
+                .toList();
     }
 }

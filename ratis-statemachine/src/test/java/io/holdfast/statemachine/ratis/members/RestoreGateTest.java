@@ -4,10 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.statemachine.ratis.identity.ClusterId;
 import io.holdfast.statemachine.ratis.members.RestoreGate.Answer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class RestoreGateTest {
     private static final ClusterId OWN = ClusterId.ofRestore(100, new byte[0]);
@@ -33,5 +37,17 @@ class RestoreGateTest {
         assertThat(waitOf("n2", Map.of("n1", WAITS, "n3", WAITS), true)).contains("waits for n1.");
         assertThat(waitOf("n2", Map.of("n1", WAITS, "n3", OLD), false)).contains("waits for n3.");
         assertThat(waitOf("n2", Map.of("n3", BEGUN), false)).isEmpty();
+    }
+
+    @Test
+    void skipping_a_missing_member_does_not_skip_the_report_of_one_that_runs(@TempDir Path data) throws IOException {
+        RestoreGate.close(data);
+        Files.createFile(data.resolve(RestoreGate.SKIP_FILE));
+
+        RestoreGate.open(data, List.of("n3"));
+
+        assertThat(RestoreGate.isClosed(data)).isFalse();
+        assertThat(RestoreGate.skips(data, List.of("n2", "n3"))).isFalse();
+        assertThat(RestoreGate.skips(data, List.of("n3"))).isTrue();
     }
 }
