@@ -110,6 +110,7 @@ const REMEDIES = {
   DISK_STALLED: 'Find out what else uses its disk, or replace the disk.',
   DISK_SLOW: 'Find out what else uses its disk, or replace the disk.',
   SNAPSHOT_FAILED: 'Free space on its disk; its log explains more.',
+  BACKUP_OLD: 'Free or repair the disk of backup.folder.',
   HEAP_TOO_SMALL: 'Give it a larger heap, or lower the limit store-mib.',
   STORE_FULL: 'Release locks or delete keys, or raise that limit. A higher store-mib can need larger heaps.',
   PORT_STALLED: 'If it lasts, save a thread dump of the node and restart it.',
