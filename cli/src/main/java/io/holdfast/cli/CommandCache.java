@@ -38,6 +38,9 @@ final class CommandCache {
     private static final String TLS = "tls: {certificate: node.pem, key: node.key, ca: ca.pem, client-ca: ca.pem}\n";
     private static final Duration TIME_LIMIT = Duration.ofMinutes(20);
 
+    /** Several times what a training writes, because a node on the same disk stops if that is full. */
+    private static final long NEEDED_DISK_BYTES = 512L << 20;
+
     /** A user can have several installations, whose caches are in the same place. */
     private static final int KEPT_BUILDS = 3;
 
@@ -71,17 +74,35 @@ final class CommandCache {
         CompletableFuture.delayedExecutor(TIME_LIMIT.toSeconds(), TimeUnit.SECONDS)
                 .execute(() -> exit(1));
         Path build = attempt.resolve("..").normalize();
-        deleteOld(build.resolve("..").normalize(), "command-*", build, KEPT_BUILDS - 1);
-        deleteOld(build, "attempt-*", attempt, 0);
-        try (TemporaryFolder work = new TemporaryFolder(Files.createTempDirectory(attempt, "work"))) {
-            System.setProperty("java.io.tmpdir", work.path().toString());
-            new CommandCache(lib, work.path()).createIn(build);
+        Path complete = build.resolve("complete");
+        long begunMillis = System.currentTimeMillis();
+        try (FileChannel lock =
+                FileChannel.open(build.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+            var unused = lock.lock(); // waits for another training
+            Files.createDirectories(attempt);
+            if (complete.toFile().lastModified() < begunMillis) {
+                train(lib, build, attempt);
+            }
+            TemporaryFolder.delete(attempt);
         } catch (Exception e) {
             e.printStackTrace();
             exit(1);
         }
-        TemporaryFolder.delete(attempt);
         exit(0);
+    }
+
+    private static void train(Path lib, Path build, Path attempt) throws Exception {
+        deleteOld(build.resolve("..").normalize(), "command-[0-9]*-[0-9]*", build, KEPT_BUILDS - 1);
+        deleteOld(build, "attempt-*", attempt, 0);
+        long free = Files.getFileStore(attempt).getUsableSpace();
+        if (free < NEEDED_DISK_BYTES) {
+            throw new IOException("the disk of " + build + " has " + (free >> 20) + " MiB free, and a training needs "
+                    + (NEEDED_DISK_BYTES >> 20) + " MiB; free some space");
+        }
+        try (TemporaryFolder work = new TemporaryFolder(Files.createTempDirectory(attempt, "work"))) {
+            System.setProperty("java.io.tmpdir", work.path().toString());
+            new CommandCache(lib, work.path()).createIn(build);
+        }
     }
 
     private static void exit(int code) {

@@ -1,5 +1,6 @@
 package io.holdfast.cli;
 
+import io.holdfast.cli.output.Printer;
 import io.holdfast.cli.process.JobWatchdog;
 import io.holdfast.cli.process.Subreaper;
 import java.util.List;
@@ -33,10 +34,11 @@ final class CommandTraining {
     public static void main(String[] arguments) {
         Optional<JobWatchdog> watchdog = JobWatchdog.current();
         HostZone.use();
-        int code = run("--version", List.of()) | run("--help", List.of());
+        run("--version", List.of());
+        run("--help", List.of());
         if (arguments.length == 0) {
             Subreaper.train();
-            System.exit(code);
+            System.exit(0);
         }
         List<String> plain = List.of("--endpoints", arguments[0], "--timeout", "2m");
         List<String> secure = List.of(
@@ -47,27 +49,38 @@ final class CommandTraining {
                 "--tls-key=" + arguments[2] + "/node.key",
                 "--access-token-file=" + arguments[2] + "/token");
 
-        code |= run("acquire --help", List.of());
+        run("acquire --help", List.of());
         for (String command : ON_A_CLUSTER) {
-            code |= run(command, plain);
-            code |= run(command + " -o json", secure);
+            run(command, plain);
+            run(command + " -o json", secure);
         }
         for (String endpoint : arguments[0].split(",", -1)) { // some are followers
-            code |= run("acquire " + endpoint + " --timeout 2m --endpoints " + endpoint, List.of());
+            run("acquire " + endpoint + " --timeout 2m --endpoints " + endpoint, List.of());
         }
-        code |= run("list -o json", plain) | run("list", secure);
-        code |= run("acquire b", plain) == 1 ? 0 : 1; // the lock is held
+        run("list -o json", plain);
+        run("list", secure);
+        run("acquire b", plain, 1); // the lock is held
         if (watchdog.isPresent()) {
-            code |= run(
+            run(
                     "run job",
                     Stream.concat(plain.stream(), Stream.of(arguments[3])).toList());
-            watchdog.get().exit(code);
+            watchdog.get().exit(0);
         }
-        System.exit(code);
+        System.exit(0);
     }
 
-    private static int run(String command, List<String> more) {
-        return Main.runAlone(
+    private static void run(String command, List<String> more) {
+        run(command, more, 0);
+    }
+
+    /** Ends at the first failure, because each further command would wait for its whole timeout. */
+    private static void run(String command, List<String> more, int expected) {
+        int code = Main.runAlone(
                 Stream.concat(Stream.of(command.split(" ")), more.stream()).toArray(String[]::new));
+        if (code != expected) {
+            Printer.note("'" + command + "' has exited with " + code + " instead of " + expected);
+            JobWatchdog.current().ifPresent(it -> it.exit(1));
+            System.exit(1);
+        }
     }
 }

@@ -32,7 +32,8 @@ class CommandCacheIT {
     /** A package with the real launcher, and a Java that prints its arguments, counts trainings and can fail them. */
     private static final String FAKE_PACKAGE = """
             mkdir -p app/lib app/runtime/bin home && : >trainings && echo 0::/ >own-cgroup
-            sed "s#/sys/fs/cgroup#$PWD/cgroup#; s#/proc/self/cgroup#$PWD/own-cgroup#" "$CHECKOUT/holdfast" >app/holdfast
+            sed "s#/sys/fs/cgroup#$PWD/cgroup#; s#/proc/self/cgroup#$PWD/own-cgroup#; s#/proc/meminfo#$PWD/meminfo#" \
+              "$CHECKOUT/holdfast" >app/holdfast
             echo app.jar >app/lib/client-jars && echo 1 >app/lib/build-id && echo classes >app/lib/app.jar
             echo 'JAVA_VERSION="25.0.3"' >app/runtime/release
             cat >app/runtime/bin/java <<END
@@ -152,9 +153,12 @@ class CommandCacheIT {
     }
 
     @Test
-    void a_job_and_a_container_with_little_memory_start_no_training() throws Exception {
+    void a_job_and_a_host_with_little_memory_or_processor_time_start_no_training() throws Exception {
         run(FAKE_PACKAGE + "HOLDFAST_OWNER=me HOLDFAST_TOKEN=7 app/holdfast list");
         run("mkdir cgroup && echo 1073741824 >cgroup/memory.max && app/holdfast list");
+        run("echo 0::/slice/job >own-cgroup && app/holdfast list"); // the limit is that of a group above
+        run("rm cgroup/memory.max && echo 10000 100000 >cgroup/cpu.max && app/holdfast list");
+        run("rm cgroup/cpu.max && echo MemAvailable: 200000 kB >meminfo && app/holdfast list");
 
         assertThat(folder.resolve("trainings")).isEmptyFile();
     }

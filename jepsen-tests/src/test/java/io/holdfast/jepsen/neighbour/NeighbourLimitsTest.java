@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class NeighbourLimitsTest {
     /** Patterns for the limits that no factor stands for, with the reason. */
     private static final Map<String, String> NOT_COMBINED = Map.of(
-            "(snapshot|audit|disk|upgrade)\\..*", "concerns the node's own files and versions, not a request",
+            "(snapshot|backup|audit|disk|upgrade)\\..*", "concerns the node's own files and versions, not a request",
             "Bounds.MAX_(TTL.*|LOCK_DELAY|GRACE)_NANOS|Bounds.MAX_CAPACITY", "a greater number costs no more",
             "metadata-bytes|Bounds.MAX_(METADATA|OWNER|LABEL|REASON)_BYTES", "a text that is smaller than a value");
 
