@@ -128,11 +128,25 @@ class UnattendedClusterIT {
             if (host == 3) {
                 assertThat(shell("! " + restore + backups.getFirst())).contains("n1 was restored from another backup");
             }
+            if (host == 2) {
+                checkThatEmptyNodesBeginNoCluster();
+                shell(restore + backups.getLast()); // it can be repeated
+            }
             shell(restore + backups.getLast());
             startNode(host);
             String state = host < 3 ? "\"WAITING\"" : "\"serving\":true";
             eventually(() -> assertThat(shell(curl(host, "/livez"))).contains(state));
         }
+    }
+
+    private void checkThatEmptyNodesBeginNoCluster() throws IOException {
+        for (int host : List.of(2, 3)) {
+            startNode(host);
+        }
+        for (int host : List.of(2, 3)) {
+            eventually(() -> assertThat(shell(curl(host, "/livez"))).contains("belongs to a restored cluster"));
+        }
+        List.of("n2", "n3").forEach(this::kill);
     }
 
     /** {@return a token that a client has got with the variables of the team, as {@code node --env-file} reads them} */

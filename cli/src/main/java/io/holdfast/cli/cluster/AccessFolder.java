@@ -2,6 +2,7 @@ package io.holdfast.cli.cluster;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import java.util.List;
 import io.holdfast.cli.options.ClientOptions;
 import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.cli.output.Printer;
@@ -97,7 +98,7 @@ final class AccessFolder {
         }
     }
 
-    /** Gives an existing folder the present authority and endpoints, and a new token. Its files keep their owners. */
+    /** Gives an existing folder the present authority and endpoints, and new credentials. Its files keep their owners. */
     private void renew(String principal, HoldfastClient client, ClientOptions operator, NewToken token)
             throws InterruptedException {
         Path target = Objects.requireNonNull(folder);
@@ -109,10 +110,33 @@ final class AccessFolder {
             SecretFiles.update(
                     variables(principal),
                     ApplicationEndpoints.renewed(Files.readString(variables(principal), ISO_8859_1), client));
+            if (Files.exists(target.resolve(CERTIFICATE + ".pem"))) {
+                renewCertificate(principal, authority, target);
+            }
             SecretFiles.update(target.resolve(TOKEN), token.make() + "\n");
         } catch (IOException e) {
             throw CommandFailure.usage("dir", "cannot renew the folder " + target + ": " + e);
         }
+    }
+
+    private static void renewCertificate(String principal, Optional<Path> authority, Path target) throws IOException {
+        Optional<Path> key = keyOf(authority);
+        if (key.isEmpty()) {
+            Printer.note("warning: " + target.resolve(CERTIFICATE + ".pem")
+                    + " was not renewed, because the key of the authority is not here");
+            return;
+        }
+        try (TemporaryFolder work = TemporaryFolder.create("renew")) {
+            Path issued = work.path().resolve(CERTIFICATE);
+            CertificateFiles.issueForClient(authority.orElseThrow(), key.get(), "client of " + principal, issued);
+            for (String ending : List.of(".key", ".pem")) {
+                SecretFiles.update(target.resolve(CERTIFICATE + ending), Files.readString(Path.of(issued + ending)));
+            }
+        }
+    }
+
+    private static Optional<Path> keyOf(Optional<Path> authority) {
+        return authority.map(it -> it.resolveSibling("ca.key")).filter(Files::isReadable);
     }
 
     private Path place() {
@@ -174,7 +198,7 @@ final class AccessFolder {
                 "HOLDFAST_TLS_CERTIFICATE",
                 place().resolve(CERTIFICATE + ".pem").toString());
         variables.put("HOLDFAST_TLS_KEY", place().resolve(CERTIFICATE + ".key").toString());
-        Optional<Path> key = authority.map(it -> it.resolveSibling("ca.key")).filter(Files::isReadable);
+        Optional<Path> key = keyOf(authority);
         if (key.isEmpty()) {
             Printer.note("warning: this command shows a client certificate, so the application probably needs one too."
                     + " Add it to the folder as client.pem and client.key");

@@ -176,6 +176,7 @@ final class BackupFiles {
                     var unused = BackupReader.verify(backup);
                     BackupRestorer.requireNoMajority(node);
                     requireDone(service.get().stop(), "nothing was restored, because the service has not stopped");
+                    Printer.note("holdfast: the service is stopped, and stays so if the restore is refused");
                 }
                 BackupRestorer.Restored restored = isReplacing
                         ? BackupRestorer.replace(
@@ -186,13 +187,16 @@ final class BackupFiles {
                                 it -> Printer.note(
                                         "holdfast: the old data is now in " + it + "; nothing of it was deleted"))
                         : BackupRestorer.run(backup, node, epoch, isBackupTrusted);
-                if (service.isPresent()) {
-                    requireDone(service.get().start(node), node.node() + " was restored, but has not started");
-                }
                 Optional<String> warning = warning(node, restored, epoch.isPresent());
+                // With a given epoch, nothing would keep a majority from serving before the last host is restored.
+                Optional<SystemService> starting = service.filter(
+                        _ -> warning.isEmpty() && (epoch.isEmpty() || node.members().size() == 1));
+                if (starting.isPresent()) {
+                    requireDone(starting.get().start(node), node.node() + " was restored, but has not started");
+                }
                 return output.print(
                         json(backup, node, restored, warning),
-                        text(backup, node, restored, warning, next(node, epoch, service.isPresent())));
+                        text(backup, node, restored, warning, next(node, epoch, starting.isPresent())));
             } catch (RestoredAccess.UndecidedException e) {
                 throw new CommandFailure(
                         ExitCode.USAGE,

@@ -1,5 +1,6 @@
 package io.holdfast.cli.doctor;
 
+import java.nio.file.Files;
 import io.holdfast.server.config.ConfigKey;
 import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.ServerConfig;
@@ -75,7 +76,9 @@ public final class ServiceCheck {
             problems.add(key + " is " + path + ", but the service can write only to "
                     + String.join(", ", writable().toList()));
             next.add(
-                    "use " + usualFolder(key) + ", or add ReadWritePaths=" + folder + " with: systemctl edit holdfast");
+                    "use " + usualFolder(key) + ", or "
+                    + (Files.exists(folder) ? "" : "run 'install -d -m 700 -o holdfast " + folder + "' and ")
+                    + "add ReadWritePaths=" + folder + " with: systemctl edit holdfast");
         }
     }
 

@@ -57,7 +57,7 @@ public record EpochAgreement(String self, List<String> members, Map<String, Rest
             return now.getEpochSecond();
         }
         ClusterId id = Optional.ofNullable(answers.get(first))
-                .filter(it -> !it.isLogOpen())
+                .filter(RestoreGate.Answer::isAtGate)
                 .flatMap(RestoreGate.Answer::clusterId)
                 .filter(ClusterId::isRestored)
                 .orElseThrow(() -> new BadEpochException(

@@ -54,6 +54,10 @@ public final class BackupRestorer {
 
     private final OptionalLong givenEpoch;
     private @Nullable RestoreEpoch chosenEpoch;
+
+    /** The log index of the last restore on this host that may have granted tokens; 0 if there is none. */
+    private long earlierIndex;
+
     private BackupHolds holds = BackupHolds.NONE;
 
     private BackupRestorer(Path backup, ServerConfig config, OptionalLong givenEpoch) {
@@ -214,7 +218,7 @@ public final class BackupRestorer {
                     ids(config),
                     config.get(ConfigKeys.ACCESS_TOKENS).isPresent());
             if (isAgreeing()) {
-                RestoreGate.close(config.data());
+                RestoreGate.close(config.data(), earlierIndex);
             }
             // Last, because a node can start from the folder after this.
             DataFolder.claim(config);
@@ -250,7 +254,13 @@ public final class BackupRestorer {
         Instant now = Instant.now();
         long index = manifest.facts().index();
         RestoreEpoch epoch = RestoreEpoch.choose(seconds, index, manifest.createdAt(), now);
-        epoch.requireAfter(earlierRestore(config).map(ClusterId::index).orElse(0L), index, now);
+        earlierIndex = earlierRestore(config).map(ClusterId::index).orElse(0L);
+        boolean isFirst = config.node().equals(RestoreGate.first(ids(config)));
+        if (isAgreeing() && (isFirst || earlierIndex == index + epoch.indexesAhead())) {
+            // While the first member waits at its gate, that restore has granted nothing.
+            earlierIndex = RestoreGate.earlierIndex(config.data()).orElse(earlierIndex);
+        }
+        epoch.requireAfter(earlierIndex, index, now);
         Optional<Path> backups = config.get(ConfigKeys.BACKUP_FOLDER);
         if (backups.isPresent()) {
             epoch.requireAfter(BackupFolder.highestIndexIn(backups.get()), index, now);

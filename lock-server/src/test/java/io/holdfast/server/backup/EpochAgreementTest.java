@@ -24,7 +24,7 @@ class EpochAgreementTest {
     private static Answer restored(byte[] seed, boolean isLogOpen) throws BadEpochException {
         long ahead = RestoreEpoch.choose(OptionalLong.empty(), 50, MADE, FIRST_RESTORE)
                 .indexesAhead();
-        return new Answer(Optional.of(ClusterId.ofRestore(50 + ahead, seed)), isLogOpen);
+        return new Answer(Optional.of(ClusterId.ofRestore(50 + ahead, seed)), isLogOpen, !isLogOpen);
     }
 
     private static long epochOf(String self, Map<String, Answer> answers) throws BadEpochException {
@@ -47,6 +47,14 @@ class EpochAgreementTest {
                 .hasMessageContaining("n2 has not just been restored");
         assertThatThrownBy(() -> epochOf("n3", Map.of("n10", restored(SEED, false))))
                 .hasMessageContaining("n2 does not answer");
+    }
+
+    @Test
+    void a_first_member_that_rejoins_a_restored_cluster_does_not_pass_on_its_epoch() throws BadEpochException {
+        Answer rejoining = new Answer(restored(SEED, false).clusterId(), false, false);
+
+        assertThatThrownBy(() -> epochOf("n3", Map.of("n2", rejoining)))
+                .hasMessageContaining("n2 has not just been restored");
     }
 
     @Test

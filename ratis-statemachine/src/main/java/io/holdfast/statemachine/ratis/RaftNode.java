@@ -246,6 +246,7 @@ public final class RaftNode implements AutoCloseable {
                 stateMachine::pin,
                 config.deadPeerTimeout(),
                 new AtomicLong(),
+                () -> RestoreGate.isClosed(config.folder()),
                 new AtomicBoolean(),
                 stateMachine::awaitsCommits);
         RaftServer server = RaftServer.newBuilder()

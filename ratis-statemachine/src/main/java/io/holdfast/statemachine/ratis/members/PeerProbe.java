@@ -1,5 +1,6 @@
 package io.holdfast.statemachine.ratis.members;
 
+import io.holdfast.statemachine.ratis.identity.ClusterId;
 import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
 import io.holdfast.statemachine.ratis.config.RaftPeers;
 import io.holdfast.statemachine.ratis.config.RaftSettings;
@@ -82,7 +83,7 @@ public final class PeerProbe implements AutoCloseable {
 
     private Optional<String> failureOf(RaftNodeConfig.Member node) {
         try (PeerConnection connection = PeerConnection.open(node.raftAddress(), tls, TIMEOUT)) {
-            var unused = groups(connection, RaftPeerId.valueOf(node.nodeId()));
+            var unused = askForGroups(connection, RaftPeerId.valueOf(node.nodeId()));
             return Optional.empty();
         } catch (IOException | RuntimeException e) {
             return Optional.of(reason(e));
@@ -118,7 +119,7 @@ public final class PeerProbe implements AutoCloseable {
             return PeerHeader.of(reply)
                     .filter(it -> it.node().equals(node.nodeId()))
                     .map(it -> new RestoreGate.Answer(
-                            it.clusterId(), reply.getGroupListReply().getGroupIdCount() > 0));
+                            it.clusterId(), reply.getGroupListReply().getGroupIdCount() > 0, PeerHeader.isAtRestoreGate(reply.getGroupListReply())));
         } catch (IOException | RuntimeException e) {
             LOG.debug("{} did not name its cluster", node.nodeId(), e);
             return Optional.empty();
@@ -163,21 +164,32 @@ public final class PeerProbe implements AutoCloseable {
 
     private ProbeResult ask(PeerConnection connection, RaftPeerId node) throws IOException {
         // A node that is asked about a group that it does not have refuses in the same way as for other reasons.
-        List<RaftGroupId> groups = groups(connection, node);
+        RaftNettyServerReplyProto reply = askForGroups(connection, node);
+        List<RaftGroupId> groups =
+                ClientProtoUtils.toGroupListReply(reply.getGroupListReply()).getGroupIds();
         if (groups.contains(groupId)) {
             return state(connection, node);
         }
-        return groups.isEmpty() ? new ProbeResult.NoData() : new ProbeResult.NoAnswer("it belongs to another cluster");
+        if (!groups.isEmpty()) {
+            return new ProbeResult.NoAnswer("it belongs to another cluster");
+        }
+        // A restored node has data before it opens its log, so no new cluster may begin beside it (invariant I2).
+        boolean isRestored = PeerHeader.of(reply)
+                .flatMap(PeerHeader::clusterId)
+                .filter(ClusterId::isRestored)
+                .isPresent();
+        return isRestored
+                ? new ProbeResult.NoAnswer("it belongs to a restored cluster, and has not opened its log")
+                : new ProbeResult.NoData();
     }
 
-    private List<RaftGroupId> groups(PeerConnection connection, RaftPeerId node) throws IOException {
+    private RaftNettyServerReplyProto askForGroups(PeerConnection connection, RaftPeerId node) throws IOException {
         GroupListRequest request = new GroupListRequest(clientId, node, groupId, CallId.getAndIncrement());
-        RaftNettyServerReplyProto reply = send(
+        return send(
                 connection,
                 node,
                 request(OptionalLong.empty()).setGroupListRequest(ClientProtoUtils.toGroupListRequestProto(request)),
                 TIMEOUT);
-        return ClientProtoUtils.toGroupListReply(reply.getGroupListReply()).getGroupIds();
     }
 
     /**

@@ -1,5 +1,7 @@
 package io.holdfast.statemachine.ratis.members;
 
+import java.nio.charset.StandardCharsets;
+import java.util.OptionalLong;
 import io.holdfast.statemachine.disk.Folders;
 import io.holdfast.statemachine.ratis.identity.ClusterId;
 import java.io.IOException;
@@ -18,7 +20,7 @@ import java.util.Optional;
  * <p>The first member chooses the log index of a restore, and the others learn it from its cluster id. That is safe
  * only while no node has opened its log with this id, because a second restore to the same index would repeat fencing
  * tokens (invariant I2 in {@code docs/contributors/architecture.md}). So the first member opens its log before all
- * others, and never closes it again: while it answers with a closed log, the restored cluster has not begun.
+ * others, and never closes it again: while it waits at this gate, the restored cluster has not begun.
  */
 public final class RestoreGate {
     /** With this file in the data folder, the operator ends the wait for members after a restore. */
@@ -36,8 +38,9 @@ public final class RestoreGate {
      *
      * @param clusterId the id of its cluster, if it has one
      * @param isLogOpen whether it takes part in that cluster
+     * @param isAtGate whether it waits here. A node that rejoins also has an id and a closed log
      */
-    public record Answer(Optional<ClusterId> clusterId, boolean isLogOpen) {}
+    public record Answer(Optional<ClusterId> clusterId, boolean isLogOpen, boolean isAtGate) {}
 
     /** {@return the member that is restored first} n2 comes before n10. */
     public static String first(Collection<String> members) {
@@ -45,9 +48,22 @@ public final class RestoreGate {
                 members, Comparator.comparingInt(String::length).thenComparing(Comparator.naturalOrder()));
     }
 
-    /** Makes a restored node wait at its start. */
-    public static void close(Path dataFolder) throws IOException {
-        Folders.write(dataFolder.resolve(MARK), new byte[0]);
+    /**
+     * Makes a restored node wait at its start.
+     *
+     * @param earlierIndex the log index of the last earlier restore that may have served; 0 if there is none
+     */
+    public static void close(Path dataFolder, long earlierIndex) throws IOException {
+        Folders.write(dataFolder.resolve(MARK), Long.toString(earlierIndex).getBytes(StandardCharsets.US_ASCII));
+    }
+
+    /** {@return the index that {@link #close} has recorded; empty if the gate is open or its file is damaged} */
+    public static OptionalLong earlierIndex(Path dataFolder) {
+        try {
+            return OptionalLong.of(Long.parseLong(Files.readString(dataFolder.resolve(MARK))));
+        } catch (IOException | NumberFormatException e) {
+            return OptionalLong.empty();
+        }
     }
 
     /** {@return whether a node must wait at its start} */
@@ -87,7 +103,7 @@ public final class RestoreGate {
         List<String> missing = missing(self, members, own, answers);
         boolean mayOpen = self.equals(first)
                 ? missing.isEmpty() || isSkipping
-                : answers.containsValue(new Answer(Optional.of(own), true));
+                : answers.containsValue(new Answer(Optional.of(own), true, false));
         return mayOpen
                 ? Optional.empty()
                 : Optional.of(

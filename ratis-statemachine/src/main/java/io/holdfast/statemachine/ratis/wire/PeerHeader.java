@@ -26,6 +26,12 @@ public record PeerHeader(String node, Optional<ClusterId> clusterId, OptionalLon
     // Frames uses 1005.
     private static final int READ_INDEX = 1006;
     private static final int BAD_DISK = 1007;
+    private static final int RESTORE_GATE = 1008;
+
+    /** The fields of a list of groups whose sender was restored, and has never opened its log since then. */
+    static final UnknownFieldSet AT_RESTORE_GATE = UnknownFieldSet.newBuilder()
+            .addField(RESTORE_GATE, UnknownFieldSet.Field.newBuilder().addVarint(1).build())
+            .build();
 
     /** The fields of a reply to a heartbeat whose sender should not lead, because of its disk. */
     static final UnknownFieldSet WITH_BAD_DISK = UnknownFieldSet.newBuilder()
@@ -38,6 +44,11 @@ public record PeerHeader(String node, Optional<ClusterId> clusterId, OptionalLon
                     AWAITS_COMMITS,
                     UnknownFieldSet.Field.newBuilder().addVarint(1).build())
             .build();
+
+    /** {@return whether the sender of a list of groups was restored, and has never opened its log since then} */
+    public static boolean isAtRestoreGate(Message groups) {
+        return groups.getUnknownFields().hasField(RESTORE_GATE);
+    }
 
     /** {@return whether a reply has {@link #WITH_BAD_DISK}} */
     static boolean hasBadDisk(Message reply) {

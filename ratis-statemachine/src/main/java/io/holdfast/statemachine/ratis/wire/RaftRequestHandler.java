@@ -1,5 +1,7 @@
 package io.holdfast.statemachine.ratis.wire;
 
+import org.apache.ratis.proto.RaftProtos.GroupListReplyProto;
+import org.apache.ratis.proto.RaftProtos.GroupListRequestProto;
 import io.holdfast.statemachine.ratis.election.Candidacy;
 import io.holdfast.statemachine.ratis.flow.HeartbeatRounds;
 import io.holdfast.statemachine.ratis.identity.LogCopy;
@@ -65,6 +67,7 @@ final class RaftRequestHandler {
     private final BooleanSupplier awaitsCommits;
     private final AtomicLong forwardTripNanos;
     private final AtomicBoolean hasBadDisk;
+    private final BooleanSupplier isAtRestoreGate;
     private final RaftGroupId groupId;
     private final LogCopy copy;
     private final HeartbeatRounds rounds;
@@ -81,6 +84,7 @@ final class RaftRequestHandler {
         this.groupId = settings.groupId();
         this.awaitsCommits = settings.awaitsCommits();
         this.forwardTripNanos = settings.forwardTripNanos();
+        this.isAtRestoreGate = settings.isAtRestoreGate();
         this.hasBadDisk = settings.hasBadDisk();
         this.local = LocalLog.of(server, settings.groupId());
         this.replication = new ReplicationGate(server, local, folders, settings.log());
@@ -142,14 +146,20 @@ final class RaftRequestHandler {
             case INSTALLSNAPSHOTREQUEST -> reply.setInstallSnapshotReply(install(request.getInstallSnapshotRequest()));
             case STARTLEADERELECTIONREQUEST ->
                 reply.setStartLeaderElectionReply(server.startLeaderElection(request.getStartLeaderElectionRequest()));
-            case GROUPLISTREQUEST ->
-                reply.setGroupListReply(ClientProtoUtils.toGroupListReplyProto(
-                        server.getGroupList(ClientProtoUtils.toGroupListRequest(request.getGroupListRequest()))));
+            case GROUPLISTREQUEST -> reply.setGroupListReply(groups(request.getGroupListRequest()));
             case GROUPINFOREQUEST -> reply.setGroupInfoReply(groupInfo(request.getGroupInfoRequest()));
             case SETCONFIGURATIONREQUEST ->
                 reply.setRaftClientReply(ClientProtoUtils.toRaftClientReplyProto(changeMembers(request)));
             default -> throw new IllegalStateException("head() has refused this request");
         };
+    }
+
+    private GroupListReplyProto groups(GroupListRequestProto request) throws IOException {
+        GroupListReplyProto groups = ClientProtoUtils.toGroupListReplyProto(
+                server.getGroupList(ClientProtoUtils.toGroupListRequest(request)));
+        return isAtRestoreGate.getAsBoolean()
+                ? groups.toBuilder().setUnknownFields(PeerHeader.AT_RESTORE_GATE).build()
+                : groups;
     }
 
     /** A partial copy reports no members, because other nodes would take its old list for the present one. */

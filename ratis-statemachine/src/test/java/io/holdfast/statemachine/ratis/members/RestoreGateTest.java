@@ -15,9 +15,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 class RestoreGateTest {
     private static final ClusterId OWN = ClusterId.ofRestore(100, new byte[0]);
-    private static final Answer WAITS = new Answer(Optional.of(OWN), false);
-    private static final Answer BEGUN = new Answer(Optional.of(OWN), true);
-    private static final Answer OLD = new Answer(Optional.of(ClusterId.ofRestore(50, new byte[0])), true);
+    private static final Answer WAITS = new Answer(Optional.of(OWN), false, true);
+    private static final Answer BEGUN = new Answer(Optional.of(OWN), true, false);
+    private static final Answer OLD = new Answer(Optional.of(ClusterId.ofRestore(50, new byte[0])), true, false);
 
     private static String waitOf(String self, Map<String, Answer> answers, boolean isSkipping) {
         return RestoreGate.waitsFor(self, List.of("n1", "n2", "n3"), OWN, answers, isSkipping)
@@ -41,7 +41,7 @@ class RestoreGateTest {
 
     @Test
     void skipping_a_missing_member_does_not_skip_the_report_of_one_that_runs(@TempDir Path data) throws IOException {
-        RestoreGate.close(data);
+        RestoreGate.close(data, 0);
         Files.createFile(data.resolve(RestoreGate.SKIP_FILE));
 
         RestoreGate.open(data, List.of("n3"));
