@@ -13,12 +13,16 @@ import (
 // lastOpinion is how long the client waits for the id of a node after most addresses have agreed.
 const lastOpinion = 500 * time.Millisecond
 
+// electionTime is how long NO_LEADER shows that a node of the own cluster runs.
+const electionTime = 15 * time.Second
+
 // clusterIdentity says to which cluster the client belongs. Two clusters would grant the same lock twice.
 type clusterIdentity struct {
 	own        atomic.Pointer[string]
 	mu         sync.Mutex
-	ofNode     map[int]string // what each address has last shown since the own cluster has answered
-	comparison *comparison    // while one runs
+	ofNode     map[int]string    // what each address has last shown since the own cluster has answered
+	electingAt map[int]time.Time // when each address has last answered that the own cluster has no leader
+	comparison *comparison       // while one runs
 }
 
 // noCluster stands for an address whose last request has failed.
@@ -61,17 +65,23 @@ func otherCluster(problem string, mayHaveHappened bool) *Error {
 
 // noteCluster reports whether an address leads to the client's cluster. If most given addresses lead to the same
 // other cluster and the rest have failed, the client's was restored or replaced, and the client continues there. Learned
-// addresses do not count for it, because the program has not named them.
+// addresses count only beside a given one, because the program has not named them.
 func (n *nodes) noteCluster(node int, id string) bool {
 	c := &n.cluster
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if id != noCluster {
+		delete(c.electingAt, node)
+	}
 	if id == c.id() {
 		clear(c.ofNode)
 	} else if c.ofNode[node] = id; c.id() != "" {
 		others := slices.DeleteFunc(slices.Sorted(maps.Values(c.ofNode)), func(it string) bool { return it == noCluster })
 		current := n.members.inUse()
-		if len(slices.Compact(others)) == 1 && c.areShown(current) && c.isMajority(n.members.given) {
+		given := n.members.given
+		isNamed := c.areShown(given) && slices.ContainsFunc(given, func(it int) bool { return c.ofNode[it] != noCluster })
+		isMajority := isNamed && (c.isMajority(given) || c.isMajority(current))
+		if len(slices.Compact(others)) == 1 && c.areShown(current) && isMajority && !c.isElecting(current) {
 			c.own.Store(&others[0])
 			n.members.forget()
 			clear(c.ofNode)
@@ -79,6 +89,21 @@ func (n *nodes) noteCluster(node int, id string) bool {
 		}
 	}
 	return id == c.id()
+}
+
+func (c *clusterIdentity) noteNoLeader(node int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.electingAt == nil {
+		c.electingAt = map[int]time.Time{}
+	}
+	c.electingAt[node] = time.Now()
+}
+
+// isElecting reports whether most members answer without a leader, which shows that the own cluster exists.
+func (c *clusterIdentity) isElecting(nodes []int) bool {
+	recent := slices.DeleteFunc(slices.Clone(nodes), func(it int) bool { return time.Since(c.electingAt[it]) > electionTime })
+	return 2*len(recent) > len(nodes)
 }
 
 func (c *clusterIdentity) areShown(nodes []int) bool {

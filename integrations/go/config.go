@@ -124,6 +124,10 @@ func isLoopback(host string) bool {
 
 func parseEndpoints(given []string, hasTLS bool) ([]string, *Error) {
 	ofHTTP := variable("HTTP_ENDPOINTS")
+	if _, isSet := os.LookupEnv("HOLDFAST_ENDPOINTS"); isSet && len(given) == 0 && ofHTTP+variable("ENDPOINTS") == "" {
+		// A script has probably failed to set it. The cluster on this machine would be the wrong one.
+		return nil, invalid("HOLDFAST_ENDPOINTS is empty: name nodes as HOST:PORT,HOST:PORT, or leave it out")
+	}
 	text := cmp.Or(ofHTTP, variable("ENDPOINTS"), localCluster)
 	if len(given) > 0 {
 		text = strings.Join(given, ",")

@@ -29,7 +29,8 @@ import (
 func setVariables(t *testing.T, variables ...string) {
 	for _, it := range os.Environ() {
 		if name, _, _ := strings.Cut(it, "="); strings.HasPrefix(name, "HOLDFAST_") {
-			t.Setenv(name, "")
+			t.Setenv(name, "") // restores it after the test
+			os.Unsetenv(name)
 		}
 	}
 	for _, it := range variables {

@@ -35,9 +35,10 @@ type members struct {
 	failedAt    map[int]time.Time
 	failed      map[int]bool // since the last answer
 	refreshedAt time.Time
-	isDirect    bool
 	leader      string
 	turn        int
+	entrance    int // the given address that has answered last; -1 after its failure
+	left        int // the address that was left for the leader; -1 after its failure
 }
 
 func newMembers(urls []string) *members {
@@ -45,7 +46,7 @@ func newMembers(urls []string) *members {
 	for node := range urls {
 		m.given = append(m.given, node)
 	}
-	m.current = m.given
+	m.current, m.entrance, m.left = m.given, -1, -1
 	return m
 }
 
@@ -67,11 +68,25 @@ func (m *members) afterFailure(node int) int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.failedAt[node], m.failed[node] = time.Now(), true
+	if m.entrance == node {
+		m.entrance = -1
+	}
+	if m.left == node {
+		m.left = -1
+	}
+	if slices.Contains(m.current, m.left) {
+		return m.left
+	} else if m.entrance >= 0 {
+		return m.entrance
+	}
 	others := slices.DeleteFunc(slices.Clone(m.given), func(it int) bool { return slices.Contains(m.current, it) })
 	haveAllFailed := !slices.ContainsFunc(m.current, func(it int) bool { return !m.failed[it] })
 	if len(others) > 0 && node == m.current[len(m.current)-1] && haveAllFailed {
 		m.turn++
 		return others[m.turn%len(others)]
+	}
+	if !slices.Contains(m.current, node) {
+		return slices.MinFunc(m.current, func(a, b int) int { return m.failedAt[a].Compare(m.failedAt[b]) })
 	}
 	return m.current[(slices.Index(m.current, node)+1)%len(m.current)]
 }
@@ -87,6 +102,9 @@ func (m *members) afterAnswer(node int, leader string) int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	clear(m.failed)
+	if node < len(m.given) {
+		m.entrance = node
+	}
 	if leader == "" {
 		return node
 	}
@@ -99,7 +117,8 @@ func (m *members) afterAnswer(node int, leader string) int {
 		found = slices.IndexFunc(m.given, func(it int) bool { return m.ids[it] == leader })
 		isKnown = found >= 0
 	}
-	if isKnown && time.Since(m.failedAt[found]) > avoidanceTime {
+	if isKnown && found != node && time.Since(m.failedAt[found]) > avoidanceTime {
+		m.left = node
 		return found
 	}
 	return node
@@ -109,7 +128,7 @@ func (m *members) afterAnswer(node int, leader string) int {
 func (m *members) takesRefresh() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if !m.isDirect || time.Since(m.refreshedAt) < refreshInterval {
+	if time.Since(m.refreshedAt) < refreshInterval {
 		return false
 	}
 	m.refreshedAt = time.Now()
@@ -121,17 +140,22 @@ func (m *members) takesRefresh() bool {
 func (m *members) namedIn(node int, status wire.Status) map[string]string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	m.refreshedAt, m.leader = time.Now(), status.LeaderID
 	used, err := url.Parse(m.urls[node])
-	if err != nil || used.Path != "" {
+	if err != nil {
 		return nil
 	}
 	port := cmp.Or(used.Port(), map[string]string{"http": "80", "https": "443"}[used.Scheme])
-	if !slices.ContainsFunc(status.Members, func(it wire.Member) bool {
-		return it.NodeID == status.NodeID && strconv.Itoa(it.HTTPPort) == port
-	}) {
+	own := 0
+	if at := slices.IndexFunc(status.Members, func(it wire.Member) bool { return it.NodeID == status.NodeID }); at >= 0 {
+		own = status.Members[at].HTTPPort
+	}
+	if used.Path != "" || strconv.Itoa(own) != port {
+		if used.Path != "" || own != 0 {
+			m.refreshedAt = time.Now().AddDate(100, 0, 0) // a proxy stays one
+		}
 		return nil
 	}
-	m.isDirect, m.refreshedAt, m.leader = true, time.Now(), status.LeaderID
 	named := map[string]string{}
 	for _, it := range status.Members {
 		named[it.NodeID] = ""
@@ -140,6 +164,12 @@ func (m *members) namedIn(node int, status wire.Status) map[string]string {
 		}
 	}
 	return named
+}
+
+func (m *members) isMember(node int) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return slices.Contains(slices.Collect(maps.Values(m.announced)), node)
 }
 
 func (m *members) isLearned(address string) bool {

@@ -261,6 +261,11 @@ func (n *nodes) refusal(r *route, node int, received *response) *Error {
 	case "OTHER_CLUSTER":
 		n.noteCluster(node, problem.Metadata.ClusterID)
 		return otherCluster(detail, problem.MayHaveHappened)
+	case "NO_LEADER":
+		n.cluster.noteNoLeader(node)
+		if !n.members.isMember(node) {
+			r.closeIdleConnections() // a load balancer chooses a node for each connection
+		}
 	case "TOO_LATE":
 		n.leaseTime.forget()
 	}

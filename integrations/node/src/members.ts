@@ -24,9 +24,11 @@ export class Members {
   readonly #failedAt = new Map<number, number>();
   #answeredAt = -Infinity;
   #refreshedAt = -Infinity;
-  #isDirect = false;
   #leader = "";
   #turn = 0;
+  /** The given address that has answered last, and the one that was left for the leader; -1 after a failure. */
+  #entrance = -1;
+  #left = -1;
 
   constructor(readonly urls: URL[]) {
     this.current = this.given = [...urls.keys()];
@@ -35,10 +37,16 @@ export class Members {
   /** Returns the address to try next. */
   afterFailure(node: number): number {
     this.#failedAt.set(node, performance.now());
+    if (this.#entrance === node) this.#entrance = -1;
+    if (this.#left === node) this.#left = -1;
+    const working = this.current.includes(this.#left) ? this.#left : this.#entrance;
+    if (working >= 0) return working;
     const others = this.given.filter((it) => !this.current.includes(it));
     const haveAllFailed = this.current.every((it) => (this.#failedAt.get(it) ?? -Infinity) > this.#answeredAt);
     const isLast = node === this.current.at(-1);
     if (others.length > 0 && isLast && haveAllFailed) return others[++this.#turn % others.length]!;
+    const failedAt = (it: number) => this.#failedAt.get(it) ?? -Infinity;
+    if (!this.current.includes(node)) return this.current.reduce((a, b) => (failedAt(b) < failedAt(a) ? b : a));
     return this.current[(this.current.indexOf(node) + 1) % this.current.length]!;
   }
 
@@ -49,33 +57,44 @@ export class Members {
   /** Returns the address of the leader, because a follower needs a further round trip to forward a request. */
   afterAnswer(node: number, leader = ""): number {
     this.#answeredAt = performance.now();
+    if (this.given.includes(node)) this.#entrance = node;
     if (!leader) return node;
     if (leader !== this.#leader && !this.#announced.has(leader)) this.#refreshedAt = -Infinity;
     this.#leader = leader;
     const isLeader = (it: number) => this.#ids.get(it) === leader;
     const found = this.#announced.get(leader) ?? [node, ...this.given].find(isLeader) ?? node;
-    return performance.now() - (this.#failedAt.get(found) ?? -Infinity) > AVOIDANCE_MS ? found : node;
+    if (found === node || performance.now() - (this.#failedAt.get(found) ?? -Infinity) <= AVOIDANCE_MS) return node;
+    this.#left = node;
+    return found;
   }
 
   /** Tells whether the caller must now ask for the members. */
   takesRefresh(): boolean {
-    if (!this.#isDirect || performance.now() - this.#refreshedAt < REFRESH_INTERVAL_MS) return false;
+    if (performance.now() - this.#refreshedAt < REFRESH_INTERVAL_MS) return false;
     this.#refreshedAt = performance.now();
     return true;
   }
 
   /** Returns the address of each member. Returns no member to a client that uses a proxy at another port. */
   namedIn(node: number, { nodeId, leaderId = "", members = [] }: Status): Addresses {
+    [this.#refreshedAt, this.#leader] = [performance.now(), leaderId];
     const { protocol, pathname, port } = this.urls[node]!;
     const used = Number(port || (protocol === "https:" ? 443 : 80));
-    if (pathname !== "/" || !members.some((it) => it.nodeId === nodeId && it.httpPort === used)) return new Map();
-    [this.#isDirect, this.#refreshedAt, this.#leader] = [true, performance.now(), leaderId];
+    const own = members.find((it) => it.nodeId === nodeId)?.httpPort;
+    if (pathname !== "/" || own !== used) {
+      if (pathname !== "/" || own) this.#refreshedAt = Infinity; // a proxy stays one
+      return new Map();
+    }
     return new Map(
       members.map(({ nodeId: id, endpoint, httpPort }) => {
         const url = httpPort ? URL.parse(`${protocol}//${endpoint.replace(/\d+$/, String(httpPort))}`) : undefined;
         return [id, url ?? undefined];
       }),
     );
+  }
+
+  isMember(node: number): boolean {
+    return [...this.#announced.values()].includes(node);
   }
 
   trusts(id: string, url: URL): boolean {

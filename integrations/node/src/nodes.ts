@@ -139,6 +139,7 @@ export function callWithPermit(nodes: Transport, path: string, body: object | nu
 /** @internal At the same time in one client; each has a connection. */
 export const MAX_CALLS = 64;
 const LAST_OPINION_MS = 500; // for the id of a node, after most addresses have agreed
+const ELECTION_MS = 15_000; // for which NO_LEADER shows that a node of the own cluster runs
 const MAX_PROOF_MS = 1000;
 const LEASE_TIME_MAX_AGE_MS = 10_000;
 const MAX_EVENT_WAIT_MS = 5000;
@@ -154,6 +155,10 @@ const variable = (name: string) => process.env[`HOLDFAST_${name}`]?.trim() ?? ""
 
 function parseEndpoints(given: readonly string[], hasTls: boolean): URL[] {
   const ofHttp = given.join(",") || variable("HTTP_ENDPOINTS");
+  if (!ofHttp && process.env.HOLDFAST_ENDPOINTS !== undefined && !variable("ENDPOINTS")) {
+    // A script has probably failed to set it. The cluster on this machine would be the wrong one.
+    throw new InvalidArgument("HOLDFAST_ENDPOINTS is empty: name nodes as HOST:PORT,HOST:PORT, or leave it out");
+  }
   const text = ofHttp || variable("ENDPOINTS") || "127.0.0.1:7401,127.0.0.1:7402,127.0.0.1:7403";
   // Before any endpoint is shown, because a comma in a password would divide it.
   if (/[@?]/.test(text)) {
@@ -261,6 +266,8 @@ export class Nodes implements Transport {
   readonly #needsTls: boolean;
   /** What each address has last shown since the own cluster has answered. */
   readonly #clusterOf = new Map<number, string>();
+  /** When each address has last answered that the own cluster has no leader. */
+  readonly #withoutLeader = new Map<number, number>();
   #comparison?: Promise<void>;
   #leaseTime?: { value: string; seenAt: number };
 
@@ -435,7 +442,13 @@ export class Nodes implements Transport {
 
   #failure(route: Route, node: number, status: number, problem: Body): Error {
     const { reason = "", detail = `HTTP status ${status}`, mayHaveHappened = !reason } = problem;
+    if (reason === "NO_LEADER") {
+      this.#withoutLeader.set(node, performance.now());
+      // A load balancer chooses a node for each connection. This one becomes idle after the present turn.
+      if (!this.members.isMember(node)) setImmediate(() => route.closeIdleConnections());
+    }
     if (reason === "OTHER_CLUSTER") {
+      this.#withoutLeader.delete(node);
       this.#acceptsCluster(node, problem.metadata!.cluster_id!);
       return new Retry(detail, mayHaveHappened, true);
     }
@@ -471,16 +484,24 @@ export class Nodes implements Transport {
       const others = new Set([...shown.values()].filter((it) => it !== NO_CLUSTER));
       const { current, given } = this.members;
       const areShown = [...given, ...current].every((it) => shown.has(it));
-      const isMajority = 2 * given.filter((it) => others.has(shown.get(it)!)).length > given.length;
+      const votes = (nodes: number[]) => nodes.filter((it) => others.has(shown.get(it)!)).length;
+      const isMajority = votes(given) > 0 && [given, current].some((it) => 2 * votes(it) > it.length);
       // If most given addresses lead to one other cluster and the rest fail, the own one was restored or replaced.
-      // Learned addresses do not count for it, because the program has not named them.
-      if (others.size === 1 && areShown && isMajority) {
+      // Learned addresses count only beside a given one, because the program has not named them.
+      if (others.size === 1 && areShown && isMajority && !this.#isElecting()) {
         [this.clusterId, this.#leaseTime] = [[...others][0]!, undefined];
         shown.clear();
         this.members.forget();
       }
     }
     return cluster === this.clusterId;
+  }
+
+  /** Most members that answer without a leader show that the own cluster exists. */
+  #isElecting(): boolean {
+    const { current } = this.members;
+    const since = performance.now() - ELECTION_MS;
+    return 2 * current.filter((it) => (this.#withoutLeader.get(it) ?? -Infinity) > since).length > current.length;
   }
 
   recentLeaseTime(): string | undefined {
@@ -506,7 +527,10 @@ export class Nodes implements Transport {
   /** Returns when a lock has changed, and otherwise after a few seconds. */
   async awaitEvent(name: string, afterIndex: string, signal: AbortSignal): Promise<void> {
     const query = new URLSearchParams({ name, fromIndex: String(BigInt(afterIndex) + 1n) });
-    const request = this.#request(this.route, this.route.node, `events?${query}`);
+    const node = this.route.node;
+    const needsProof = this.#isUnproved(node) && !this.route.hasIdleConnection(this.urls[node]!);
+    if (needsProof && !(await this.#isMember(undefined, this.urls[node]!))) return sleep(timing.withJitter(500));
+    const request = this.#request(this.route, node, `events?${query}`);
     destroyOnAbort(request, signal);
     const timer = setTimeout(() => request.destroy(), MAX_EVENT_WAIT_MS);
     const hasChanged = await new Promise<boolean>((resolve) => {

@@ -168,6 +168,34 @@ class Faults(unittest.TestCase):
             locks.leader("a")
             self.assertEqual(nodes.cluster_id, "own")
 
+    def test_a_client_follows_a_restore_after_most_of_its_endpoints_were_replaced(self):
+        cluster = ["own"]
+
+        def answer(path):
+            return 200, {**GRANT[1], "header": {"clusterId": cluster[0]}}
+
+        kept, second, third = (self.node(answer) for _ in range(3))
+        removed = [self.node(lambda _: (502, {})) for _ in range(2)]
+        with holdfast.connect(kept, *removed, timeout=20) as locks:
+            nodes = locks._process().nodes
+            locks.leader("a")
+            nodes._members.use({f"n{i}": urlsplit(f"http://{it}") for i, it in enumerate((kept, second, third))})
+            cluster[0] = "restored"
+            locks.leader("a")
+            self.assertEqual(nodes.cluster_id, "restored")
+
+    def test_a_client_whose_first_call_is_a_read_asks_for_the_members(self):
+        asked = threading.Event()
+
+        def answer(path):
+            if path == "/v1/node":
+                asked.set()
+            return GRANT
+
+        with holdfast.connect(self.node(answer), timeout=60) as locks:
+            locks.leader("a")
+            self.assertTrue(asked.wait(60))
+
     def test_the_success_of_another_service_is_not_an_answer(self):
         other, node = self.node(lambda _: (200, {})), self.node(lambda _: (200, {"header": {}, "current": {}}))
         self.assertTrue(holdfast.connect(other, node, timeout=60).check("a", 7))

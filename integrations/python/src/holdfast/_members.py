@@ -27,17 +27,26 @@ class Members:
         self._ids: dict[int, str] = {}
         self._failed_at: dict[int, float] = {}
         self._answered_at = self._refreshed_at = -math.inf
-        self._is_direct, self._leader, self._turn = False, "", 0
+        self._leader, self._turn = "", 0
+        self._entrance = self._left = -1
+        """The given address that has answered last, and the one that was left for the leader; -1 after a failure."""
 
     def after_failure(self, node: int) -> int:
         """Returns the address to try next."""
         self._failed_at[node], current = now(), self.current
+        self._entrance, self._left = (-1 if it == node else it for it in (self._entrance, self._left))
+        working = self._left if self._left in current else self._entrance
+        if working >= 0:
+            return working
         others = [it for it in self.given if it not in current]
         have_all_failed = all(self._failed_at.get(it, -math.inf) > self._answered_at for it in current)
         if others and node == current[-1] and have_all_failed:
             self._turn += 1
             return others[self._turn % len(others)]
-        return current[(current.index(node) + 1) % len(current)] if node in current else current[0]
+        return current[(current.index(node) + 1) % len(current)] if node in current else self._least_failed()
+
+    def _least_failed(self) -> int:
+        return min(self.current, key=lambda it: self._failed_at.get(it, -math.inf))
 
     def note_id(self, node: int, node_id: str) -> None:
         self._ids[node] = node_id
@@ -52,27 +61,38 @@ class Members:
         found = self._announced.get(leader)
         if found is None and leader and self._ids.get(node) != leader:
             found = next((it for it in self.given if self._ids.get(it) == leader), None)
-        return found if found is not None and now() - self._failed_at.get(found, -math.inf) > _AVOIDANCE else node
+        if node in self.given:
+            self._entrance = node
+        if found is None or found == node or now() - self._failed_at.get(found, -math.inf) <= _AVOIDANCE:
+            return node
+        self._left = node
+        return found
 
     def takes_refresh(self) -> bool:
         """Tells whether the caller must now ask for the members."""
-        if not self._is_direct or now() - self._refreshed_at < _REFRESH_INTERVAL:
+        if now() - self._refreshed_at < _REFRESH_INTERVAL:
             return False
         self._refreshed_at = now()
         return True
 
     def named_in(self, node: int, status: dict[str, Any]) -> dict[str, SplitResult | None]:
         """Returns the address of each member. Returns no member to a client that uses a proxy at another port."""
+        self._refreshed_at, self._leader = now(), status.get("leaderId", "")
         url, members = self.urls[node], status.get("members", [])
-        if url.path or not any(it["nodeId"] == status["nodeId"] and it.get("httpPort") == url.port for it in members):
+        port = next((it.get("httpPort") for it in members if it["nodeId"] == status["nodeId"]), None)
+        if url.path or port != url.port:
+            if url.path or port:
+                self._refreshed_at = math.inf  # a proxy stays one
             return {}
-        self._is_direct, self._refreshed_at, self._leader = True, now(), status.get("leaderId", "")
         return {
             it["nodeId"]: url._replace(netloc=f"{it['endpoint'].rpartition(':')[0]}:{it['httpPort']}".lower())
             if it.get("httpPort")
             else None
             for it in members
         }
+
+    def is_member(self, node: int) -> bool:
+        return node in self._announced.values()
 
     def trusts(self, node_id: str, url: SplitResult) -> bool:
         known = self._announced.get(node_id)

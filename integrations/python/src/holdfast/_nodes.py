@@ -34,6 +34,7 @@ Json = dict[str, Any]
 
 _LAST_OPINION_SECONDS = 0.5  # for the id of a node, after most addresses have agreed
 _MAX_PROOF_SECONDS = 1
+_ELECTION_SECONDS = 15  # for which NO_LEADER shows that a node of the own cluster runs
 _LEASE_TIME_MAX_AGE = 10
 _MAX_EVENT_WAIT = 5
 _HTTP_PORT_OFFSET = 30
@@ -60,6 +61,9 @@ def parse_endpoints(given: tuple[str, ...], has_tls: bool) -> list[SplitResult]:
     if not all(isinstance(it, str) for it in given):
         raise InvalidArgument('each endpoint must be a string, as in connect("http://lock-1:7431", "lock-2:7431")')
     text = ",".join(given) or setting(None, "HTTP_ENDPOINTS")
+    if not text and "HOLDFAST_ENDPOINTS" in os.environ and not setting(None, "ENDPOINTS"):
+        # A script has probably failed to set it. The cluster on this machine would be the wrong one.
+        raise InvalidArgument("HOLDFAST_ENDPOINTS is empty: name nodes as HOST:PORT,HOST:PORT, or leave it out")
     # The command line names the client ports. By convention, the HTTP ports have a fixed distance from them.
     offset = 0 if text else _HTTP_PORT_OFFSET
     text = text or setting(None, "ENDPOINTS") or "127.0.0.1:7401,127.0.0.1:7402,127.0.0.1:7403"
@@ -174,6 +178,10 @@ class _Retry(Exception):
         self.may_have_happened, self.is_other_cluster = may_have_happened, is_other_cluster
 
 
+class _NoLeader(_Retry):
+    """A node has accepted the id of the cluster, but has no leader."""
+
+
 class Nodes:
     """The nodes of one cluster. Any thread can use it; it needs no lock, so a fork cannot leave one locked."""
 
@@ -193,6 +201,8 @@ class Nodes:
         """Whether requests without TLS must stay on this host."""
         self._cluster_of: dict[int, str] = {}
         """What each address has last shown since the own cluster has answered."""
+        self._without_leader: dict[int, float] = {}
+        """When each address has last answered that the own cluster has no leader."""
         self._lease_time = "0", -math.inf
 
     def call(
@@ -244,6 +254,10 @@ class Nodes:
             route.node = self._members.after_failure(node)
             if self._names.takes_next_address(self._urls[node].hostname or ""):
                 _close_all([route.idle.get(node, [])])
+        if isinstance(failure, _NoLeader):
+            self._without_leader[node] = now()
+            if not self._members.is_member(node):
+                _close_all([route.idle.get(node, [])])  # a load balancer chooses a node for each connection
         if not failure.is_other_cluster:
             self._accepts_cluster(node, _NO_CLUSTER)
         route.failures.note_failure(self._urls[node].geturl(), str(failure))
@@ -332,8 +346,11 @@ class Nodes:
         reason, detail = problem.get("reason", ""), problem.get("detail", f"HTTP status {status}")
         may_have_happened = problem.get("mayHaveHappened", not reason)
         if reason == "OTHER_CLUSTER":
+            self._without_leader.pop(node, None)
             self._accepts_cluster(node, problem["metadata"]["cluster_id"])
             return _Retry(detail, may_have_happened, True)
+        if reason == "NO_LEADER":
+            return _NoLeader(detail, may_have_happened)
         if status >= 500 or reason in _TEMPORARY:
             return _Retry(detail, may_have_happened)
         if status in (401, 403, 404) and reason != "ACCESS_DENIED":  # the fault can be that of this address alone
@@ -380,9 +397,13 @@ class Nodes:
             shown = self._cluster_of = {**self._cluster_of, node: cluster}
             others, given = {it for it in shown.values() if it != _NO_CLUSTER}, self._members.given
             # If most given addresses lead to one other cluster and the rest fail, the own one was restored or replaced.
-            # Learned addresses do not count for it, because the program has not named them.
+            # Learned addresses count only beside a given one, because the program has not named them.
             are_shown = shown.keys() >= {*given, *self._members.current}
-            if len(others) == 1 and are_shown and 2 * sum(shown[it] in others for it in given) > len(given):
+            lists = (given, self._members.current) if any(shown.get(it) in others for it in given) else ()
+            is_majority = any(2 * sum(shown.get(it) in others for it in nodes) > len(nodes) for nodes in lists)
+            current = self._members.current
+            electing = sum(now() - self._without_leader.get(it, -math.inf) < _ELECTION_SECONDS for it in current)
+            if len(others) == 1 and are_shown and is_majority and 2 * electing <= len(current):
                 self.cluster_id, self._lease_time, self._cluster_of = others.pop(), ("0", -math.inf), {}
                 self._members.forget()
         return cluster == self.cluster_id

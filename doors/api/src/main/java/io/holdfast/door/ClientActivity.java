@@ -18,6 +18,13 @@ public interface ClientActivity {
     /** Records that the client has sent a renewal. Its socket then waits in a separate queue to be read. */
     default void recordRenewal() {}
 
+    /**
+     * Sets how the connection is sent to another node before a stop. Otherwise it is closed at once.
+     *
+     * @param leave runs on the thread of the connection
+     */
+    default void leaveWith(Runnable leave) {}
+
     /** Counts an error in a reply. The usual "no" of a lock recipe is none. */
     default void error() {}
 

@@ -1,5 +1,6 @@
 package io.holdfast.server.net;
 
+import io.holdfast.door.UnlessStopped;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.holdfast.core.model.ClientOrigin;
@@ -46,6 +47,7 @@ public final class ClientEntry implements ClientActivity {
     private volatile boolean hasRenewed;
     private volatile long[] leases = NO_LEASES;
     private volatile @Nullable Encoded encoded;
+    private volatile @Nullable Runnable leave;
     private volatile Sample older = new Sample(openedNanos, 0);
     private volatile Sample newer = older;
 
@@ -130,6 +132,21 @@ public final class ClientEntry implements ClientActivity {
     @Override
     public void recordRenewal() {
         hasRenewed = true;
+    }
+
+    @Override
+    public void leaveWith(Runnable action) {
+        leave = action;
+    }
+
+    /** Sends the client to another node. */
+    void leave(Channel connection) {
+        Runnable action = leave;
+        if (action == null) {
+            MemoryGuard.abort(connection);
+        } else {
+            UnlessStopped.execute(connection.eventLoop(), action);
+        }
     }
 
     boolean hasRenewed() {

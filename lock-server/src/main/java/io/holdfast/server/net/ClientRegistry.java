@@ -94,12 +94,12 @@ public final class ClientRegistry {
         listening.forEach(socket -> socket.close().awaitUninterruptibly(1, TimeUnit.SECONDS));
     }
 
-    /** Closes a connection at once, if it is still open. */
+    /** Sends a client to another node, if its connection is still open. */
     void disconnect(ClientEntry client) {
         ports.values().stream()
                 .map(port -> port.open.get(client))
                 .filter(Objects::nonNull)
-                .forEach(MemoryGuard::abort);
+                .forEach(client::leave);
     }
 
     /** {@return the open connections of all ports, without those of other nodes} */

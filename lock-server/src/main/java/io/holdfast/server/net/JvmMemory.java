@@ -41,9 +41,12 @@ final class JvmMemory {
      */
     static void afterCollection(Runnable task) {
         Thread.ofPlatform().name("holdfast-memory-guard").daemon().start(() -> {
-            System.gc();
-            finishCollection();
-            task.run();
+            try {
+                System.gc();
+                finishCollection();
+            } finally {
+                task.run();
+            }
         });
     }
 

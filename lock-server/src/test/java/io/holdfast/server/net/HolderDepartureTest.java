@@ -37,6 +37,18 @@ class HolderDepartureTest {
     }
 
     @Test
+    void a_port_that_can_send_its_client_away_answers_the_open_requests_first() throws Exception {
+        connectIdle(HolderDeparture.CROWD);
+        ClientEntry holder = connect("holder", 1);
+        holder.recordRenewal();
+        holder.leaveWith(() -> closed.add("told to leave"));
+
+        depart();
+
+        assertThat(closed).containsExactly("told to leave");
+    }
+
+    @Test
     void a_node_without_a_crowd_stops_at_once() throws Exception {
         connectIdle(HolderDeparture.CROWD - 1);
         connect("holder", 1).recordRenewal();

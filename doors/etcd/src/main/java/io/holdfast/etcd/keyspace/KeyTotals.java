@@ -14,7 +14,7 @@ final class KeyTotals {
     private final NavigableMap<String, ?> keys;
 
     /** The totals by the first key of their block. The first block begins with the empty text. */
-    private final NavigableMap<String, Total> blocks = new TreeMap<>(Map.of("", Total.NONE));
+    private final NavigableMap<String, Total> blocks = new TreeMap<>();
 
     /**
      * The size of some keys.
@@ -41,6 +41,7 @@ final class KeyTotals {
     /** Follows an empty map, whose owner reports each new and each removed key after the change. */
     KeyTotals(NavigableMap<String, ?> keys) {
         this.keys = keys;
+        blocks.put("", Total.NONE);
     }
 
     void added(String key) {

@@ -45,6 +45,7 @@ final class EtcdPort implements OpenDoor {
         }
         KeyWatches watches = watchesByThread.computeIfAbsent(channel.eventLoop(), it -> new KeyWatches(node, it));
         EtcdConnection connection = new EtcdConnection(node, watches, cluster, channel, client, tls != null, nanoTime);
+        connection.limits().activity().leaveWith(connection::stop);
         CompletableFuture<Void> closed = new CompletableFuture<>();
         connections.put(connection, closed);
         var unused = channel.closeFuture().addListener(done -> {
