@@ -356,8 +356,9 @@ test("callers wait beyond the default timeout while calls are answered, and a re
   open.shift()!();
   await released;
 
-  assert.equal(paths[sent], "/v1/lock/release");
-  await until(() => (open.splice(0).forEach((answer) => answer()), paths.length >= sent + 7));
+  const later = () => paths.slice(sent).filter((it) => it !== "/v1/node"); // that one asks for the members
+  assert.equal(later()[0], "/v1/lock/release");
+  await until(() => (open.splice(0).forEach((answer) => answer()), later().length >= 7));
   assert.ok((await Promise.all(checks)).every(Boolean));
 });
 
