@@ -145,7 +145,7 @@ disk:
 backup:
   # The node makes and verifies its own backups in this folder, which must be outside of the data folder. The value
   # beside-data-folder means the path in "data" with the ending ".backups". A backup leaves disk.reserve and twice
-  # snapshot.log-bytes free.
+  # snapshot.log-bytes free. Give each node its own folder.
   # Default: none. Allowed: a folder, beside-data-folder, or none.
   folder: none
   # Time between two backups.

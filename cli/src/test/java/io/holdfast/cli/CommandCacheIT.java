@@ -115,7 +115,7 @@ class CommandCacheIT {
     @Test
     void a_training_in_the_background_has_its_own_session_and_no_descriptor_of_the_caller() throws Exception {
         assumeTrue(Files.exists(Path.of("/proc/self/fd")), "needs Linux");
-        run(REAL_PACKAGE + "sed -i \"s#/sys/fs/cgroup#$PWD/none#\" app/holdfast");
+        run(REAL_PACKAGE + "sed -i \"s#/sys/fs/cgroup#$PWD/none#; s#/proc/meminfo#$PWD/none#\" app/holdfast");
 
         run("bash -c 'exec app/holdfast --version 7>mine 77>mine'");
 

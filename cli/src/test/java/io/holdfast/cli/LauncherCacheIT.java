@@ -118,7 +118,7 @@ class LauncherCacheIT {
 
     @Test
     void another_heap_or_property_gets_the_same_cache() throws Exception {
-        assertThat(run("holdfast", "server", Map.of("HOLDFAST_SERVER_OPTS", "-Xmx2g -Dsome=thing")))
+        assertThat(run("holdfast", "server", Map.of("HOLDFAST_SERVER_OPTS", "-Xms2g -Xmx2g -Dsome=thing")))
                 .contains(USES_CACHE, "-Xmx2g -Dsome=thing");
     }
 

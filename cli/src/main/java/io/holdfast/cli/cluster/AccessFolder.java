@@ -2,6 +2,11 @@ package io.holdfast.cli.cluster;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import java.io.InputStream;
+import java.nio.file.NoSuchFileException;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
 import java.util.List;
 import io.holdfast.cli.options.ClientOptions;
 import io.holdfast.cli.output.CommandFailure;
@@ -110,12 +115,22 @@ final class AccessFolder {
             SecretFiles.update(
                     variables(principal),
                     ApplicationEndpoints.renewed(Files.readString(variables(principal), ISO_8859_1), client));
-            if (Files.exists(target.resolve(CERTIFICATE + ".pem"))) {
+            if (isIssuedFor(principal, target.resolve(CERTIFICATE + ".pem"))) {
                 renewCertificate(principal, authority, target);
             }
             SecretFiles.update(target.resolve(TOKEN), token.make() + "\n");
         } catch (IOException e) {
             throw CommandFailure.usage("dir", "cannot renew the folder " + target + ": " + e);
+        }
+    }
+
+    /** {@return whether this command has made a certificate} The user can have added another one. */
+    private static boolean isIssuedFor(String principal, Path certificate) throws IOException {
+        try (InputStream in = Files.newInputStream(certificate)) {
+            return CertificateFactory.getInstance("X.509").generateCertificate(in) instanceof X509Certificate it
+                    && it.getSubjectX500Principal().getName().equals("CN=client of " + principal);
+        } catch (NoSuchFileException | CertificateException e) {
+            return false;
         }
     }
 

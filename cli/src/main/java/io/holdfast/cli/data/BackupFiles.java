@@ -194,9 +194,11 @@ final class BackupFiles {
                 if (starting.isPresent()) {
                     requireDone(starting.get().start(node), node.node() + " was restored, but has not started");
                 }
-                return output.print(
-                        json(backup, node, restored, warning),
-                        text(backup, node, restored, warning, next(node, epoch, starting.isPresent())));
+                String next = next(node, epoch, starting.isPresent())
+                        + (service.isPresent() && starting.isEmpty()
+                                ? ". The service was not started; start it with: sudo systemctl enable --now holdfast"
+                                : "");
+                return output.print(json(backup, node, restored, warning), text(backup, node, restored, warning, next));
             } catch (RestoredAccess.UndecidedException e) {
                 throw new CommandFailure(
                         ExitCode.USAGE,

@@ -23,20 +23,6 @@ final class MonitoringFolder {
     /** The operator can adapt these, so they are written only if they are missing. */
     private static final List<String> EDITABLE = List.of("alerts.yaml", "grafana-dashboard.json");
 
-    private static final String JOB = """
-            # 'holdfast init' writes this file again when the hosts change. Its paths are relative to its folder.
-            global: { scrape_interval: 15s, evaluation_interval: 15s }
-            rule_files: [alerts.yaml]
-            scrape_configs:
-              - job_name: holdfast
-                scheme: https
-                tls_config: { ca_file: holdfast-ca.pem%s }
-                authorization: { credentials_file: holdfast-token }
-                static_configs:
-                  - targets: [%s]
-                    labels: { cluster: %s }
-            """;
-
     private final Path folder;
     private final Path tls;
 
@@ -69,7 +55,19 @@ final class MonitoringFolder {
         SecretFiles.replace(folder.resolve("holdfast-ca.pem"), CertificateFiles.certificatesIn(tls.resolve("ca.pem")));
         SecretFiles.replace(
                 folder.resolve("prometheus.yaml"),
-                JOB.formatted(
+                """
+                # 'holdfast init' writes this file again when the hosts change. Its paths are relative to its folder.
+                global: { scrape_interval: 15s, evaluation_interval: 15s }
+                rule_files: [alerts.yaml]
+                scrape_configs:
+                  - job_name: holdfast
+                    scheme: https
+                    tls_config: { ca_file: holdfast-ca.pem%s }
+                    authorization: { credentials_file: holdfast-token }
+                    static_configs:
+                      - targets: [%s]
+                        labels: { cluster: %s }
+                """.formatted(
                         clientCertificate(configs),
                         String.join(", ", targets),
                         ConfigurationText.quoted(configs.getFirst().cluster())));

@@ -205,7 +205,7 @@ final class GuardIT {
         return List.of(
                 "bash",
                 "-p",
-                "target/classes/io/holdfast/cli/process/watchdog.sh",
+                "target/holdfast/lib/watchdog.sh",
                 "start",
                 files.toString(),
                 "target/classes",

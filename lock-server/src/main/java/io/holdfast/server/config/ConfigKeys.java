@@ -146,7 +146,7 @@ public final class ConfigKeys {
             add(optionalFile("backup.folder", "a folder, " + BESIDE_DATA_FOLDER, """
             The node makes and verifies its own backups in this folder, which must be outside of the data folder. The
             value beside-data-folder means the path in "data" with the ending ".backups". A backup leaves disk.reserve
-            and twice snapshot.log-bytes free."""));
+            and twice snapshot.log-bytes free. Give each node its own folder."""));
 
     public static final ConfigKey<Duration> BACKUP_INTERVAL = add(duration("backup.interval", "6h", "1m", "24h", """
             Time between two backups."""));

@@ -119,6 +119,9 @@ public final class RestoredAccess {
                             .filter(it -> !it.startsWith(AccessKeyspace.markOfMember("")))
                             .toList())
                     .clearState();
+            if (hasSameHistory()) {
+                memory.setState(backup); // for a repeated restore, which can have an older backup
+            }
         }
         if (isNewer || awaitsOthers) {
             memory.getRestoreBuilder()

@@ -182,6 +182,7 @@ final class JoinDecision {
                 case HasData it when it.hasLog() || it.members().isEmpty() -> isClusterSeen = true;
                 case HasData it when startsSameCluster(it) -> seenWithoutData.add(nodeId);
                 case HasData it -> {} // it starts a cluster with other members
+                case NoAnswer it when it.equals(NoAnswer.RESTORED) -> seenWithoutData.remove(nodeId);
                 case NoAnswer it -> {}
             }
         });

@@ -173,13 +173,12 @@ public final class PeerProbe implements AutoCloseable {
         if (!groups.isEmpty()) {
             return new ProbeResult.NoAnswer("it belongs to another cluster");
         }
-        // A restored node has data before it opens its log, so no new cluster may begin beside it (invariant I2).
         boolean isRestored = PeerHeader.of(reply)
                 .flatMap(PeerHeader::clusterId)
                 .filter(ClusterId::isRestored)
                 .isPresent();
         return isRestored
-                ? new ProbeResult.NoAnswer("it belongs to a restored cluster, and has not opened its log")
+                ? ProbeResult.NoAnswer.RESTORED
                 : new ProbeResult.NoData();
     }
 

@@ -16,7 +16,10 @@ sealed interface ProbeResult {
      *
      * @param reason why there is no answer
      */
-    record NoAnswer(String reason) implements ProbeResult {}
+    record NoAnswer(String reason) implements ProbeResult {
+        /** A restored node has data before it opens its log, so no new cluster may begin beside it (invariant I2). */
+        static final NoAnswer RESTORED = new NoAnswer("it belongs to a restored cluster, and has not opened its log");
+    }
 
     /** The node runs without data of the cluster: it has never been a member, or has lost its disk. */
     record NoData() implements ProbeResult {}

@@ -34,6 +34,12 @@ class JoinDecisionTest {
     }
 
     @Test
+    void a_node_that_was_empty_and_has_been_restored_since_prevents_a_new_cluster() {
+        assertThat(withoutData(NO_DATA, NO_ANSWER)).isInstanceOf(Step.Wait.class);
+        assertThat(withoutData(NoAnswer.RESTORED, NO_DATA)).isInstanceOf(Step.Wait.class);
+    }
+
+    @Test
     void a_node_that_started_the_same_cluster_and_has_an_empty_log_counts_as_without_data() {
         assertThat(withoutData(startedSameCluster("n2"), NO_DATA)).isInstanceOf(Step.StartCluster.class);
     }
