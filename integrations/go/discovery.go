@@ -83,8 +83,15 @@ func (n *nodes) isMember(id, address string) bool {
 	if err != nil {
 		return false
 	}
-	node, isOwn := n.readProof(received)
-	return isOwn && node == id
+	node, cluster := readProof(received)
+	return cluster != "" && cluster == n.cluster.id() && node == id
+}
+
+// foreignServer is the id of another cluster, which the server on a new connection has shown.
+type foreignServer string
+
+func (id foreignServer) Error() string {
+	return "it belongs to another cluster, with the id " + string(id)
 }
 
 // checkServer fails unless the server on a new connection shows the id of the cluster. Without TLS, nothing else tells
@@ -104,17 +111,21 @@ func (n *nodes) checkServer(ctx context.Context, connection net.Conn, address st
 	if err != nil {
 		return err
 	}
-	if _, isOwn := n.readProof(received); !isOwn {
+	if _, cluster := readProof(received); cluster == "" {
 		return errors.New("the server there has not shown the id of the cluster")
+	} else if cluster != n.cluster.id() {
+		return foreignServer(cluster)
 	}
 	return connection.SetDeadline(time.Time{})
 }
 
-// readProof reads the page /livez to its end, and reports whether it is that of a node of the own cluster.
-func (n *nodes) readProof(received *http.Response) (node string, isOwn bool) {
+// readProof reads the page /livez to its end, and returns the ids that it shows.
+func readProof(received *http.Response) (node, cluster string) {
 	defer received.Body.Close()
 	var page struct{ Node, ClusterID string }
 	text, err := io.ReadAll(io.LimitReader(received.Body, maxProofBytes))
-	isRead := err == nil && received.StatusCode == http.StatusOK && json.Unmarshal(text, &page) == nil
-	return page.Node, isRead && page.ClusterID == n.cluster.id()
+	if err != nil || received.StatusCode != http.StatusOK || json.Unmarshal(text, &page) != nil {
+		return "", ""
+	}
+	return page.Node, page.ClusterID
 }

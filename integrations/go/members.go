@@ -37,7 +37,7 @@ type members struct {
 	refreshedAt time.Time
 	leader      string
 	turn        int
-	entrance    int // the given address that has answered last; -1 after its failure
+	entrance    int // the last given address of no member that has answered; -1 after its failure
 	left        int // the address that was left for the leader; -1 after its failure
 }
 
@@ -85,10 +85,9 @@ func (m *members) afterFailure(node int) int {
 		m.turn++
 		return others[m.turn%len(others)]
 	}
-	if !slices.Contains(m.current, node) {
-		return slices.MinFunc(m.current, func(a, b int) int { return m.failedAt[a].Compare(m.failedAt[b]) })
-	}
-	return m.current[(slices.Index(m.current, node)+1)%len(m.current)]
+	next := slices.Index(m.current, node) + 1
+	inTurn := slices.Concat(m.current[next:], m.current[:next])
+	return slices.MinFunc(inTurn, func(a, b int) int { return m.failedAt[a].Compare(m.failedAt[b]) })
 }
 
 func (m *members) noteID(node int, id string) {
@@ -102,7 +101,7 @@ func (m *members) afterAnswer(node int, leader string) int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	clear(m.failed)
-	if node < len(m.given) {
+	if node < len(m.given) && !slices.Contains(m.current, node) {
 		m.entrance = node
 	}
 	if leader == "" {

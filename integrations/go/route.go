@@ -120,7 +120,12 @@ func (r *route) exchange(request *http.Request, limit time.Duration) (*response,
 		connectedAt.Store(&t)
 	}}
 	received, err := r.transport.RoundTrip(request.WithContext(httptrace.WithClientTrace(ctx, trace)))
-	if err != nil {
+	var other foreignServer
+	if errors.As(err, &other) { // as if that server had refused the request
+		refusal := wire.Problem{Reason: "OTHER_CLUSTER", Detail: other.Error()}
+		refusal.Metadata.ClusterID = string(other)
+		return &response{status: http.StatusBadRequest, problem: refusal}, nil
+	} else if err != nil {
 		return nil, nodeFailure(explain(err, request), connectedAt.Load() != nil)
 	}
 	defer received.Body.Close()

@@ -26,7 +26,7 @@ export class Members {
   #refreshedAt = -Infinity;
   #leader = "";
   #turn = 0;
-  /** The given address that has answered last, and the one that was left for the leader; -1 after a failure. */
+  /** The last given address of no member that has answered, and the one left for the leader; -1 if it fails. */
   #entrance = -1;
   #left = -1;
 
@@ -46,8 +46,8 @@ export class Members {
     const isLast = node === this.current.at(-1);
     if (others.length > 0 && isLast && haveAllFailed) return others[++this.#turn % others.length]!;
     const failedAt = (it: number) => this.#failedAt.get(it) ?? -Infinity;
-    if (!this.current.includes(node)) return this.current.reduce((a, b) => (failedAt(b) < failedAt(a) ? b : a));
-    return this.current[(this.current.indexOf(node) + 1) % this.current.length]!;
+    const inTurn = [...this.current.filter((it) => it > node), ...this.current.filter((it) => it <= node)];
+    return inTurn.reduce((a, b) => (failedAt(b) < failedAt(a) ? b : a));
   }
 
   noteId(node: number, id: string): void {
@@ -57,7 +57,7 @@ export class Members {
   /** Returns the address of the leader, because a follower needs a further round trip to forward a request. */
   afterAnswer(node: number, leader = ""): number {
     this.#answeredAt = performance.now();
-    if (this.given.includes(node)) this.#entrance = node;
+    if (this.given.includes(node) && !this.current.includes(node)) this.#entrance = node;
     if (!leader) return node;
     if (leader !== this.#leader && !this.#announced.has(leader)) this.#refreshedAt = -Infinity;
     this.#leader = leader;

@@ -395,9 +395,12 @@ export class Nodes implements Transport {
   }
 
   async #prove(node: number, ms: number): Promise<void> {
-    if (!(await this.#isMember(undefined, this.urls[node]!, ms))) {
-      throw new Retry("no server there has shown the id of the cluster", false);
-    }
+    const shown = (await this.#livePage(this.urls[node]!, ms))?.clusterId;
+    if (!shown) throw new Retry("no server there has shown the id of the cluster", false);
+    if (shown === this.clusterId) return;
+    const problem = `it belongs to the cluster ${shown}, not to ${this.clusterId}`;
+    this.#acceptsCluster(node, shown);
+    throw new Retry(problem, false, true);
   }
 
   /** Moves a route to the leader, and learns the members in the background. */
@@ -423,20 +426,22 @@ export class Nodes implements Transport {
   }
 
   /** Tells whether an address leads to a member of the own cluster. It asks without the access token. */
-  #isMember(id: string | undefined, url: URL, ms = timing.allowForDistance(MAX_PROOF_MS, this.roundTripMs)) {
-    return new Promise<boolean>((resolve) => {
-      if (this.#needsTls && isExposed(url)) return resolve(false);
+  async #isMember(id: string | undefined, url: URL): Promise<boolean> {
+    const page = await this.#livePage(url, timing.allowForDistance(MAX_PROOF_MS, this.roundTripMs));
+    return page?.clusterId === this.clusterId && page.node === (id ?? page.node);
+  }
+
+  #livePage(url: URL, ms: number) {
+    type Page = { node?: string; clusterId?: string } | null;
+    return new Promise<Page>((resolve) => {
+      if (this.#needsTls && isExposed(url)) return resolve(null);
       const limit = AbortSignal.timeout(Math.ceil(ms));
       const signal = AbortSignal.any([limit, this.route.closing.signal]);
       const options = { agent: false, signal, lookup: this.#names.lookup };
       const secure = () => ({ ...options, ...this.tls.current().pem, ...serverName(url.hostname) });
       (url.protocol === "http:" ? http.get(`${url.origin}/livez`, options) : https.get(`${url.origin}/livez`, secure()))
-        .on("error", () => resolve(false))
-        .on("response", (response) => {
-          const isOwn = (page: { node?: string; clusterId?: string }) =>
-            page.node === (id ?? page.node) && page.clusterId === this.clusterId;
-          void (json(response) as Promise<object>).then(isOwn).then(resolve, () => resolve(false));
-        });
+        .on("error", () => resolve(null))
+        .on("response", (response) => void (json(response) as Promise<Page>).then(resolve, () => resolve(null)));
     });
   }
 

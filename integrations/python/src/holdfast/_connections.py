@@ -69,12 +69,13 @@ class Connection(http.client.HTTPConnection):
             self.sock.settimeout(self.timeout)
             self.sock.do_handshake()
 
-    def require_cluster(self, cluster_id: str) -> None:
-        """Fails unless the server on this connection shows the id. It asks without the access token."""
+    def shown_cluster(self) -> str:
+        """Returns the id that the server on this connection shows. It asks without the access token."""
         self.request("GET", "/livez")
         page = json.loads(self.getresponse().read())
-        if not self.sock or not isinstance(page, dict) or page.get("clusterId") != cluster_id:
+        if not self.sock or not isinstance(page, dict) or not page.get("clusterId"):
             raise ConnectionRefusedError("the server there has not shown the id of the cluster")
+        return str(page["clusterId"])
 
     def exchange(self, target: str, headers: str, body: bytes | None, timeout: float) -> tuple[int, bytes | None]:
         """Sends a GET, or a POST with a body, on the open connection. Returns the status, and the body if it is JSON.

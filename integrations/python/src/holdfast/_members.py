@@ -29,7 +29,7 @@ class Members:
         self._answered_at = self._refreshed_at = -math.inf
         self._leader, self._turn = "", 0
         self._entrance = self._left = -1
-        """The given address that has answered last, and the one that was left for the leader; -1 after a failure."""
+        """The last given address of no member that has answered, and the one left for the leader; -1 if it fails."""
 
     def after_failure(self, node: int) -> int:
         """Returns the address to try next."""
@@ -43,10 +43,7 @@ class Members:
         if others and node == current[-1] and have_all_failed:
             self._turn += 1
             return others[self._turn % len(others)]
-        return current[(current.index(node) + 1) % len(current)] if node in current else self._least_failed()
-
-    def _least_failed(self) -> int:
-        return min(self.current, key=lambda it: self._failed_at.get(it, -math.inf))
+        return min(current, key=lambda it: (self._failed_at.get(it, -math.inf), it <= node))
 
     def note_id(self, node: int, node_id: str) -> None:
         self._ids[node] = node_id
@@ -61,7 +58,7 @@ class Members:
         found = self._announced.get(leader)
         if found is None and leader and self._ids.get(node) != leader:
             found = next((it for it in self.given if self._ids.get(it) == leader), None)
-        if node in self.given:
+        if node in self.given and node not in self.current:
             self._entrance = node
         if found is None or found == node or now() - self._failed_at.get(found, -math.inf) <= _AVOIDANCE:
             return node

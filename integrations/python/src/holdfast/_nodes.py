@@ -436,7 +436,7 @@ class Nodes:
         end, query = now() + _MAX_EVENT_WAIT, urlencode({"name": name, "fromIndex": after_index + 1})
         node = route.node
         url = self._urls[node]
-        with suppress(*_NO_ANSWER), closing(self._connect(route, url, _MAX_EVENT_WAIT)) as connection:
+        with suppress(_Retry, *_NO_ANSWER), closing(self._connect(route, url, _MAX_EVENT_WAIT)) as connection:
             self._check_server(connection, node)
             headers = _headers(self._token.get(), self.cluster_id, os.getpid())
             connection.request("GET", f"{url.path}/v1/events?{query}", None, headers)
@@ -454,7 +454,11 @@ class Nodes:
     def _check_server(self, connection: Connection, node: int) -> None:
         """Without TLS, nothing else tells whether another server has taken the learned address of a member."""
         if not connection.tls and node not in self._members.given and self._token.get():
-            connection.require_cluster(self.cluster_id)
+            shown = connection.shown_cluster()
+            if shown != self.cluster_id:
+                problem = f"it belongs to the cluster {shown}, not to {self.cluster_id}"
+                self._accepts_cluster(node, shown)
+                raise _Retry(problem, False, True)
 
     def _open(self, route: Route, node: int, timeout: float) -> Connection:
         """Opens a connection. It keeps a waiting handshake, because a new one would lengthen the queue at the node."""

@@ -587,8 +587,10 @@ public final class ClusterView {
             onReplaced.run();
             return;
         }
+        boolean hasOwnLeader = answers.values().stream()
+                .anyMatch(it -> !selection.isOther(it.getClusterId()) && ClusterSelection.hasLeader(it));
         answers.forEach((endpoint, status) -> {
-            if (configured.contains(endpoint)) {
+            if (configured.contains(endpoint) && !hasOwnLeader) {
                 requireProofs(status); // so that the next survey can ask the members of a restored cluster
             }
             if (selection.isOther(status.getClusterId()) && otherClusters.add(status.getClusterId())) {
