@@ -73,9 +73,11 @@ class LauncherCacheIT {
 
     @Test
     void the_first_size_of_the_heap_gives_way_to_each_size_that_could_contradict_it() throws Exception {
-        assertThat(run("holdfast", "server", Map.of("HOLDFAST_SERVER_OPTS", "-Xmx2g"))).contains("InitialHeapSize");
+        assertThat(run("holdfast", "server", Map.of("HOLDFAST_SERVER_OPTS", "-Xmx2g")))
+                .contains("InitialHeapSize");
         for (String option : List.of("-Xms256m", "-XX:MinHeapSize=256m", "-XX:InitialRAMPercentage=50", "-Xmx64m")) {
-            assertThat(run("holdfast", "server", Map.of("JAVA_TOOL_OPTIONS", option))).doesNotContain("InitialHeapSize");
+            assertThat(run("holdfast", "server", Map.of("JAVA_TOOL_OPTIONS", option)))
+                    .doesNotContain("InitialHeapSize");
         }
     }
 

@@ -68,7 +68,11 @@ abstract class RedisLocks implements LockSystem, LockSystem.Leases, LockSystem.R
     @Override
     public void store(String prefix, int count) throws Exception {
         CallerThreads.each(
-                count, i -> connections.getFirst().set(prefix + i, "x", SetArgs.Builder.ex(3_600)).get());
+                count,
+                i -> connections
+                        .getFirst()
+                        .set(prefix + i, "x", SetArgs.Builder.ex(3_600))
+                        .get());
     }
 
     @Override

@@ -2,12 +2,6 @@ package io.holdfast.cli.cluster;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import java.io.InputStream;
-import java.nio.file.NoSuchFileException;
-import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
-import java.security.cert.X509Certificate;
-import java.util.List;
 import io.holdfast.cli.options.ClientOptions;
 import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.cli.output.Printer;
@@ -17,10 +11,16 @@ import io.holdfast.cli.process.TemporaryFolder;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.server.access.AccessTokens;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -103,7 +103,9 @@ final class AccessFolder {
         }
     }
 
-    /** Gives an existing folder the present authority and endpoints, and new credentials. Its files keep their owners. */
+    /**
+     * Gives an existing folder the present authority and endpoints, and new credentials. Its files keep their owners.
+     */
     private void renew(String principal, HoldfastClient client, ClientOptions operator, NewToken token)
             throws InterruptedException {
         Path target = Objects.requireNonNull(folder);

@@ -189,8 +189,8 @@ final class BackupFiles {
                         : BackupRestorer.run(backup, node, epoch, isBackupTrusted);
                 Optional<String> warning = warning(node, restored, epoch.isPresent());
                 // With a given epoch, nothing would keep a majority from serving before the last host is restored.
-                Optional<SystemService> starting = service.filter(
-                        _ -> warning.isEmpty() && (epoch.isEmpty() || node.members().size() == 1));
+                Optional<SystemService> starting = service.filter(_ ->
+                        warning.isEmpty() && (epoch.isEmpty() || node.members().size() == 1));
                 if (starting.isPresent()) {
                     requireDone(starting.get().start(node), node.node() + " was restored, but has not started");
                 }

@@ -1,11 +1,11 @@
 package io.holdfast.cli.doctor;
 
-import java.nio.file.Files;
 import io.holdfast.server.config.ConfigKey;
 import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.ServerConfig;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -75,8 +75,7 @@ public final class ServiceCheck {
             Path folder = isFolder(key) ? path : path.resolveSibling("");
             problems.add(key + " is " + path + ", but the service can write only to "
                     + String.join(", ", writable().toList()));
-            next.add(
-                    "use " + usualFolder(key) + ", or "
+            next.add("use " + usualFolder(key) + ", or "
                     + (Files.exists(folder) ? "" : "run 'install -d -m 700 -o holdfast " + folder + "' and ")
                     + "add ReadWritePaths=" + folder + " with: systemctl edit holdfast");
         }

@@ -53,9 +53,7 @@ final class MonitoringFolder {
             }
         }
         SecretFiles.replace(folder.resolve("holdfast-ca.pem"), CertificateFiles.certificatesIn(tls.resolve("ca.pem")));
-        SecretFiles.replace(
-                folder.resolve("prometheus.yaml"),
-                """
+        SecretFiles.replace(folder.resolve("prometheus.yaml"), """
                 # 'holdfast init' writes this file again when the hosts change. Its paths are relative to its folder.
                 global: { scrape_interval: 15s, evaluation_interval: 15s }
                 rule_files: [alerts.yaml]

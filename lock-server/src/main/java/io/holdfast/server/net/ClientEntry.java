@@ -1,11 +1,11 @@
 package io.holdfast.server.net;
 
-import io.holdfast.door.UnlessStopped;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.holdfast.core.model.ClientOrigin;
 import io.holdfast.door.ClientActivity;
 import io.holdfast.door.ListedClient;
+import io.holdfast.door.UnlessStopped;
 import io.netty.channel.Channel;
 import io.netty.util.AttributeKey;
 import io.netty.util.NetUtil;

@@ -1,10 +1,10 @@
 package io.holdfast.statemachine.ratis.members;
 
-import io.holdfast.statemachine.ratis.identity.ClusterId;
 import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
 import io.holdfast.statemachine.ratis.config.RaftPeers;
 import io.holdfast.statemachine.ratis.config.RaftSettings;
 import io.holdfast.statemachine.ratis.folder.StartChecks;
+import io.holdfast.statemachine.ratis.identity.ClusterId;
 import io.holdfast.statemachine.ratis.wire.PeerCheck;
 import io.holdfast.statemachine.ratis.wire.PeerConnection;
 import io.holdfast.statemachine.ratis.wire.PeerHeader;
@@ -119,7 +119,9 @@ public final class PeerProbe implements AutoCloseable {
             return PeerHeader.of(reply)
                     .filter(it -> it.node().equals(node.nodeId()))
                     .map(it -> new RestoreGate.Answer(
-                            it.clusterId(), reply.getGroupListReply().getGroupIdCount() > 0, PeerHeader.isAtRestoreGate(reply.getGroupListReply())));
+                            it.clusterId(),
+                            reply.getGroupListReply().getGroupIdCount() > 0,
+                            PeerHeader.isAtRestoreGate(reply.getGroupListReply())));
         } catch (IOException | RuntimeException e) {
             LOG.debug("{} did not name its cluster", node.nodeId(), e);
             return Optional.empty();
@@ -177,9 +179,7 @@ public final class PeerProbe implements AutoCloseable {
                 .flatMap(PeerHeader::clusterId)
                 .filter(ClusterId::isRestored)
                 .isPresent();
-        return isRestored
-                ? ProbeResult.NoAnswer.RESTORED
-                : new ProbeResult.NoData();
+        return isRestored ? ProbeResult.NoAnswer.RESTORED : new ProbeResult.NoData();
     }
 
     private RaftNettyServerReplyProto askForGroups(PeerConnection connection, RaftPeerId node) throws IOException {

@@ -1,10 +1,9 @@
 package io.holdfast.statemachine.ratis.members;
 
-import java.nio.charset.StandardCharsets;
-import java.util.OptionalLong;
 import io.holdfast.statemachine.disk.Folders;
 import io.holdfast.statemachine.ratis.identity.ClusterId;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
@@ -13,6 +12,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * Keeps the log of a restored node closed until all members are restored.

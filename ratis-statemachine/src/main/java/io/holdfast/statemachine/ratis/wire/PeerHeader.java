@@ -30,7 +30,9 @@ public record PeerHeader(String node, Optional<ClusterId> clusterId, OptionalLon
 
     /** The fields of a list of groups whose sender was restored, and has never opened its log since then. */
     static final UnknownFieldSet AT_RESTORE_GATE = UnknownFieldSet.newBuilder()
-            .addField(RESTORE_GATE, UnknownFieldSet.Field.newBuilder().addVarint(1).build())
+            .addField(
+                    RESTORE_GATE,
+                    UnknownFieldSet.Field.newBuilder().addVarint(1).build())
             .build();
 
     /** The fields of a reply to a heartbeat whose sender should not lead, because of its disk. */

@@ -1,7 +1,5 @@
 package io.holdfast.statemachine.ratis.wire;
 
-import org.apache.ratis.proto.RaftProtos.GroupListReplyProto;
-import org.apache.ratis.proto.RaftProtos.GroupListRequestProto;
 import io.holdfast.statemachine.ratis.election.Candidacy;
 import io.holdfast.statemachine.ratis.flow.HeartbeatRounds;
 import io.holdfast.statemachine.ratis.identity.LogCopy;
@@ -15,6 +13,8 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.GroupInfoReplyProto;
 import org.apache.ratis.proto.RaftProtos.GroupInfoRequestProto;
+import org.apache.ratis.proto.RaftProtos.GroupListReplyProto;
+import org.apache.ratis.proto.RaftProtos.GroupListRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
@@ -158,7 +158,9 @@ final class RaftRequestHandler {
         GroupListReplyProto groups = ClientProtoUtils.toGroupListReplyProto(
                 server.getGroupList(ClientProtoUtils.toGroupListRequest(request)));
         return isAtRestoreGate.getAsBoolean()
-                ? groups.toBuilder().setUnknownFields(PeerHeader.AT_RESTORE_GATE).build()
+                ? groups.toBuilder()
+                        .setUnknownFields(PeerHeader.AT_RESTORE_GATE)
+                        .build()
                 : groups;
     }
 
