@@ -47,6 +47,7 @@ func newMembers(urls []string) *members {
 		m.given = append(m.given, node)
 	}
 	m.current, m.entrance, m.left = m.given, -1, -1
+	m.refreshedAt = time.Now() // the first unknown leader starts a refresh
 	return m
 }
 

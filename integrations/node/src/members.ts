@@ -23,7 +23,7 @@ export class Members {
   readonly #ids = new Map<number, string>();
   readonly #failedAt = new Map<number, number>();
   #answeredAt = -Infinity;
-  #refreshedAt = -Infinity;
+  #refreshedAt = performance.now(); // the first unknown leader starts a refresh
   #leader = "";
   #turn = 0;
   /** The last given address of no member that has answered, and the one left for the leader; -1 if it fails. */

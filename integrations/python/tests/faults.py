@@ -190,7 +190,7 @@ class Faults(unittest.TestCase):
         def answer(path):
             if path == "/v1/node":
                 asked.set()
-            return GRANT
+            return 200, {**GRANT[1], "header": {"nodeId": "n2"}}
 
         with holdfast.connect(self.node(answer), timeout=60) as locks:
             locks.leader("a")

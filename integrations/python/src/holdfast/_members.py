@@ -26,7 +26,7 @@ class Members:
         self._announced: dict[str, int] = {}
         self._ids: dict[int, str] = {}
         self._failed_at: dict[int, float] = {}
-        self._answered_at = self._refreshed_at = -math.inf
+        self._answered_at, self._refreshed_at = -math.inf, now()  # the first unknown leader starts a refresh
         self._leader, self._turn = "", 0
         self._entrance = self._left = -1
         """The last given address of no member that has answered, and the one left for the leader; -1 if it fails."""
