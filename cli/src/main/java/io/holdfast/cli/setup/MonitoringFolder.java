@@ -13,6 +13,7 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 
@@ -53,7 +54,11 @@ final class MonitoringFolder {
             }
         }
         SecretFiles.replace(folder.resolve("holdfast-ca.pem"), CertificateFiles.certificatesIn(tls.resolve("ca.pem")));
-        SecretFiles.replace(folder.resolve("prometheus.yaml"), """
+        SecretFiles.replace(
+                folder.resolve("prometheus.yaml"),
+                String.format(
+                        Locale.ROOT,
+                        """
                 # 'holdfast init' writes this file again when the hosts change. Its paths are relative to its folder.
                 global: { scrape_interval: 15s, evaluation_interval: 15s }
                 rule_files: [alerts.yaml]
@@ -65,7 +70,7 @@ final class MonitoringFolder {
                     static_configs:
                       - targets: [%s]
                         labels: { cluster: %s }
-                """.formatted(
+                """,
                         clientCertificate(configs),
                         String.join(", ", targets),
                         ConfigurationText.quoted(configs.getFirst().cluster())));
