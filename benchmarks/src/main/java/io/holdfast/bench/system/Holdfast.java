@@ -84,14 +84,13 @@ final class Holdfast
         if (client != null) {
             return; // the clients of several ports share this cluster
         }
-        JsonNode cluster = up("--fresh");
-        if (!settings.isEmpty()) {
-            var unused = run(List.of("down"));
-            for (String node : NODES) {
-                Files.writeString(folder.resolve(node).resolve("config.yaml"), settings, StandardOpenOption.APPEND);
-            }
-            cluster = up();
+        var unusedFirst = up("--fresh");
+        var unused = run(List.of("down"));
+        for (String node : NODES) {
+            Files.writeString(folder.resolve(node).resolve("config.yaml"), settings, StandardOpenOption.APPEND);
         }
+        // After a build, the nodes have their AOT cache only from their second start on.
+        JsonNode cluster = up();
         endpoints = StreamSupport.stream(cluster.get("nodes").spliterator(), false)
                 .map(node -> node.get("endpoint").asText())
                 .toArray(String[]::new);
