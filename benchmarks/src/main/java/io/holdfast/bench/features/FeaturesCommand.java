@@ -42,7 +42,7 @@ import picocli.CommandLine.Spec;
             "  holdfast-bench features --rows '^(python|node|go): lock'"
         })
 public final class FeaturesCommand implements Callable<Integer> {
-    @Option(names = "--quick", description = "One short round, which takes less than 5 minutes instead of about 25.")
+    @Option(names = "--quick", description = "One short round, which takes about 5 minutes instead of 25.")
     private boolean isQuick;
 
     @Option(names = "--rows", paramLabel = "REGEX", description = "Only the rows whose names contain a match.")
