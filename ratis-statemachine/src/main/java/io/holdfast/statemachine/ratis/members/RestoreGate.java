@@ -102,13 +102,13 @@ public final class RestoreGate {
         String first = first(members);
         List<String> missing = missing(self, members, own, answers);
         boolean mayOpen = self.equals(first)
-                ? missing.isEmpty() || isSkipping
+                ? missing.isEmpty() || (isSkipping && 2 * missing.size() < members.size())
                 : answers.containsValue(new Answer(Optional.of(own), true, false));
         return mayOpen
                 ? Optional.empty()
                 : Optional.of(
                         "The restored cluster waits for " + (missing.isEmpty() ? first : String.join(", ", missing))
-                                + ". Restore the same backup on each member, and start it. To begin without a member, create the file "
+                                + ". Restore the same backup on each member, and start it. To begin with only a majority, create the file "
                                 + SKIP_FILE + " in the data folder of " + first);
     }
 

@@ -30,6 +30,7 @@ class RestoreGateTest {
         assertThat(waitOf("n1", Map.of("n2", WAITS, "n3", OLD), false)).contains("waits for n3.");
         assertThat(waitOf("n1", Map.of("n2", WAITS, "n3", WAITS), false)).isEmpty();
         assertThat(waitOf("n1", Map.of("n2", WAITS), true)).isEmpty();
+        assertThat(waitOf("n1", Map.of(), true)).contains("waits for n2, n3.");
     }
 
     @Test
