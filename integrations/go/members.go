@@ -37,8 +37,8 @@ type members struct {
 	refreshedAt time.Time
 	leader      string
 	turn        int
-	entrance    int // the last given address of no member that has answered; -1 after its failure
-	left        int // the address that was left for the leader; -1 after its failure
+	entrance    int // a load balancer or shared name that has answered; -1 after its failure
+	left        int // the address that the client used before it moved to the leader; -1 after its failure
 }
 
 func newMembers(urls []string) *members {
@@ -47,7 +47,7 @@ func newMembers(urls []string) *members {
 		m.given = append(m.given, node)
 	}
 	m.current, m.entrance, m.left = m.given, -1, -1
-	m.refreshedAt = time.Now() // the first unknown leader starts a refresh
+	m.refreshedAt = time.Now() // an answer from a new leader starts a refresh
 	return m
 }
 
@@ -152,7 +152,7 @@ func (m *members) namedIn(node int, status wire.Status) map[string]string {
 	}
 	if used.Path != "" || strconv.Itoa(own) != port {
 		if used.Path != "" || own != 0 {
-			m.refreshedAt = time.Now().AddDate(100, 0, 0) // a proxy stays one
+			m.refreshedAt = time.Now().AddDate(100, 0, 0) // a client behind a proxy need not ask again
 		}
 		return nil
 	}

@@ -23,10 +23,10 @@ export class Members {
   readonly #ids = new Map<number, string>();
   readonly #failedAt = new Map<number, number>();
   #answeredAt = -Infinity;
-  #refreshedAt = performance.now(); // the first unknown leader starts a refresh
+  #refreshedAt = performance.now(); // an answer from a new leader starts a refresh
   #leader = "";
   #turn = 0;
-  /** The last given address of no member that has answered, and the one left for the leader; -1 if it fails. */
+  /** Fallbacks, or -1 after a failure: a load balancer or shared name, and the node used before the leader. */
   #entrance = -1;
   #left = -1;
 
@@ -82,7 +82,7 @@ export class Members {
     const used = Number(port || (protocol === "https:" ? 443 : 80));
     const own = members.find((it) => it.nodeId === nodeId)?.httpPort;
     if (pathname !== "/" || own !== used) {
-      if (pathname !== "/" || own) this.#refreshedAt = Infinity; // a proxy stays one
+      if (pathname !== "/" || own) this.#refreshedAt = Infinity; // a client behind a proxy need not ask again
       return new Map();
     }
     return new Map(

@@ -26,10 +26,10 @@ class Members:
         self._announced: dict[str, int] = {}
         self._ids: dict[int, str] = {}
         self._failed_at: dict[int, float] = {}
-        self._answered_at, self._refreshed_at = -math.inf, now()  # the first unknown leader starts a refresh
+        self._answered_at, self._refreshed_at = -math.inf, now()  # an answer from a new leader starts a refresh
         self._leader, self._turn = "", 0
         self._entrance = self._left = -1
-        """The last given address of no member that has answered, and the one left for the leader; -1 if it fails."""
+        """Fallbacks, or -1 after a failure: a load balancer or shared name, and the node used before the leader."""
 
     def after_failure(self, node: int) -> int:
         """Returns the address to try next."""
@@ -79,7 +79,7 @@ class Members:
         port = next((it.get("httpPort") for it in members if it["nodeId"] == status["nodeId"]), None)
         if url.path or port != url.port:
             if url.path or port:
-                self._refreshed_at = math.inf  # a proxy stays one
+                self._refreshed_at = math.inf  # a client behind a proxy need not ask again
             return {}
         return {
             it["nodeId"]: url._replace(netloc=f"{it['endpoint'].rpartition(':')[0]}:{it['httpPort']}".lower())
