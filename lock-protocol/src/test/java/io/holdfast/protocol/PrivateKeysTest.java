@@ -8,10 +8,10 @@ import java.security.GeneralSecurityException;
 import java.security.KeyPairGenerator;
 import java.security.PrivateKey;
 import java.security.interfaces.ECPrivateKey;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
-import java.util.List;
+import java.util.HexFormat;
+import java.util.Locale;
 import org.junit.jupiter.api.Test;
 
 /** The keys of the JDK are in PKCS #8, whose last field contains the older form. */
@@ -20,20 +20,16 @@ class PrivateKeysTest {
     void an_rsa_key_is_read_in_pkcs_1_and_in_pkcs_8() throws Exception {
         PrivateKey key = generate("RSA", 2_048);
 
-        assertThat(read(pem("RSA ", inner(key)))).isEqualTo(key);
+        assertThat(read(pem("RSA ", inPkcs1(key)))).isEqualTo(key);
         assertThat(read(pem("", key.getEncoded()))).isEqualTo(key);
     }
 
     @Test
     void an_ec_key_is_read_in_sec_1_after_its_parameters() throws Exception {
         ECPrivateKey key = (ECPrivateKey) generate("EC", 384);
-        byte[] curve = Der.children(Der.children(key.getEncoded()).get(1)).get(1);
-        List<byte[]> fields = new ArrayList<>(Der.children(inner(key)).subList(0, 2));
-        fields.add(Der.value(Der.FIELD_0, curve));
         String parameters = "-----BEGIN EC PARAMETERS-----\nBgUrgQQAIg==\n-----END EC PARAMETERS-----\n";
 
-        ECPrivateKey found =
-                (ECPrivateKey) read(parameters + pem("EC ", Der.value(Der.SEQUENCE, fields.toArray(byte[][]::new))));
+        ECPrivateKey found = (ECPrivateKey) read(parameters + pem("EC ", inSec1(key)));
 
         assertThat(found.getS()).isEqualTo(key.getS());
         assertThat(found.getParams().getCurve()).isEqualTo(key.getParams().getCurve());
@@ -45,7 +41,7 @@ class PrivateKeysTest {
         assertThatThrownBy(() -> read(pem("RSA ", new byte[9]).replace("\nAAAA", "\nProc-Type: 4,ENCRYPTED\n\nAAAA")))
                 .hasMessageContaining("has a password");
         assertThatThrownBy(() -> read("a text")).hasMessageContaining("has no key in PEM");
-        byte[] whole = inner(generate("EC", 256));
+        byte[] whole = inSec1((ECPrivateKey) generate("EC", 384));
         for (int length = 0; length < whole.length; length++) {
             String cut = pem("EC ", Arrays.copyOf(whole, length));
             assertThatThrownBy(() -> read(cut)).isInstanceOf(GeneralSecurityException.class);
@@ -58,8 +54,12 @@ class PrivateKeysTest {
         return generator.generateKeyPair().getPrivate();
     }
 
-    private static byte[] inner(PrivateKey key) throws GeneralSecurityException {
-        return Der.children(Der.children(key.getEncoded()).get(2)).get(0);
+    private static byte[] inPkcs1(PrivateKey key) {
+        return Arrays.copyOfRange(key.getEncoded(), 26, key.getEncoded().length);
+    }
+
+    private static byte[] inSec1(ECPrivateKey ofP384) {
+        return HexFormat.of().parseHex(String.format(Locale.ROOT, "303e0201010430%096xa00706052b81040022", ofP384.getS()));
     }
 
     private static String pem(String type, byte[] der) {

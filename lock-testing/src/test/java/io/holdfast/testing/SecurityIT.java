@@ -77,10 +77,9 @@ class SecurityIT {
         key = folder.resolve("node.key");
         workerCertificate = folder.resolve("worker.pem");
         workerKey = folder.resolve("worker.key");
-        try (CertificateAuthority ca = CertificateAuthority.create(authority, folder.resolve("ca.key"))) {
-            ca.issue("node", List.of("127.0.0.1"), certificate, key);
-            ca.issue("worker", List.of(), workerCertificate, workerKey);
-        }
+        CertificateAuthority ca = CertificateAuthority.create(authority, folder.resolve("ca.key"));
+        ca.issue("node", List.of("127.0.0.1"), certificate, key);
+        ca.issue("worker", List.of(), workerCertificate, workerKey);
         tokens = Files.writeString(folder.resolve("tokens"), "# of all nodes\n" + TOKEN + "\n");
         http = RealHoldfast.freePort();
         redis = RealHoldfast.freePort();
@@ -296,10 +295,9 @@ class SecurityIT {
         Path newKey = folder.resolve("new-node.key");
         Path newWorkerCertificate = folder.resolve("new-worker.pem");
         Path newWorkerKey = folder.resolve("new-worker.key");
-        try (CertificateAuthority ca = CertificateAuthority.create(newAuthority, folder.resolve("new-ca.key"))) {
-            ca.issue("node", List.of("127.0.0.1"), newCertificate, newKey);
-            ca.issue("worker", List.of(), newWorkerCertificate, newWorkerKey);
-        }
+        CertificateAuthority ca = CertificateAuthority.create(newAuthority, folder.resolve("new-ca.key"));
+        ca.issue("node", List.of("127.0.0.1"), newCertificate, newKey);
+        ca.issue("worker", List.of(), newWorkerCertificate, newWorkerKey);
         Path both = Files.writeString(
                 folder.resolve("both-ca.pem"), Files.readString(authority) + Files.readString(newAuthority));
         ClientTls old = ClientTls.trusting(both).withCertificate(workerCertificate, workerKey);

@@ -9,15 +9,14 @@ import io.holdfast.cli.output.ShellWords;
 import io.holdfast.cli.process.SecretFiles;
 import io.holdfast.cli.process.TemporaryFolder;
 import io.holdfast.client.HoldfastClient;
+import io.holdfast.protocol.Pem;
 import io.holdfast.server.access.AccessTokens;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -128,9 +127,9 @@ final class AccessFolder {
 
     /** {@return whether this command has made a certificate} The user can have added another one. */
     private static boolean isIssuedFor(String principal, Path certificate) throws IOException {
-        try (InputStream in = Files.newInputStream(certificate)) {
-            return CertificateFactory.getInstance("X.509").generateCertificate(in) instanceof X509Certificate it
-                    && it.getSubjectX500Principal().getName().equals("CN=client of " + principal);
+        try {
+            X509Certificate own = Pem.certificates(principal, Files.readAllBytes(certificate)).getFirst();
+            return own.getSubjectX500Principal().getName().equals("CN=client of " + principal);
         } catch (NoSuchFileException | CertificateException e) {
             return false;
         }

@@ -1,21 +1,16 @@
 package io.holdfast.cli.cluster;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
 import io.holdfast.cli.process.SecretFiles;
+import io.holdfast.protocol.Pem;
+import io.holdfast.protocol.PrivateKeys;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.Key;
-import java.security.KeyFactory;
 import java.security.KeyStore;
 import java.security.cert.Certificate;
-import java.security.cert.CertificateFactory;
-import java.security.spec.PKCS8EncodedKeySpec;
-import java.util.Base64;
 
 /** Puts the certificate and the key of a client into a PKCS #12 file, which browsers and Java programs can import. */
 final class BrowserCertificate {
@@ -36,18 +31,11 @@ final class BrowserCertificate {
             return;
         }
         Files.deleteIfExists(file);
-        String key = Files.readString(folder.resolve(name + ".key"), ISO_8859_1).replaceAll("-----[A-Z ]+-----", "");
         try {
-            Certificate[] chain = chain(folder, name);
+            Key key = PrivateKeys.read(Files.readAllBytes(folder.resolve(name + ".key")));
             KeyStore store = KeyStore.getInstance("PKCS12");
             store.load(null, null);
-            store.setKeyEntry(
-                    name,
-                    KeyFactory.getInstance(chain[0].getPublicKey().getAlgorithm())
-                            .generatePrivate(new PKCS8EncodedKeySpec(
-                                    Base64.getMimeDecoder().decode(key))),
-                    PASSWORD.toCharArray(),
-                    chain);
+            store.setKeyEntry(name, key, PASSWORD.toCharArray(), chain(folder, name));
             SecretFiles.create(file);
             write(store, file);
         } catch (GeneralSecurityException e) {
@@ -83,10 +71,8 @@ final class BrowserCertificate {
     }
 
     /** The servers know the authority, so the chain need not contain it. */
-    private static Certificate[] chain(Path folder, String name) throws IOException, GeneralSecurityException {
-        try (InputStream in = Files.newInputStream(folder.resolve(name + ".pem"))) {
-            return new Certificate[] {CertificateFactory.getInstance("X.509").generateCertificate(in)};
-        }
+    private static Certificate[] chain(Path folder, String name) throws IOException {
+        return new Certificate[] {Pem.certificates(folder.resolve(name + ".pem")).getFirst()};
     }
 
     private static void write(KeyStore store, Path file) throws IOException {

@@ -3,14 +3,14 @@ package io.holdfast.cli.cluster;
 import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.cli.output.Printer;
 import io.holdfast.cli.process.SecretFiles;
+import io.holdfast.protocol.Pem;
 import io.holdfast.server.config.ConfigException;
 import io.holdfast.server.config.ConfigFile;
+import io.holdfast.server.config.HostPort;
 import io.holdfast.server.config.MemberConfig;
 import io.holdfast.server.tls.CertificateAuthority;
-import io.holdfast.server.tls.CertificateRenewal;
 import io.netty.util.NetUtil;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -18,8 +18,6 @@ import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -37,7 +35,7 @@ public final class CertificateFiles {
                 members.put(
                         member.id(),
                         Stream.of(member.client(), member.raft())
-                                .map(address -> address.host().replaceAll("[\\[\\]]", "")) // IPv6
+                                .map(HostPort::host)
                                 .distinct()
                                 .toList());
             }
@@ -69,18 +67,17 @@ public final class CertificateFiles {
         }
         try {
             Files.createDirectories(folder);
-            try (CertificateAuthority authority = Files.notExists(certificate) && Files.notExists(key)
-                    ? CertificateAuthority.create(certificate, key)
-                    : CertificateAuthority.open(certificate, key)) {
-                for (String name : names) {
-                    authority.issue(
-                            name,
-                            hosts.getOrDefault(name, List.of()),
-                            folder.resolve(name + ".pem"),
-                            folder.resolve(name + ".key"));
-                    if (!hosts.containsKey(name)) {
-                        BrowserCertificate.make(folder, name);
-                    }
+            CertificateAuthority authority = Files.exists(key)
+                    ? CertificateAuthority.open(certificate, key)
+                    : CertificateAuthority.create(certificate, key);
+            for (String name : names) {
+                authority.issue(
+                        name,
+                        hosts.getOrDefault(name, List.of()),
+                        folder.resolve(name + ".pem"),
+                        folder.resolve(name + ".key"));
+                if (!hosts.containsKey(name)) {
+                    BrowserCertificate.make(folder, name);
                 }
             }
         } catch (IOException e) {
@@ -93,19 +90,14 @@ public final class CertificateFiles {
      * may get.
      */
     public static String certificatesIn(Path file) throws IOException {
-        return Pattern.compile("(?s)-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----")
-                .matcher(new String(Files.readAllBytes(file), StandardCharsets.UTF_8))
-                .results()
-                .map(it -> it.group() + "\n")
-                .collect(Collectors.joining());
+        return Pem.text(Pem.certificates(file));
     }
 
     /** Makes the files {@code .pem} and {@code .key} of a client, whose names begin with a path. */
     public static void issueForClient(Path authorityCertificate, Path authorityKey, String name, Path files)
             throws IOException {
-        try (CertificateAuthority authority = CertificateAuthority.open(authorityCertificate, authorityKey)) {
-            authority.issue(name, List.of(), Path.of(files + ".pem"), Path.of(files + ".key"));
-        }
+        CertificateAuthority.open(authorityCertificate, authorityKey)
+                .issue(name, List.of(), Path.of(files + ".pem"), Path.of(files + ".key"));
     }
 
     /**
@@ -130,15 +122,15 @@ public final class CertificateFiles {
             }
         }
         try (Stream<Path> all = Files.list(folder)) {
-            CertificateRenewal renewal = new CertificateRenewal(authority, key, addedHosts);
+            CertificateAuthority signer = CertificateAuthority.open(authority, key);
             List<Path> files = named.isEmpty()
                     ? all.filter(file -> file.toString().endsWith(".pem") && !file.equals(authority))
                             .sorted()
                             .toList()
                     : named;
-            Map<Path, CertificateRenewal.Renewed> renewed = new LinkedHashMap<>();
+            Map<Path, String> renewed = new LinkedHashMap<>();
             for (Path file : files) {
-                renewal.renew(file, Instant.now()).ifPresent(it -> renewed.put(file, it));
+                signer.renew(file, signer.expires(), addedHosts).ifPresent(it -> renewed.put(file, it));
                 if (!renewed.containsKey(file)) {
                     String problem = file + " is not a certificate that " + authority + " has signed";
                     if (!named.isEmpty()) {
@@ -152,16 +144,16 @@ public final class CertificateFiles {
                         "dir", folder + " contains no certificate that " + authority + " has signed");
             }
             Map<Path, Instant> expiries = new LinkedHashMap<>();
-            for (Map.Entry<Path, CertificateRenewal.Renewed> entry : renewed.entrySet()) {
-                SecretFiles.update(entry.getKey().toRealPath(), entry.getValue().text());
-                expiries.put(entry.getKey(), entry.getValue().expires());
+            for (Map.Entry<Path, String> entry : renewed.entrySet()) {
+                SecretFiles.update(entry.getKey().toRealPath(), entry.getValue());
+                expiries.put(entry.getKey(), signer.expires());
                 String name = entry.getKey().getFileName().toString().replaceFirst("\\.pem$", "");
                 Path forBrowsers = folder.resolve(name + BrowserCertificate.ENDING);
                 if (Files.exists(forBrowsers) && !BrowserCertificate.renew(folder, name)) {
                     Printer.note("not renewed: " + forBrowsers + " was made by another program; make it again");
                 }
             }
-            if (renewal.authorityExpires().isBefore(Instant.now().plus(Duration.ofDays(365)))) {
+            if (signer.expires().isBefore(Instant.now().plus(Duration.ofDays(365)))) {
                 Printer.note(
                         "the certificates expire with their authority, in less than a year; docs/operators/tls.md shows how to change it");
             }

@@ -1,12 +1,8 @@
 package io.holdfast.cli.doctor;
 
+import io.holdfast.protocol.Pem;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
-import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
 
@@ -21,15 +17,14 @@ final class AuthorityCheck {
     /** {@return a note if the file contains an authority without a key usage} */
     static Optional<Finding> check(Path file) {
         List<String> messages;
-        try (InputStream in = Files.newInputStream(file)) {
-            messages = CertificateFactory.getInstance("X.509").generateCertificates(in).stream()
-                    .map(X509Certificate.class::cast)
+        try {
+            messages = Pem.certificates(file).stream()
                     .filter(it -> it.getBasicConstraints() >= 0 && it.getKeyUsage() == null)
                     .map(it -> it.getSubjectX500Principal() + " in " + file + " has no key usage, so Python 3.13 and"
                             + " other strict clients refuse it; repair it in the folder with ca.key, and give them"
                             + " the new ca.pem")
                     .toList();
-        } catch (IOException | CertificateException e) {
+        } catch (IOException e) {
             return Optional.empty(); // the check of the certificates reports this
         }
         return messages.isEmpty()

@@ -11,15 +11,12 @@ import io.holdfast.client.HoldfastClient;
 import io.holdfast.protocol.ClientVariables;
 import io.holdfast.protocol.EndpointList;
 import io.holdfast.protocol.Loopback;
+import io.holdfast.protocol.Pem;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
-import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -199,11 +196,9 @@ public final class ClientOptions {
         if (file.isEmpty()) {
             return Optional.empty();
         }
-        try (InputStream in = Files.newInputStream(file.get())) {
-            X509Certificate own =
-                    (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(in);
-            return Optional.of(own.getNotAfter().toInstant());
-        } catch (IOException | CertificateException e) {
+        try {
+            return Optional.of(Pem.certificates(file.get()).getFirst().getNotAfter().toInstant());
+        } catch (IOException e) {
             throw CommandFailure.usage("tls-certificate", "cannot read " + file.get() + ": " + e.getMessage());
         }
     }

@@ -8,6 +8,7 @@ import io.holdfast.cli.output.ShellWords;
 import io.holdfast.cli.process.SecretFiles;
 import io.holdfast.cli.process.TemporaryFolder;
 import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.protocol.Pem;
 import io.holdfast.server.access.AccessTokens;
 import io.holdfast.server.config.ConfigException;
 import io.holdfast.server.config.ConfigFile;
@@ -28,13 +29,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -233,17 +232,17 @@ final class HostSetup {
     }
 
     private static boolean isOtherAuthority(Optional<Path> present, ServerConfig after) throws IOException {
-        Collection<? extends Certificate> trusted = authorities(present);
+        List<X509Certificate> trusted = authorities(present);
         return !trusted.isEmpty() && Collections.disjoint(trusted, authorities(after.get(ConfigKeys.TLS_CA)));
     }
 
-    private static Collection<? extends Certificate> authorities(Optional<Path> named) throws IOException {
+    private static List<X509Certificate> authorities(Optional<Path> named) throws IOException {
         Optional<Path> file = named.filter(Files::exists);
         if (file.isEmpty()) {
             return List.of();
         }
-        try (InputStream in = Files.newInputStream(file.get())) {
-            return CertificateFactory.getInstance("X.509").generateCertificates(in);
+        try {
+            return Pem.certificates(file.get().toString(), Files.readAllBytes(file.get()));
         } catch (CertificateException e) {
             throw refusal(file.get() + " is damaged, so its cluster is unknown. Correct or remove it");
         }

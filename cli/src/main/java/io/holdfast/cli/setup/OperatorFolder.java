@@ -11,7 +11,7 @@ import io.holdfast.cli.process.SecretFiles;
 import io.holdfast.cli.process.TemporaryFolder;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.core.model.FeatureLevel;
-import io.holdfast.protocol.PemCertificates;
+import io.holdfast.protocol.Pem;
 import io.holdfast.server.config.ConfigException;
 import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.ConfigKeys;
@@ -21,7 +21,6 @@ import io.holdfast.server.config.RaftEncryption;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.statemachine.disk.Folders;
 import io.holdfast.statemachine.ratis.identity.FormerMembers;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
@@ -29,7 +28,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -540,12 +538,10 @@ final class OperatorFolder {
     private String keyOf(ServerConfig config) throws IOException {
         Path file = tls.resolve(certificateOf(config) + ".pem");
         try {
-            return FormerMembers.keyOf(CertificateFactory.getInstance("X.509")
-                    .generateCertificate(
-                            new ByteArrayInputStream(PemCertificates.withoutKeys(Files.readAllBytes(file)))));
+            return FormerMembers.keyOf(Pem.certificates(file.toString(), Files.readAllBytes(file)).getFirst());
         } catch (CertificateException e) {
             throw CommandFailure.usage(
-                    "dir", file + " is no certificate; delete it and its key, and repeat this command");
+                    "dir", e.getMessage() + "; delete it and its key, and repeat this command");
         }
     }
 

@@ -1,15 +1,12 @@
 package io.holdfast.cli.setup;
 
 import io.holdfast.cli.output.CommandFailure;
-import io.holdfast.protocol.PemCertificates;
+import io.holdfast.protocol.Pem;
 import io.netty.util.NetUtil;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
-import java.security.cert.X509Certificate;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -43,10 +40,7 @@ record SharedName(String name) {
 
     boolean isMissingIn(Path certificate) throws IOException {
         try {
-            Collection<List<?>> names = ((X509Certificate) CertificateFactory.getInstance("X.509")
-                            .generateCertificate(new ByteArrayInputStream(
-                                    PemCertificates.withoutKeys(Files.readAllBytes(certificate)))))
-                    .getSubjectAlternativeNames();
+            Collection<List<?>> names = Pem.certificates(certificate).getFirst().getSubjectAlternativeNames();
             return names == null || names.stream().noneMatch(it -> it.contains(name));
         } catch (CertificateException e) {
             throw new IOException(certificate + " is no certificate", e);

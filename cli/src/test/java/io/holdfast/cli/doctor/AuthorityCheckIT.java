@@ -33,10 +33,8 @@ class AuthorityCheckIT {
     }
 
     private void issue(CertificateAuthority authority) throws Exception {
-        try (authority) {
-            authority.issue("lock-1", List.of("lock-1"), file("lock-1.pem"), file("lock-1.key"));
-            authority.issue("shop", List.of(), file("shop.pem"), file("shop.key"));
-        }
+        authority.issue("lock-1", List.of("lock-1"), file("lock-1.pem"), file("lock-1.key"));
+        authority.issue("shop", List.of(), file("shop.pem"), file("shop.key"));
     }
 
     @Test
@@ -59,11 +57,7 @@ class AuthorityCheckIT {
 
     @Test
     void the_command_of_doctor_repairs_an_authority_without_a_key_usage() throws Exception {
-        run(Path.of(System.getProperty("java.home"), "bin", "keytool") + """
-                 -genkeypair -keyalg EC -dname CN=old -ext bc:c -keystore old.p12 -storepass changeit
-                openssl pkcs12 -in old.p12 -passin pass:changeit -nokeys | openssl x509 -out ca.pem
-                openssl pkcs12 -in old.p12 -passin pass:changeit -nocerts -nodes | openssl pkey -out ca.key
-                """);
+        run("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=old -keyout ca.key -out ca.pem");
         issue(CertificateAuthority.open(file("ca.pem"), file("ca.key")));
         assertThat(run(VERIFY)).contains("does not include key usage");
 

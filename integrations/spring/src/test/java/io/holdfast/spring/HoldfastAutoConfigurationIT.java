@@ -118,8 +118,7 @@ class HoldfastAutoConfigurationIT {
 
     @Test
     void an_authority_switches_tls_on(@TempDir Path folder) throws IOException {
-        CertificateAuthority.create(folder.resolve("ca.pem"), folder.resolve("ca.key"))
-                .close();
+        CertificateAuthority.create(folder.resolve("ca.pem"), folder.resolve("ca.key"));
 
         application
                 .withPropertyValues("holdfast.tls.ca=" + folder.resolve("ca.pem"), "holdfast.timeout=500ms")

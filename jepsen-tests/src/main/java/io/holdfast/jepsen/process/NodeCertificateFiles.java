@@ -3,7 +3,6 @@ package io.holdfast.jepsen.process;
 import io.grpc.ChannelCredentials;
 import io.grpc.TlsChannelCredentials;
 import io.holdfast.server.tls.CertificateAuthority;
-import io.holdfast.server.tls.CertificateRenewal;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -26,15 +25,16 @@ record NodeCertificateFiles(Path folder) {
         return folder.resolve("ca.key");
     }
 
+    private CertificateAuthority signer() throws IOException {
+        return CertificateAuthority.open(authority(), authorityKey());
+    }
+
     /** Makes the certificate of a node, and returns the lines for its configuration. */
     String issue(String node, String host) throws IOException {
         Path certificate = folder.resolve(node + ".pem");
         Path key = folder.resolve(node + ".key");
-        try (CertificateAuthority signer = Files.exists(authority())
-                ? CertificateAuthority.open(authority(), authorityKey())
-                : CertificateAuthority.create(authority(), authorityKey())) {
-            signer.issue(node, List.of(host), certificate, key);
-        }
+        CertificateAuthority signer = Files.exists(authority()) ? signer() : CertificateAuthority.create(authority(), authorityKey());
+        signer.issue(node, List.of(host), certificate, key);
         return "tls:\n  certificate: " + certificate + "\n  key: " + key + "\n  ca: " + authority()
                 + "\n  raft: required\n";
     }
@@ -56,9 +56,7 @@ record NodeCertificateFiles(Path folder) {
     /** Makes the certificate of the harness, and returns the further lines for the section {@code tls} of a node. */
     String requireClientCertificates() throws IOException {
         if (!Files.exists(ofHarness(".pem"))) {
-            try (CertificateAuthority signer = CertificateAuthority.open(authority(), authorityKey())) {
-                signer.issue(RealCluster.CLIENT_NAME, List.of(), ofHarness(".pem"), ofHarness(".key"));
-            }
+            signer().issue(RealCluster.CLIENT_NAME, List.of(), ofHarness(".pem"), ofHarness(".key"));
         }
         return "  client-ca: " + authority() + "\n  principals: all-ports\n";
     }
@@ -67,10 +65,7 @@ record NodeCertificateFiles(Path folder) {
     void renew(String node, Instant end) {
         Path certificate = folder.resolve(node + ".pem");
         try {
-            String text = new CertificateRenewal(authority(), authorityKey())
-                    .renewUntil(certificate, end)
-                    .orElseThrow()
-                    .text();
+            String text = signer().renew(certificate, end, List.of()).orElseThrow();
             Path draft = Files.writeString(folder.resolve(node + ".new"), text);
             Files.move(draft, certificate, StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException e) {

@@ -1,15 +1,13 @@
 package io.holdfast.jepsen.wire;
 
+import io.holdfast.protocol.Pem;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.Socket;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.PublicKey;
 import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
@@ -33,10 +31,8 @@ public final class ClientTlsLayer {
 
     /** Trusts the certificates that the authority in a PEM file has signed. */
     public ClientTlsLayer(Path authority) {
-        try (InputStream file = Files.newInputStream(authority)) {
-            PublicKey key = CertificateFactory.getInstance("X.509")
-                    .generateCertificate(file)
-                    .getPublicKey();
+        try {
+            PublicKey key = Pem.certificates(authority).getFirst().getPublicKey();
             context = SSLContext.getInstance("TLSv1.3");
             context.init(null, new TrustManager[] {new SignatureCheck(key)}, null);
             context.getClientSessionContext().setSessionCacheSize(1);

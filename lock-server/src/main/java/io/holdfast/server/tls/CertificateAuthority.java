@@ -1,53 +1,79 @@
 package io.holdfast.server.tls;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.bouncycastle.asn1.x509.KeyPurposeId.id_kp_clientAuth;
+import static org.bouncycastle.asn1.x509.KeyPurposeId.id_kp_serverAuth;
+
+import io.holdfast.protocol.Pem;
 import io.holdfast.protocol.PrivateKeys;
-import io.netty.util.NetUtil;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.FileSystems;
+import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
 import java.security.PrivateKey;
+import java.security.PublicKey;
 import java.security.SecureRandom;
-import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
-import java.time.Duration;
+import java.security.spec.ECGenParameterSpec;
 import java.time.Instant;
 import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
-import java.util.ArrayList;
+import java.time.ZonedDateTime;
+import java.util.Comparator;
+import java.util.Date;
 import java.util.List;
-import java.util.Locale;
-import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import org.bouncycastle.asn1.DERUTF8String;
+import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x500.X500NameBuilder;
+import org.bouncycastle.asn1.x500.style.BCStyle;
+import org.bouncycastle.asn1.x509.AuthorityKeyIdentifier;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.GeneralNamesBuilder;
+import org.bouncycastle.asn1.x509.KeyPurposeId;
+import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.asn1.x509.SubjectKeyIdentifier;
+import org.bouncycastle.cert.X509CertificateHolder;
+import org.bouncycastle.cert.X509v3CertificateBuilder;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateHolder;
+import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.operator.ContentSigner;
+import org.bouncycastle.operator.OperatorCreationException;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+import org.bouncycastle.util.IPAddress;
 
-/** Makes certificates, with the {@code keytool} of the JDK. Only one thread may use it. */
-public final class CertificateAuthority implements AutoCloseable {
-    private static final char[] PASSWORD = "changeit".toCharArray();
-    private static final String AUTHORITY = "ca";
-    private static final String ISSUED = "issued";
+/** Makes and renews certificates. Only this class needs Bouncy Castle, and a node does not use it. Thread safe. */
+public final class CertificateAuthority {
     private static final int AUTHORITY_YEARS = 30;
+    private static final Pattern DNS_NAME = Pattern.compile("(?i)(\\*|[a-z0-9][a-z0-9-]*)(\\.[a-z0-9][a-z0-9-]*)*");
 
     /**
      * The start of each certificate. macOS and iOS refuse a server's certificate that lasts more than 825 days, unless
      * it starts before July 2019. An early start also suits machines whose clocks are behind.
      */
-    static final Instant START = Instant.parse("2019-06-01T00:00:00Z");
+    private static final Instant START = Instant.parse("2019-06-01T00:00:00Z");
 
-    private static final DateTimeFormatter KEYTOOL_TIME =
-            DateTimeFormatter.ofPattern("uuuu/MM/dd HH:mm:ss", Locale.ROOT).withZone(ZoneOffset.UTC);
+    /** Browsers on macOS and iOS require serverAuth. A node is also a client of the other nodes. */
+    private static final ExtendedKeyUsage USAGE_OF_NODE =
+            new ExtendedKeyUsage(new KeyPurposeId[] {id_kp_serverAuth, id_kp_clientAuth});
 
-    private final Path folder;
-    private final Path store;
+    private final X509Certificate own;
+    private final PrivateKey key;
 
-    private CertificateAuthority() throws IOException {
-        folder = Files.createTempDirectory("holdfast-certs-"); // only its owner can read it
-        store = folder.resolve("keys.p12");
+    private CertificateAuthority(X509Certificate own, PrivateKey key) {
+        this.own = own;
+        this.key = key;
     }
 
     /**
@@ -55,56 +81,55 @@ public final class CertificateAuthority implements AutoCloseable {
      *
      * @param certificate a new file
      * @param key a new file, which only its owner can read
-     * @return the authority
      * @throws IOException if a file exists or cannot be written
      */
     public static CertificateAuthority create(Path certificate, Path key) throws IOException {
-        CertificateAuthority authority = new CertificateAuthority();
+        // Clients that trust two authorities with the same name use only one of them.
+        X500Name name = commonName("Holdfast CA " + Integer.toHexString(new SecureRandom().nextInt()));
+        Instant end = ZonedDateTime.now(ZoneOffset.UTC).plusYears(AUTHORITY_YEARS).toInstant();
         try {
-            // Clients that trust two authorities with the same name use only one of them.
-            String name = "Holdfast CA " + Integer.toHexString(new SecureRandom().nextInt());
-            Instant end = Instant.now()
-                    .atZone(ZoneOffset.UTC)
-                    .plusYears(AUTHORITY_YEARS)
-                    .toInstant();
+            KeyPair keys = newKeys();
             // Clients that verify strictly, such as Python 3.13, refuse an authority without a key usage.
-            authority.keytool(AUTHORITY, name, end, "-ext", "bc:c", "-ext", "ku:c=keyCertSign,cRLSign");
-            authority.write(AUTHORITY, certificate, key);
-            return authority;
-        } catch (IOException | RuntimeException e) {
-            authority.close();
-            throw e;
+            X509v3CertificateBuilder draft = draft(name, name, keys.getPublic(), end)
+                    .addExtension(Extension.subjectKeyIdentifier, false, identifier(keys.getPublic()))
+                    .addExtension(Extension.basicConstraints, true, new BasicConstraints(true))
+                    .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
+            X509Certificate own = sign(draft, keys.getPrivate());
+            write(own, certificate, keys.getPrivate(), key);
+            return new CertificateAuthority(own, keys.getPrivate());
+        } catch (GeneralSecurityException e) {
+            throw new IOException(certificate + " cannot be signed: " + e.getMessage(), e);
         }
     }
 
     /**
      * Reads an authority that was written before.
      *
-     * @param certificate its certificate
+     * @param certificate its certificate, which can be followed or preceded by those of other authorities
      * @param key its private key
-     * @return the authority
-     * @throws IOException if a file cannot be read, or does not contain what it should
+     * @throws IOException if a file cannot be read, the key fits no certificate, or the authority has expired
      */
     public static CertificateAuthority open(Path certificate, Path key) throws IOException {
-        CertificateAuthority authority = new CertificateAuthority();
+        PrivateKey secret;
         try {
-            KeyStore keys = KeyStore.getInstance("PKCS12");
-            keys.load(null, null);
-            PrivateKey privateKey = PrivateKeys.read(Files.readAllBytes(key));
-            X509Certificate[] chain = Pem.certificates(Files.readAllBytes(certificate));
-            keys.setKeyEntry(AUTHORITY, privateKey, PASSWORD, chain);
-            try (var out = Files.newOutputStream(authority.store)) {
-                keys.store(out, PASSWORD);
-            }
-            return authority;
+            secret = PrivateKeys.read(Files.readAllBytes(key));
         } catch (GeneralSecurityException e) {
-            authority.close();
-            throw new IOException(
-                    certificate + " and " + key + " are not a certificate and its key: " + e.getMessage(), e);
-        } catch (IOException | RuntimeException e) {
-            authority.close();
-            throw e;
+            throw new IOException("cannot use the private key in " + key + ": " + e.getMessage(), e);
         }
+        CertificateAuthority authority = Pem.certificates(certificate).stream()
+                .filter(it -> PrivateKeys.fits(secret, it))
+                .map(it -> new CertificateAuthority(it, secret))
+                .max(Comparator.comparing(CertificateAuthority::expires))
+                .orElseThrow(() -> new IOException(key + " is not the key of " + certificate));
+        if (authority.expires().isBefore(Instant.now())) {
+            throw new IOException("the authority expired on " + authority.expires() + "; make a new one in another folder");
+        }
+        return authority;
+    }
+
+    /** {@return when the authority expires} */
+    public Instant expires() {
+        return own.getNotAfter().toInstant();
     }
 
     /**
@@ -114,116 +139,126 @@ public final class CertificateAuthority implements AutoCloseable {
      * @param hosts the host names and IP addresses of a node; none for a client
      * @param certificate a new file
      * @param key a new file, which only its owner can read
-     * @throws IOException if a file exists or cannot be written
+     * @throws IOException if a host is invalid, or a file exists or cannot be written
      */
     public void issue(String name, List<String> hosts, Path certificate, Path key) throws IOException {
-        List<String> extensions = new ArrayList<>(List.of("-signer", AUTHORITY));
-        // Browsers on macOS and iOS require serverAuth. A node is also a client of the other nodes.
-        extensions.addAll(List.of("-ext", hosts.isEmpty() ? "eku=clientAuth" : "eku=serverAuth,clientAuth"));
-        extensions.addAll(List.of("-ext", "ku:c=digitalSignature"));
-        if (!hosts.isEmpty()) {
-            extensions.add("-ext");
-            extensions.add("san="
-                    + String.join(
-                            ",",
-                            hosts.stream()
-                                    .distinct()
-                                    .map(host -> (isIpAddress(host) ? "ip:" : "dns:") + host)
-                                    .toList()));
-        }
-        keytool(ISSUED, name, expires(), extensions.toArray(String[]::new));
-        write(ISSUED, certificate, key);
         try {
-            KeyStore keys = KeyStore.getInstance(store.toFile(), PASSWORD);
-            keys.deleteEntry(ISSUED);
-            try (var out = Files.newOutputStream(store)) {
-                keys.store(out, PASSWORD);
+            KeyPair keys = newKeys();
+            X509CertificateHolder issuer = new JcaX509CertificateHolder(own);
+            SubjectKeyIdentifier ofIssuer = Optional.ofNullable(SubjectKeyIdentifier.fromExtensions(issuer.getExtensions()))
+                    .orElse(identifier(own.getPublicKey()));
+            X509v3CertificateBuilder draft = draft(issuer.getSubject(), commonName(name), keys.getPublic(), expires())
+                    .addExtension(Extension.subjectKeyIdentifier, false, identifier(keys.getPublic()))
+                    .addExtension(Extension.authorityKeyIdentifier, false, new AuthorityKeyIdentifier(ofIssuer.getKeyIdentifier()))
+                    .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature));
+            if (hosts.isEmpty()) {
+                draft.addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(id_kp_clientAuth));
+            } else {
+                draft.addExtension(Extension.extendedKeyUsage, false, USAGE_OF_NODE)
+                        .addExtension(Extension.subjectAlternativeName, false, with(hosts, new GeneralNamesBuilder()));
             }
+            write(sign(draft, this.key), certificate, keys.getPrivate(), key);
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException(e);
+            throw new IOException(certificate + " cannot be signed: " + e.getMessage(), e);
         }
     }
 
-    private Instant expires() throws IOException {
+    /**
+     * Signs a certificate again, with a new serial number and a new end. Key, names and extensions stay the same, so
+     * only one file of each node or client changes. The certificate of a node gets an extended key usage if it has none.
+     *
+     * @param file a certificate, which may have expired. It can be followed by authorities, or by its key
+     * @param addedHosts what the certificate of a node gets in addition
+     * @return the new content for the file; empty if it does not begin with a certificate of a node or client that this
+     *     authority has signed
+     * @throws IOException if the file cannot be read or signed
+     */
+    public Optional<String> renew(Path file, Instant end, List<String> addedHosts) throws IOException {
+        byte[] content = Files.readAllBytes(file);
+        String text = new String(content, ISO_8859_1);
+        X509Certificate old;
         try {
-            Certificate own = KeyStore.getInstance(store.toFile(), PASSWORD).getCertificate(AUTHORITY);
-            Instant end = ((X509Certificate) Objects.requireNonNull(own))
-                    .getNotAfter()
-                    .toInstant();
-            if (end.isBefore(Instant.now())) {
-                throw new IOException("the authority expired on " + end + "; make a new one in another folder");
+            old = Pem.certificates(file.toString(), content).getFirst();
+            old.verify(own.getPublicKey());
+        } catch (GeneralSecurityException e) {
+            return Optional.empty();
+        }
+        if (old.getPublicKey().equals(own.getPublicKey()) || !text.contains("-----BEGIN CERTIFICATE-----")) {
+            return Optional.empty(); // a copy of the authority, or a binary file
+        }
+        try {
+            String renewed = Pem.text(List.of(sign(copy(old, end, addedHosts), key)));
+            return Optional.of(text.replaceFirst("-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----", renewed.strip()));
+        } catch (GeneralSecurityException e) {
+            throw new IOException(file + " cannot be signed: " + e.getMessage(), e);
+        }
+    }
+
+    private static X509v3CertificateBuilder copy(X509Certificate certificate, Instant end, List<String> addedHosts)
+            throws IOException, GeneralSecurityException {
+        X509CertificateHolder old = new JcaX509CertificateHolder(certificate);
+        X509v3CertificateBuilder draft = draft(old.getIssuer(), old.getSubject(), certificate.getPublicKey(), end);
+        if (old.hasExtensions()) {
+            for (var id : old.getExtensions().getExtensionOIDs()) {
+                draft.addExtension(old.getExtension(id));
             }
-            return end;
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException(e);
         }
-    }
-
-    private static boolean isIpAddress(String host) {
-        return NetUtil.isValidIpV4Address(host) || NetUtil.isValidIpV6Address(host);
-    }
-
-    private void keytool(String alias, String name, Instant end, String... more) throws IOException {
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "keytool").toString()));
-        command.addAll(List.of("-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC")); // halves the time of its start
-        command.addAll(List.of("-genkeypair", "-keyalg", "EC", "-groupname", "secp256r1"));
-        command.addAll(List.of("-alias", alias, "-dname", "CN=" + name.replaceAll("([,+\"\\\\<>;=])", "\\\\$1")));
-        command.addAll(List.of("-J-Duser.timezone=UTC", "-startdate", KEYTOOL_TIME.format(START)));
-        // It counts whole days, so the end is rounded down.
-        command.addAll(
-                List.of("-validity", Long.toString(Duration.between(START, end).toDays())));
-        command.addAll(List.of("-storetype", "PKCS12", "-keystore", store.toString()));
-        command.addAll(List.of("-storepass", new String(PASSWORD)));
-        command.addAll(List.of(more));
-        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        try {
-            if (process.waitFor() != 0) {
-                throw new IOException("keytool failed: " + output.strip());
+        Extension hosts = old.getExtension(Extension.subjectAlternativeName);
+        if (hosts != null) {
+            GeneralNamesBuilder names = new GeneralNamesBuilder().addNames(GeneralNames.getInstance(hosts.getParsedValue()));
+            draft.replaceExtension(Extension.subjectAlternativeName, hosts.isCritical(), with(addedHosts, names));
+            if (certificate.getBasicConstraints() < 0 && certificate.getExtendedKeyUsage() == null) {
+                draft.addExtension(Extension.extendedKeyUsage, false, USAGE_OF_NODE);
             }
-        } catch (InterruptedException e) {
-            process.destroy();
-            Thread.currentThread().interrupt();
-            throw new IOException("keytool was interrupted", e);
         }
+        return draft;
     }
 
-    private void write(String alias, Path certificate, Path key) throws IOException {
+    private static GeneralNames with(List<String> hosts, GeneralNamesBuilder names) throws IOException {
+        for (String host : hosts.stream().distinct().toList()) {
+            if (!IPAddress.isValid(host) && !DNS_NAME.matcher(host).matches()) {
+                throw new IOException("'" + host + "' is no IP address, and no host name of letters, digits, hyphens and dots");
+            }
+            names.addName(new GeneralName(IPAddress.isValid(host) ? GeneralName.iPAddress : GeneralName.dNSName, host));
+        }
+        return names.build();
+    }
+
+    private static X500Name commonName(String name) {
+        return new X500NameBuilder().addRDN(BCStyle.CN, new DERUTF8String(name)).build();
+    }
+
+    private static KeyPair newKeys() throws GeneralSecurityException {
+        KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
+        generator.initialize(new ECGenParameterSpec("secp256r1"));
+        return generator.generateKeyPair();
+    }
+
+    private static SubjectKeyIdentifier identifier(PublicKey key) throws GeneralSecurityException {
+        return new JcaX509ExtensionUtils().createSubjectKeyIdentifier(key);
+    }
+
+    private static X509v3CertificateBuilder draft(X500Name issuer, X500Name subject, PublicKey key, Instant end) {
+        BigInteger serial = new BigInteger(127, new SecureRandom()).setBit(126);
+        return new JcaX509v3CertificateBuilder(issuer, serial, Date.from(START), Date.from(end), subject, key);
+    }
+
+    private static X509Certificate sign(X509v3CertificateBuilder draft, PrivateKey key) throws GeneralSecurityException {
         try {
-            KeyStore keys = KeyStore.getInstance(store.toFile(), PASSWORD);
-            Certificate own = Objects.requireNonNull(keys.getCertificate(alias));
-            writeKey(
-                    key,
-                    Pem.text(
-                            "PRIVATE KEY",
-                            Objects.requireNonNull(keys.getKey(alias, PASSWORD)).getEncoded()));
-            Files.writeString(certificate, Pem.text("CERTIFICATE", own.getEncoded()), StandardOpenOption.CREATE_NEW);
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException(e);
+            ContentSigner signer = new JcaContentSignerBuilder(PrivateKeys.signatureAlgorithm(key)).build(key);
+            return new JcaX509CertificateConverter().getCertificate(draft.build(signer));
+        } catch (OperatorCreationException e) {
+            throw new GeneralSecurityException(e.getMessage(), e);
         }
     }
 
-    private static void writeKey(Path file, String text) throws IOException {
-        boolean hasPermissions =
-                FileSystems.getDefault().supportedFileAttributeViews().contains("posix");
-        FileAttribute<?>[] ownerOnly = hasPermissions
-                ? new FileAttribute<?>[] {
-                    PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"))
-                }
-                : new FileAttribute<?>[0];
-        Files.createFile(file, ownerOnly);
-        Files.writeString(file, text);
-    }
-
-    /** Deletes the temporary files. */
-    @Override
-    public void close() {
-        try {
-            Files.deleteIfExists(store);
-            Files.delete(folder);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+    private static void write(X509Certificate certificate, Path file, PrivateKey key, Path keyFile) throws IOException {
+        if (keyFile.getFileSystem().supportedFileAttributeViews().contains("posix")) {
+            Files.createFile(keyFile, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+        } else {
+            Files.createFile(keyFile);
         }
+        Files.writeString(keyFile, PrivateKeys.text(key));
+        Files.writeString(file, Pem.text(List.of(certificate)), StandardOpenOption.CREATE_NEW);
     }
 }

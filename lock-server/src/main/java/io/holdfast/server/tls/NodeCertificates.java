@@ -3,6 +3,7 @@ package io.holdfast.server.tls;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.util.AdvancedTlsX509TrustManager;
 import io.grpc.util.AdvancedTlsX509TrustManager.Verification;
+import io.holdfast.protocol.Pem;
 import io.holdfast.protocol.PrivateKeys;
 import io.holdfast.server.config.ConfigKey;
 import io.holdfast.server.config.ConfigKeys;
@@ -20,7 +21,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
-import java.security.Signature;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
@@ -170,12 +170,10 @@ public final class NodeCertificates {
             return new X509Certificate[0];
         }
         try {
-            return Pem.certificates(content.get(name).array());
+            return Pem.certificates(name + ": " + config.get(name).orElseThrow(), content.get(name).array())
+                    .toArray(X509Certificate[]::new);
         } catch (GeneralSecurityException e) {
-            throw new IOException(
-                    name + ": " + config.get(name).orElseThrow() + " contains no certificates in PEM: "
-                            + e.getMessage(),
-                    e);
+            throw new IOException(e.getMessage(), e);
         }
     }
 
@@ -185,29 +183,13 @@ public final class NodeCertificates {
         try {
             PrivateKey found = PrivateKeys.read(
                     Objects.requireNonNull(content.get(ConfigKeys.TLS_KEY)).array());
-            if (fits(found, own)) {
+            if (PrivateKeys.fits(found, own)) {
                 return found;
             }
         } catch (GeneralSecurityException e) {
             throw new IOException(problem + ": " + e.getMessage(), e);
         }
         throw new IOException(problem);
-    }
-
-    /** {@return whether a private key belongs to a certificate} */
-    static boolean fits(PrivateKey key, X509Certificate certificate) throws GeneralSecurityException {
-        String algorithm = switch (key.getAlgorithm()) {
-            case "RSA" -> "SHA256withRSA";
-            case "EC" -> "SHA256withECDSA";
-            default -> key.getAlgorithm();
-        };
-        Signature signature = Signature.getInstance(algorithm);
-        signature.initSign(key);
-        signature.update(certificate.getEncoded());
-        byte[] signed = signature.sign();
-        signature.initVerify(certificate.getPublicKey());
-        signature.update(certificate.getEncoded());
-        return signature.verify(signed);
     }
 
     /**

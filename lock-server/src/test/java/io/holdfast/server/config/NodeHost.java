@@ -54,10 +54,9 @@ final class NodeHost {
 
     public static void main(String[] arguments) throws Exception {
         Path folder = Path.of(arguments[0]);
-        try (CertificateAuthority authority =
-                CertificateAuthority.create(folder.resolve("ca.pem"), folder.resolve("ca.key"))) {
-            authority.issue("n1", List.of(ADDRESS, LOOPBACK), folder.resolve("n1.pem"), folder.resolve("n1.key"));
-        }
+        CertificateAuthority authority =
+                CertificateAuthority.create(folder.resolve("ca.pem"), folder.resolve("ca.key"));
+        authority.issue("n1", List.of(ADDRESS, LOOPBACK), folder.resolve("n1.pem"), folder.resolve("n1.key"));
         Files.writeString(folder.resolve("secret"), "0123456789abcdef\n");
         Process other = inNewNetwork(OtherHost.class, folder)
                 .redirectOutput(ProcessBuilder.Redirect.INHERIT)

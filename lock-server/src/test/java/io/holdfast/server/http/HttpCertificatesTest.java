@@ -37,7 +37,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -45,7 +44,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The HTTP port of a node with {@code tls.client-ca}. */
 @SuppressWarnings("NullAway.Init") // each test calls open
-@Tag("slow") // each certificate needs a keytool process
 class HttpCertificatesTest {
     private static final String TOKEN = "operator-0123456789012345";
     private static final Trouble TROUBLE =
@@ -63,15 +61,13 @@ class HttpCertificatesTest {
 
     @BeforeAll
     static void makeCertificates() throws Exception {
-        try (CertificateAuthority authority =
-                CertificateAuthority.create(folder.resolve("ca.pem"), folder.resolve("ca.key"))) {
-            authority.issue("node", List.of("localhost"), folder.resolve("node.pem"), folder.resolve("node.key"));
-            authority.issue("app", List.of("app"), folder.resolve("app.pem"), folder.resolve("app.key"));
-        }
-        try (CertificateAuthority other =
-                CertificateAuthority.create(folder.resolve("other-ca.pem"), folder.resolve("other-ca.key"))) {
-            other.issue("app", List.of("app"), folder.resolve("other.pem"), folder.resolve("other.key"));
-        }
+        CertificateAuthority authority =
+                CertificateAuthority.create(folder.resolve("ca.pem"), folder.resolve("ca.key"));
+        authority.issue("node", List.of("localhost"), folder.resolve("node.pem"), folder.resolve("node.key"));
+        authority.issue("app", List.of("app"), folder.resolve("app.pem"), folder.resolve("app.key"));
+        CertificateAuthority other =
+                CertificateAuthority.create(folder.resolve("other-ca.pem"), folder.resolve("other-ca.key"));
+        other.issue("app", List.of("app"), folder.resolve("other.pem"), folder.resolve("other.key"));
         Files.writeString(folder.resolve("tokens"), TOKEN + "\n");
     }
 

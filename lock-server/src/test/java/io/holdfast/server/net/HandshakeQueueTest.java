@@ -37,10 +37,9 @@ class HandshakeQueueTest {
     static void makeCertificate(@TempDir Path folder) throws Exception {
         certificate = folder.resolve("node.pem");
         key = folder.resolve("node.key");
-        try (CertificateAuthority authority =
-                CertificateAuthority.create(folder.resolve("ca.pem"), folder.resolve("ca.key"))) {
-            authority.issue("node", List.of("localhost"), certificate, key);
-        }
+        CertificateAuthority authority =
+                CertificateAuthority.create(folder.resolve("ca.pem"), folder.resolve("ca.key"));
+        authority.issue("node", List.of("localhost"), certificate, key);
     }
 
     @BeforeEach

@@ -100,13 +100,12 @@ class ReadinessIT {
     @Test
     void members_forward_although_clients_have_their_own_authority_which_other_certificates_still_need()
             throws Exception {
-        try (CertificateAuthority nodes = CertificateAuthority.create(root.resolve("ca.pem"), root.resolve("ca.key"));
+        CertificateAuthority nodes = CertificateAuthority.create(root.resolve("ca.pem"), root.resolve("ca.key"));
                 CertificateAuthority clients =
-                        CertificateAuthority.create(root.resolve("clients.pem"), root.resolve("clients.key"))) {
-            nodes.issue("node", List.of("127.0.0.1"), root.resolve("node.pem"), root.resolve("node.key"));
-            nodes.issue("web", List.of("web.example"), root.resolve("web.pem"), root.resolve("web.key"));
-            clients.issue("shop", List.of(), root.resolve("shop.pem"), root.resolve("shop.key"));
-        }
+                        CertificateAuthority.create(root.resolve("clients.pem"), root.resolve("clients.key"));
+        nodes.issue("node", List.of("127.0.0.1"), root.resolve("node.pem"), root.resolve("node.key"));
+        nodes.issue("web", List.of("web.example"), root.resolve("web.pem"), root.resolve("web.key"));
+        clients.issue("shop", List.of(), root.resolve("shop.pem"), root.resolve("shop.key"));
         start(2, it -> "tls: {certificate: node.pem, key: node.key, ca: ca.pem, client-ca: clients.pem}\n");
 
         awaitReady();

@@ -1,25 +1,31 @@
 package io.holdfast.server.tls;
 
+import static java.nio.charset.StandardCharsets.UTF_16;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.holdfast.protocol.Pem;
 import io.holdfast.protocol.PrivateKeys;
 import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.health.Trouble;
-import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.security.KeyStore;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.AfterAll;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.cert.X509v3CertificateBuilder;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateHolder;
+import org.bouncycastle.operator.ContentSigner;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -39,11 +45,6 @@ class NodeCertificatesIT {
         authority = CertificateAuthority.create(folder.resolve("ca.pem"), folder.resolve("ca.key"));
         authority.issue("first", List.of("lock-1"), folder.resolve("first.pem"), folder.resolve("first.key"));
         authority.issue("second", List.of("lock-2"), folder.resolve("second.pem"), folder.resolve("second.key"));
-    }
-
-    @AfterAll
-    static void close() {
-        authority.close();
     }
 
     private static ServerConfig config(String raft, String more) throws Exception {
@@ -133,35 +134,16 @@ class NodeCertificatesIT {
     @Test
     void a_renewal_adds_the_usage_that_browsers_require_once() throws Exception {
         Path file = folder.resolve("old.pem");
-        Path store = folder.resolve("old.p12");
         // The authority signs a certificate without any usage, as other tools do.
-        KeyStore keys = KeyStore.getInstance("PKCS12");
-        keys.load(null, null);
-        char[] password = "changeit".toCharArray();
+        X509v3CertificateBuilder old = new X509v3CertificateBuilder(new JcaX509CertificateHolder(certificate("first.pem")))
+                .removeExtension(Extension.extendedKeyUsage);
         PrivateKey key = PrivateKeys.read(Files.readAllBytes(folder.resolve("ca.key")));
-        keys.setKeyEntry("ca", key, password, new X509Certificate[] {certificate("ca.pem")});
-        try (OutputStream out = Files.newOutputStream(store)) {
-            keys.store(out, password);
-        }
-        List<String> keytool = new ArrayList<>(
-                List.of(System.getProperty("java.home") + "/bin/keytool", "-keystore", store.toString()));
-        keytool.addAll(List.of(
-                "-genkeypair -keyalg EC -alias old -signer ca -dname CN=old -ext san=dns:lock-1 -storepass changeit"
-                        .split(" ", -1)));
-        assertThat(new ProcessBuilder(keytool).start().waitFor()).isZero();
-        Files.writeString(
-                file,
-                Pem.text(
-                        "CERTIFICATE",
-                        KeyStore.getInstance(store.toFile(), password)
-                                .getCertificate("old")
-                                .getEncoded()));
+        ContentSigner signer = new JcaContentSignerBuilder("SHA384withECDSA").build(key);
+        Files.writeString(file, Pem.text(List.of(new JcaX509CertificateConverter().getCertificate(old.build(signer)))));
         assertThat(certificate("old.pem").getExtendedKeyUsage()).isNull();
-        CertificateRenewal renewal = new CertificateRenewal(folder.resolve("ca.pem"), folder.resolve("ca.key"));
 
         for (int i = 0; i < 2; i++) {
-            Files.writeString(
-                    file, renewal.renew(file, Instant.now()).orElseThrow().text());
+            Files.writeString(file, authority.renew(file, authority.expires(), List.of()).orElseThrow());
 
             assertThat(certificate("old.pem").getExtendedKeyUsage()).isEqualTo(SERVER_AND_CLIENT);
             assertThat(certificate("old.pem").getNotAfter())
@@ -171,15 +153,14 @@ class NodeCertificatesIT {
     }
 
     private static X509Certificate certificate(String name) throws Exception {
-        return Pem.certificates(Files.readAllBytes(folder.resolve(name)))[0];
+        return Pem.certificates(folder.resolve(name)).getFirst();
     }
 
     @Test
     void an_authority_can_be_used_again_and_its_keys_are_private() throws Exception {
-        try (CertificateAuthority again =
-                CertificateAuthority.open(folder.resolve("ca.pem"), folder.resolve("ca.key"))) {
-            again.issue("later", List.of("lock-1", "::1"), folder.resolve("later.pem"), folder.resolve("later.key"));
-        }
+        CertificateAuthority again =
+                CertificateAuthority.open(folder.resolve("ca.pem"), folder.resolve("ca.key"));
+        again.issue("later", List.of("lock-1", "::1"), folder.resolve("later.pem"), folder.resolve("later.key"));
 
         assertThat(NodeCertificates.of(
                                 config("127.0.0.1:7411", "tls: { certificate: later.pem, key: later.key, ca: ca.pem }"))
@@ -191,6 +172,27 @@ class NodeCertificatesIT {
     }
 
     @Test
+    void a_host_that_no_certificate_can_name_is_refused() {
+        Path key = folder.resolve("bad.key");
+
+        assertThatThrownBy(() -> authority.issue("bad", List.of("lock-1", "lock 2"), folder.resolve("bad.pem"), key))
+                .hasMessageStartingWith("'lock 2' is no IP address");
+        assertThat(key).doesNotExist();
+    }
+
+    @Test
+    void certificates_are_read_as_editors_save_them_but_not_in_utf_16_or_in_part() throws Exception {
+        String text = Files.readString(folder.resolve("first.pem")).strip() + Files.readString(folder.resolve("ca.pem"));
+        String edited = "\uFEFF" + text.replace("\n", " \r\n  ") + Files.readString(folder.resolve("first.key"));
+
+        assertThat(Pem.certificates("edited", edited.getBytes(UTF_8)))
+                .containsExactly(certificate("first.pem"), certificate("ca.pem"));
+        assertThatThrownBy(() -> Pem.certificates("wide", text.getBytes(UTF_16))).hasMessageContainingAll("wide", "UTF-8");
+        assertThatThrownBy(() -> Pem.certificates("cut", text.substring(0, text.length() - 99).getBytes(UTF_8)))
+                .hasMessageContaining("Incomplete");
+    }
+
+    @Test
     void a_key_with_damaged_base64_is_a_refused_file() throws Exception {
         copy("first.key", "damaged.key");
         NodeCertificates certificates = NodeCertificates.of(
@@ -199,7 +201,7 @@ class NodeCertificatesIT {
 
         Files.writeString(
                 folder.resolve("damaged.key"),
-                Pem.text("PRIVATE KEY", new byte[3]).replace("AAAA", "AAAAA"));
+                "-----BEGIN PRIVATE KEY-----\nAAAAA\n-----END PRIVATE KEY-----\n");
 
         await().atMost(PATIENCE).until(() -> {
             certificates.reloadIfChanged();

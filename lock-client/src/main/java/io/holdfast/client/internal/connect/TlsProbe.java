@@ -3,7 +3,7 @@ package io.holdfast.client.internal.connect;
 import io.grpc.ChannelCredentials;
 import io.grpc.TlsChannelCredentials;
 import io.holdfast.client.spi.Endpoints.TlsMismatch;
-import java.io.ByteArrayInputStream;
+import io.holdfast.protocol.Pem;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -13,7 +13,6 @@ import java.security.Principal;
 import java.security.PrivateKey;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.util.Optional;
 import javax.net.ssl.KeyManager;
@@ -77,8 +76,7 @@ final class TlsProbe extends X509ExtendedKeyManager {
         if (authorities != null) {
             trusted = KeyStore.getInstance(KeyStore.getDefaultType());
             trusted.load(null, null);
-            for (Certificate authority : CertificateFactory.getInstance("X.509")
-                    .generateCertificates(new ByteArrayInputStream(authorities))) {
+            for (Certificate authority : Pem.certificates("tls.ca", authorities)) {
                 trusted.setCertificateEntry("authority" + trusted.size(), authority);
             }
         }

@@ -1,13 +1,12 @@
 package io.holdfast.client.internal.credentials;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.grpc.ChannelCredentials;
 import io.grpc.TlsChannelCredentials;
 import io.holdfast.client.ClientTls;
 import io.holdfast.client.HoldfastException;
-import io.holdfast.protocol.PemCertificates;
+import io.holdfast.protocol.Pem;
 import io.holdfast.protocol.PrivateKeys;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -17,17 +16,14 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
-import java.security.Signature;
-import java.security.cert.Certificate;
-import java.security.cert.CertificateFactory;
-import java.util.Base64;
-import java.util.Collection;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,8 +32,6 @@ import org.slf4j.LoggerFactory;
 public final class TlsFiles implements Supplier<ChannelCredentials> {
     private static final Logger LOG = LoggerFactory.getLogger(TlsFiles.class);
     private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
-    private static final Pattern PEM_BLOCK =
-            Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----.*?-----END \\1-----", Pattern.DOTALL);
 
     private final ClientTls files;
 
@@ -54,14 +48,14 @@ public final class TlsFiles implements Supplier<ChannelCredentials> {
     /**
      * Reads the files.
      *
-     * @throws HoldfastException.InvalidArgument if one cannot be read, or the key is invalid
+     * @throws HoldfastException.InvalidArgument if one cannot be read or is invalid
      */
     public TlsFiles(ClientTls files) {
         this.files = files;
         try {
             this.seen = read();
-            this.credentials = credentialsOf(seen);
-        } catch (IOException e) {
+            this.credentials = credentialsOf(seen, false);
+        } catch (IOException | CertificateException e) {
             throw new HoldfastException.InvalidArgument("tls", "cannot read a TLS file: " + describe(e));
         } catch (GeneralSecurityException e) {
             throw new HoldfastException.InvalidArgument(
@@ -93,8 +87,7 @@ public final class TlsFiles implements Supplier<ChannelCredentials> {
         try {
             Contents present = read();
             if (!present.equals(seen)) {
-                requireValid(present);
-                credentials = credentialsOf(present);
+                credentials = credentialsOf(present, true);
                 seen = present;
             }
             problem = "";
@@ -120,65 +113,35 @@ public final class TlsFiles implements Supplier<ChannelCredentials> {
         return file.isPresent() ? new String(Files.readAllBytes(file.get()), ISO_8859_1) : "";
     }
 
-    /** gRPC would accept invalid files, and then fail each connection. */
-    private void requireValid(Contents contents) throws GeneralSecurityException {
+    /**
+     * Passes the files to gRPC in the only forms that it reads. It would accept invalid ones, and then fail each
+     * connection.
+     *
+     * @param isChanged whether only one of certificate and key can be new. The check would delay the start of a command
+     */
+    private ChannelCredentials credentialsOf(Contents contents, boolean isChanged)
+            throws IOException, GeneralSecurityException {
+        TlsChannelCredentials.Builder result = TlsChannelCredentials.newBuilder();
         if (files.ca().isPresent()) {
-            var unused = firstCertificate(files.ca().get(), contents.ca());
+            result.trustManager(stream(Pem.text(certificates(files.ca().get(), contents.ca()))));
         }
         if (files.certificate().isPresent()) {
-            Certificate own = firstCertificate(files.certificate().get(), contents.certificate());
-            if (!belongTogether(own, PrivateKeys.read(contents.key().getBytes(ISO_8859_1)))) {
+            List<X509Certificate> chain = certificates(files.certificate().get(), contents.certificate());
+            PrivateKey key = PrivateKeys.read(contents.key().getBytes(ISO_8859_1));
+            if (isChanged && !PrivateKeys.fits(key, chain.get(0))) {
                 throw new GeneralSecurityException(files.key().orElseThrow() + " is not the key of "
                         + files.certificate().get());
             }
-        }
-    }
-
-    private static Certificate firstCertificate(Path file, String content) throws GeneralSecurityException {
-        if (PEM_BLOCK.matcher(content).replaceAll("").contains("-----")) {
-            throw new GeneralSecurityException(file + " is incomplete");
-        }
-        Collection<? extends Certificate> all =
-                CertificateFactory.getInstance("X.509").generateCertificates(certificatesIn(content));
-        if (all.isEmpty()) {
-            throw new GeneralSecurityException(file + " contains no certificate");
-        }
-        return all.iterator().next();
-    }
-
-    private static boolean belongTogether(Certificate certificate, PrivateKey key) throws GeneralSecurityException {
-        Signature signature = Signature.getInstance(
-                switch (key.getAlgorithm()) {
-                    case "RSA" -> "SHA256withRSA";
-                    case "EC" -> "SHA256withECDSA";
-                    default -> key.getAlgorithm();
-                });
-        signature.initSign(key);
-        byte[] signed = signature.sign();
-        signature.initVerify(certificate.getPublicKey());
-        return signature.verify(signed);
-    }
-
-    private ChannelCredentials credentialsOf(Contents contents) throws IOException, GeneralSecurityException {
-        TlsChannelCredentials.Builder result = TlsChannelCredentials.newBuilder();
-        if (files.ca().isPresent()) {
-            result.trustManager(certificatesIn(contents.ca()));
-        }
-        if (files.certificate().isPresent()) {
-            result.keyManager(certificatesIn(contents.certificate()), inPkcs8(contents.key()));
+            result.keyManager(stream(Pem.text(chain)), stream(PrivateKeys.text(key)));
         }
         return result.build();
     }
 
-    private static InputStream certificatesIn(String content) {
-        return new ByteArrayInputStream(PemCertificates.withoutKeys(content.getBytes(ISO_8859_1)));
+    private static List<X509Certificate> certificates(Path file, String content) throws CertificateException {
+        return Pem.certificates(file.toString(), content.getBytes(ISO_8859_1));
     }
 
-    /** {@return a key in the only form that gRPC reads} */
-    private static InputStream inPkcs8(String content) throws GeneralSecurityException {
-        String base64 = Base64.getEncoder()
-                .encodeToString(PrivateKeys.read(content.getBytes(ISO_8859_1)).getEncoded());
-        return new ByteArrayInputStream(
-                ("-----BEGIN PRIVATE KEY-----\n" + base64 + "\n-----END PRIVATE KEY-----\n").getBytes(US_ASCII));
+    private static InputStream stream(String text) {
+        return new ByteArrayInputStream(text.getBytes(ISO_8859_1));
     }
 }

@@ -1,6 +1,5 @@
 package io.holdfast.statemachine.ratis.wire;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -12,15 +11,22 @@ import io.holdfast.statemachine.ratis.Replicas;
 import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
 import io.holdfast.statemachine.ratis.identity.FormerMembers;
 import java.io.IOException;
+import java.math.BigInteger;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
 import java.security.KeyStore;
+import java.security.SecureRandom;
+import java.security.cert.Certificate;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.time.Instant;
+import java.util.Date;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import javax.net.ssl.KeyManagerFactory;
@@ -34,6 +40,17 @@ import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.netty.NettyProtos.RaftNettyServerReplyProto;
 import org.apache.ratis.proto.netty.NettyProtos.RaftNettyServerRequestProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.bouncycastle.asn1.ASN1Encodable;
+import org.bouncycastle.asn1.ASN1ObjectIdentifier;
+import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.cert.X509v3CertificateBuilder;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -49,9 +66,6 @@ class PeerTlsIT extends PeerConnectionsTest {
             .setGroupListRequest(GroupListRequestProto.getDefaultInstance())
             .build();
 
-    @TempDir
-    static Path folder;
-
     /** Contains the authority of the nodes, and certificates that it has signed. */
     private static KeyStore ours;
 
@@ -59,35 +73,43 @@ class PeerTlsIT extends PeerConnectionsTest {
 
     @BeforeAll
     static void makeCertificates() throws Exception {
-        ours = keys(
-                "ours.p12",
-                "node=san=ip:127.0.0.1",
-                "wildcard=san=dns:*.locks.example",
-                "application=san=dns:shop",
-                "new=san=dns:localhost");
-        foreign = keys("foreign.p12", "node=san=ip:127.0.0.1");
+        GeneralName loopback = new GeneralName(GeneralName.iPAddress, "127.0.0.1");
+        ours = keys(Map.of(
+                "node", loopback,
+                "wildcard", new GeneralName(GeneralName.dNSName, "*.locks.example"),
+                "application", new GeneralName(GeneralName.dNSName, "shop"),
+                "new", new GeneralName(GeneralName.dNSName, "localhost")));
+        foreign = keys(Map.of("node", loopback));
     }
 
-    private static KeyStore keys(String file, String... certificates) throws Exception {
-        keytool(file, "ca", "-ext", "bc:c");
-        for (String certificate : certificates) {
-            String[] parts = certificate.split("=", 2);
-            keytool(file, parts[0], "-signer", "ca", "-ext", parts[1]);
+    private static KeyStore keys(Map<String, GeneralName> hostsByAlias) throws Exception {
+        KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
+        generator.initialize(256);
+        KeyPair signer = generator.generateKeyPair();
+        Certificate authority = sign("ca", signer, signer, Extension.basicConstraints, new BasicConstraints(true));
+        KeyStore keys = KeyStore.getInstance("PKCS12");
+        keys.load(null, null);
+        keys.setCertificateEntry("ca", authority);
+        for (Map.Entry<String, GeneralName> it : hostsByAlias.entrySet()) {
+            KeyPair own = generator.generateKeyPair();
+            Certificate signed = sign(it.getKey(), own, signer, Extension.subjectAlternativeName, new GeneralNames(it.getValue()));
+            keys.setKeyEntry(it.getKey(), own.getPrivate(), PASSWORD, new Certificate[] {signed, authority});
         }
-        return KeyStore.getInstance(folder.resolve(file).toFile(), PASSWORD);
+        return keys;
     }
 
-    private static void keytool(String file, String alias, String... more) throws Exception {
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
-                "-J-XX:TieredStopAtLevel=1",
-                "-genkeypair"));
-        command.addAll(List.of("-keystore", folder.resolve(file).toString(), "-storepass", new String(PASSWORD)));
-        command.addAll(List.of("-groupname", "secp256r1", "-keyalg", "EC", "-alias", alias, "-dname", "CN=" + alias));
-        command.addAll(List.of(more));
-        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-        String output = new String(process.getInputStream().readAllBytes(), UTF_8);
-        assertThat(process.waitFor()).as(output).isZero();
+    private static Certificate sign(String name, KeyPair own, KeyPair signer, ASN1ObjectIdentifier extension, ASN1Encodable value)
+            throws Exception {
+        X509v3CertificateBuilder draft = new JcaX509v3CertificateBuilder(
+                        new X500Name("CN=ca"),
+                        new BigInteger(64, new SecureRandom()),
+                        Date.from(Instant.EPOCH),
+                        Date.from(Instant.now().plus(Duration.ofDays(90))),
+                        new X500Name("CN=" + name),
+                        own.getPublic())
+                .addExtension(extension, false, value);
+        return new JcaX509CertificateConverter()
+                .getCertificate(draft.build(new JcaContentSignerBuilder("SHA256withECDSA").build(signer.getPrivate())));
     }
 
     private static PeerTls tls(KeyStore keys, String alias, boolean isRequired) {
