@@ -9,13 +9,13 @@ import io.holdfast.client.internal.credentials.TlsFiles;
 import io.holdfast.client.internal.credentials.TokenFile;
 import io.holdfast.client.internal.lease.Reports;
 import io.holdfast.client.internal.protocol.RequestFields;
+import io.holdfast.client.internal.shared.ClientVariables;
+import io.holdfast.client.internal.shared.EndpointList;
 import io.holdfast.client.spi.Agenda;
 import io.holdfast.client.spi.ClientClock;
 import io.holdfast.client.spi.ClientPorts;
 import io.holdfast.client.spi.Endpoints;
-import io.holdfast.protocol.ClientVariables;
 import io.holdfast.protocol.InvisibleCharacters;
-import io.holdfast.protocol.Loopback;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
@@ -283,7 +283,7 @@ public final class ClientBuilder {
                     setting
                             + " has no effect on the connections that were given to ports(); set it there, or leave out ports()");
         }
-        if (keepsTokenOnThisHost() && ports.isEmpty() && !Loopback.isAll(endpoints)) {
+        if (keepsTokenOnThisHost() && ports.isEmpty() && !EndpointList.areLoopback(endpoints)) {
             throw new HoldfastException.InvalidArgument(
                     "tls",
                     "the access token would reach another host without encryption, at " + String.join(", ", endpoints)

@@ -50,6 +50,7 @@ class ArchitectureTest {
     private static final String SERVER = "io.holdfast.server..";
     private static final String CLIENT = "io.holdfast.client..";
     private static final String CLIENT_INTERNAL = "io.holdfast.client.internal..";
+    private static final String CLIENT_SHARED = "io.holdfast.client.internal.shared..";
     private static final String GUARD = "io.holdfast.guard..";
     private static final String PROTOCOL = "io.holdfast.protocol..";
     private static final String CLI = "io.holdfast.cli..";
@@ -291,9 +292,15 @@ class ArchitectureTest {
                 .that()
                 .resideOutsideOfPackages(CLIENT)
                 .should()
-                .dependOnClassesThat()
-                .resideInAPackage(CLIENT_INTERNAL)
+                .dependOnClassesThat(resideInAPackage(CLIENT_INTERNAL).and(not(resideInAPackage(CLIENT_SHARED))))
                 .because("internal packages can change with each version"));
+        check(noClasses()
+                .that()
+                .resideOutsideOfPackages(CLIENT, CLI)
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage(CLIENT_SHARED)
+                .because("only the command always has the same version as its client"));
         check(slices().matching("io.holdfast.client.internal.(*)..").should().beFreeOfCycles());
     }
 

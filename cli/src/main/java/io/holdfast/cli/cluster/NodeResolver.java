@@ -1,6 +1,6 @@
 package io.holdfast.cli.cluster;
 
-import io.holdfast.protocol.KnownAddresses;
+import io.holdfast.client.internal.shared.KnownAddresses;
 import java.io.InterruptedIOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;

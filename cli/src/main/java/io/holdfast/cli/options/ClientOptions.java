@@ -8,9 +8,8 @@ import io.holdfast.client.ClientBuilder;
 import io.holdfast.client.ClientTls;
 import io.holdfast.client.ClusterStatus;
 import io.holdfast.client.HoldfastClient;
-import io.holdfast.protocol.ClientVariables;
-import io.holdfast.protocol.EndpointList;
-import io.holdfast.protocol.Loopback;
+import io.holdfast.client.internal.shared.ClientVariables;
+import io.holdfast.client.internal.shared.EndpointList;
 import io.holdfast.protocol.Pem;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -122,7 +121,7 @@ public final class ClientOptions {
     public HoldfastClient client() {
         TransportStart.await();
         List<String> nodes = nodes();
-        boolean isOnThisMachine = Loopback.isAll(nodes);
+        boolean isOnThisMachine = EndpointList.areLoopback(nodes);
         if (!isOnThisMachine) {
             options().forEach(ClientOptions::requireValue);
         }

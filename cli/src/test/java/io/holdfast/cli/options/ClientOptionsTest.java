@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.client.ClusterStatus;
-import io.holdfast.protocol.ClientVariables;
+import io.holdfast.client.internal.shared.ClientVariables;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

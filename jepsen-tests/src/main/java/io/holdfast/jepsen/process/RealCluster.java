@@ -2,12 +2,12 @@ package io.holdfast.jepsen.process;
 
 import io.grpc.ChannelCredentials;
 import io.grpc.InsecureChannelCredentials;
+import io.holdfast.client.internal.shared.EndpointList;
 import io.holdfast.door.FrontDoor;
 import io.holdfast.jepsen.network.Network;
 import io.holdfast.jepsen.network.NodeAddress;
 import io.holdfast.jepsen.network.OpenNetwork;
 import io.holdfast.jepsen.network.Site;
-import io.holdfast.protocol.Loopback;
 import io.holdfast.server.config.ConfigException;
 import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.Doors;
@@ -96,7 +96,7 @@ public final class RealCluster implements AutoCloseable {
                 .toList();
         List<NodeAddress> all = sites.stream().map(Site::reached).toList();
         sites.forEach(site -> nodes.add(prepareNode(site, all, settings)));
-        if (!Loopback.isAll(
+        if (!EndpointList.areLoopback(
                 sites.stream().map(site -> site.listens().endpoint()).toList())) {
             nodes.forEach(RealCluster::allowNewCluster);
         }
@@ -190,7 +190,7 @@ public final class RealCluster implements AutoCloseable {
         http.ifPresent(address -> config.append("  http: " + yaml(address) + "\n"));
         Optional<String> metrics = freeAddress(site, nodeSettings.contains(WITH_METRICS_PORT));
         metrics.ifPresent(address -> config.append("  metrics: " + yaml(address) + "\n"));
-        if (!Loopback.isAll(List.of(site.listens().endpoint()))) {
+        if (!EndpointList.areLoopback(List.of(site.listens().endpoint()))) {
             config.append("access:\n  open-to-everybody: all\n"); // only this machine reaches its network namespaces
         }
         ChannelCredentials credentials = InsecureChannelCredentials.create();

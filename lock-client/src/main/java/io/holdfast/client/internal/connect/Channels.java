@@ -17,8 +17,8 @@ import io.grpc.stub.MetadataUtils;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.client.internal.credentials.ProvedToken;
 import io.holdfast.client.internal.protocol.ProcessLabel;
+import io.holdfast.client.internal.shared.EndpointList;
 import io.holdfast.client.spi.Endpoints;
-import io.holdfast.protocol.Loopback;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -344,7 +344,7 @@ public final class Channels implements Endpoints {
     private Connection connect(String endpoint) {
         String host = hostOf(endpoint);
         int port = Integer.parseInt(endpoint.substring(host.length() + 1));
-        Optional<String> refusal = isOnlyForLoopback && !Loopback.isAll(List.of(endpoint))
+        Optional<String> refusal = isOnlyForLoopback && !EndpointList.areLoopback(List.of(endpoint))
                 ? Optional.of("the access token would reach it without encryption; set HOLDFAST_TLS_CA, or accept"
                         + " that with HOLDFAST_ALLOW_UNENCRYPTED_TOKEN=true")
                 : Optional.empty();

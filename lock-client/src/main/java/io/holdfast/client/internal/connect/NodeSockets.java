@@ -3,7 +3,7 @@ package io.holdfast.client.internal.connect;
 import io.grpc.EquivalentAddressGroup;
 import io.grpc.NameResolver;
 import io.grpc.StatusOr;
-import io.holdfast.protocol.KnownAddresses;
+import io.holdfast.client.internal.shared.KnownAddresses;
 import java.io.FilterInputStream;
 import java.io.FilterOutputStream;
 import java.io.IOException;

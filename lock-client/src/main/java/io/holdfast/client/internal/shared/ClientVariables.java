@@ -1,5 +1,6 @@
-package io.holdfast.protocol;
+package io.holdfast.client.internal.shared;
 
+import io.holdfast.protocol.InvisibleCharacters;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.HashMap;

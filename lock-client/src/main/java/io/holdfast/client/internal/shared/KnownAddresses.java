@@ -1,4 +1,4 @@
-package io.holdfast.protocol;
+package io.holdfast.client.internal.shared;
 
 import java.io.InterruptedIOException;
 import java.net.InetAddress;

@@ -1,4 +1,4 @@
-package io.holdfast.protocol;
+package io.holdfast.client.internal.shared;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
