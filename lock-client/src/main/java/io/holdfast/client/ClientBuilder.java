@@ -1,5 +1,6 @@
 package io.holdfast.client;
 
+import com.google.common.net.HostAndPort;
 import io.grpc.InsecureChannelCredentials;
 import io.holdfast.client.internal.acquire.ObserverGroup;
 import io.holdfast.client.internal.connect.Channels;
@@ -333,8 +334,13 @@ public final class ClientBuilder {
                     "endpoints",
                     "endpoints has \"" + InvisibleCharacters.escape(endpoint) + "\"; each must be HOST:PORT");
         }
-        String port = endpoint.substring(endpoint.lastIndexOf(':') + 1);
-        if (port.length() > 5 || Integer.parseInt(port) < 1 || Integer.parseInt(port) > 65_535) {
+        int port;
+        try {
+            port = HostAndPort.fromString(endpoint).getPort();
+        } catch (IllegalArgumentException e) {
+            port = 0;
+        }
+        if (port == 0) {
             throw new HoldfastException.InvalidArgument(
                     "endpoints", "endpoints has \"" + endpoint + "\"; the port must be 1 to 65535");
         }

@@ -1,5 +1,6 @@
 package io.holdfast.cli.doctor;
 
+import com.google.common.net.HostAndPort;
 import io.holdfast.cli.output.ByteSize;
 import io.holdfast.cli.output.Durations;
 import io.holdfast.cli.output.ShellWords;
@@ -246,6 +247,6 @@ final class ClusterDoctor {
     }
 
     private static String host(Node node) {
-        return node.endpoint().substring(0, node.endpoint().lastIndexOf(':'));
+        return HostAndPort.fromString(node.endpoint()).getHost();
     }
 }

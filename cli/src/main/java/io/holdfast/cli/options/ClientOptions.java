@@ -1,5 +1,6 @@
 package io.holdfast.cli.options;
 
+import com.google.common.net.HostAndPort;
 import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.cli.output.Durations;
 import io.holdfast.cli.output.Printer;
@@ -222,7 +223,7 @@ public final class ClientOptions {
     /** {@return whether nothing listens on the ports of a cluster on this machine} */
     static boolean isStopped(List<String> nodes) {
         return nodes.stream().noneMatch(node -> {
-            int port = Integer.parseInt(node.substring(node.lastIndexOf(':') + 1));
+            int port = HostAndPort.fromString(node).getPort();
             try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
                 return socket.isConnected();
             } catch (IOException e) {

@@ -1,5 +1,6 @@
 package io.holdfast.jepsen.wire;
 
+import com.google.common.net.HostAndPort;
 import com.google.protobuf.ByteString;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
@@ -97,13 +98,13 @@ public abstract class PipelinedConnection implements AutoCloseable {
 
     /** Connects to host:port. Closes the connection if that fails. */
     public final void connect(String address, WireCredentials credentials, Duration timeout) throws IOException {
-        int colon = address.lastIndexOf(':');
+        HostAndPort to = HostAndPort.fromString(address);
         try {
             socket.setTcpNoDelay(true);
             socket.setReceiveBufferSize(SOCKET_BUFFER_BYTES);
             socket.setSendBufferSize(SOCKET_BUFFER_BYTES);
             socket.connect(
-                    new InetSocketAddress(address.substring(0, colon), Integer.parseInt(address.substring(colon + 1))),
+                    new InetSocketAddress(to.getHost(), to.getPort()),
                     CONNECT_MILLIS);
             Socket transport = credentials.tls().isPresent()
                     ? credentials.tls().get().secure(socket, applicationProtocols(), timeout)

@@ -1,5 +1,6 @@
 package io.holdfast.server.http;
 
+import com.google.common.net.HostAndPort;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpHeaders;
@@ -42,11 +43,12 @@ final class BrowserGuard {
     }
 
     private static boolean isLocalName(String host) {
-        int colon = host.lastIndexOf(':');
-        String name = colon > host.lastIndexOf(']') ? host.substring(0, colon) : host;
-        return name.toLowerCase(Locale.ROOT).equals("localhost")
-                || NetUtil.isValidIpV4Address(name)
-                || (name.startsWith("[") && name.endsWith("]") && NetUtil.isValidIpV6Address(name));
+        try {
+            String name = HostAndPort.fromString(host).requireBracketsForIPv6().getHost();
+            return name.equalsIgnoreCase("localhost") || NetUtil.createByteArrayFromIpAddressString(name) != null;
+        } catch (IllegalArgumentException e) {
+            return false;
+        }
     }
 
     /** Checks a request that reads or changes data. */

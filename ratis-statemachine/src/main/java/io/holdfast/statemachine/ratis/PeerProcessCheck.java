@@ -6,6 +6,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
+import org.apache.ratis.thirdparty.com.google.common.net.HostAndPort;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,8 +22,7 @@ final class PeerProcessCheck {
     /** Shorter than the time after which a node closes a silent connection and counts it in its metrics. */
     private static final Duration CONNECTION_TIME = Duration.ofSeconds(8);
 
-    private final String host;
-    private final int port;
+    private final HostAndPort address;
 
     /**
      * Creates a check without a connection.
@@ -30,9 +30,7 @@ final class PeerProcessCheck {
      * @param address {@code HOST:PORT}
      */
     PeerProcessCheck(String address) {
-        int colon = address.lastIndexOf(':');
-        this.host = address.substring(0, colon);
-        this.port = Integer.parseInt(address.substring(colon + 1));
+        this.address = HostAndPort.fromString(address);
     }
 
     /**
@@ -43,7 +41,7 @@ final class PeerProcessCheck {
      */
     boolean hasEnded() {
         try (Socket socket = new Socket()) {
-            socket.connect(new InetSocketAddress(host, port), (int) CONNECT_TIMEOUT.toMillis());
+            socket.connect(new InetSocketAddress(address.getHost(), address.getPort()), (int) CONNECT_TIMEOUT.toMillis());
             socket.setSoTimeout((int) CONNECTION_TIME.toMillis());
             return !readToEnd(socket);
         } catch (ConnectException e) {

@@ -1,5 +1,6 @@
 package io.holdfast.client.internal.admin;
 
+import com.google.common.net.HostAndPort;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.client.NodeTrouble;
@@ -50,7 +51,7 @@ final class UnreachableNode {
     }
 
     private static Optional<NodeTrouble> known(String endpoint, Throwable cause) {
-        String host = endpoint.substring(0, endpoint.lastIndexOf(':'));
+        String host = HostAndPort.fromString(endpoint).getHost();
         String message = String.valueOf(cause.getMessage());
         if (cause instanceof UnknownHostException) {
             return trouble("UNKNOWN_HOST", "the host name " + host + " cannot be resolved");

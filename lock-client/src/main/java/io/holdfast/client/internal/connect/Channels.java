@@ -1,5 +1,6 @@
 package io.holdfast.client.internal.connect;
 
+import com.google.common.net.HostAndPort;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ChannelCredentials;
@@ -279,7 +280,7 @@ public final class Channels implements Endpoints {
     }
 
     private static String hostOf(String endpoint) {
-        return endpoint.substring(0, endpoint.lastIndexOf(':'));
+        return HostAndPort.fromString(endpoint).getHost();
     }
 
     @Override
@@ -343,7 +344,7 @@ public final class Channels implements Endpoints {
 
     private Connection connect(String endpoint) {
         String host = hostOf(endpoint);
-        int port = Integer.parseInt(endpoint.substring(host.length() + 1));
+        int port = HostAndPort.fromString(endpoint).getPort();
         Optional<String> refusal = isOnlyForLoopback && !EndpointList.areLoopback(List.of(endpoint))
                 ? Optional.of("the access token would reach it without encryption; set HOLDFAST_TLS_CA, or accept"
                         + " that with HOLDFAST_ALLOW_UNENCRYPTED_TOKEN=true")

@@ -1,5 +1,7 @@
 package io.holdfast.client.internal.connect;
 
+import com.google.common.net.HostAndPort;
+import com.google.common.net.InetAddresses;
 import io.grpc.EquivalentAddressGroup;
 import io.grpc.NameResolver;
 import io.grpc.StatusOr;
@@ -10,13 +12,11 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.ConnectException;
-import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.net.URI;
-import java.net.UnknownHostException;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -60,7 +60,7 @@ final class NodeSockets extends SocketFactory {
     /**
      * Creates a factory.
      *
-     * @param host name or address of the node; IPv6 addresses in brackets
+     * @param host name or address of the node; an IPv6 address without brackets
      * @param refusal why no socket may be opened; empty if there is no such reason
      * @param roundTrips receives the time from the first bytes that a socket sends to the first that it receives, in ns
      */
@@ -99,7 +99,7 @@ final class NodeSockets extends SocketFactory {
                 return new NameResolver() {
                     @Override
                     public String getServiceAuthority() {
-                        return inFullForm(host) + ":" + port;
+                        return HostAndPort.fromParts(inFullForm(host), port).toString();
                     }
 
                     @Override
@@ -124,13 +124,7 @@ final class NodeSockets extends SocketFactory {
 
     /** OkHttp compares an IPv6 address with those of a certificate as text, and Java writes these without "::". */
     private static String inFullForm(String host) {
-        try {
-            return host.startsWith("[") && InetAddress.getByName(host) instanceof Inet6Address address
-                    ? "[" + InetAddress.getByAddress(address.getAddress()).getHostAddress() + "]"
-                    : host;
-        } catch (UnknownHostException e) {
-            return host; // the first connection reports it
-        }
+        return InetAddresses.isInetAddress(host) ? InetAddresses.forString(host).getHostAddress() : host;
     }
 
     /** gRPC passes no address, because it does not resolve the host name. */

@@ -1,5 +1,6 @@
 package io.holdfast.client.internal.connect;
 
+import com.google.common.net.HostAndPort;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
@@ -25,12 +26,11 @@ final class RaftPortProbe {
 
     /** {@return what is wrong and which address to use, if the endpoint is a Raft port} */
     static Optional<String> diagnose(String endpoint) {
-        int colon = endpoint.lastIndexOf(':');
+        HostAndPort to = HostAndPort.fromString(endpoint);
         try (Socket socket = new Socket()) {
             socket.setSoTimeout(TIMEOUT_MILLIS);
             socket.connect(
-                    new InetSocketAddress(
-                            endpoint.substring(0, colon), Integer.parseInt(endpoint.substring(colon + 1))),
+                    new InetSocketAddress(to.getHost(), to.getPort()),
                     TIMEOUT_MILLIS);
             InputStream in = socket.getInputStream();
             if (!Arrays.equals(in.readNBytes(GREETING.length), GREETING)) {

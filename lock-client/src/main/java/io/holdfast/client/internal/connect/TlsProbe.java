@@ -1,5 +1,6 @@
 package io.holdfast.client.internal.connect;
 
+import com.google.common.net.HostAndPort;
 import io.grpc.ChannelCredentials;
 import io.grpc.TlsChannelCredentials;
 import io.holdfast.client.spi.Endpoints.TlsMismatch;
@@ -84,7 +85,7 @@ final class TlsProbe extends X509ExtendedKeyManager {
         trust.init(trusted);
         SSLContext context = SSLContext.getInstance("TLS");
         context.init(new KeyManager[] {this}, trust.getTrustManagers(), null);
-        int colon = endpoint.lastIndexOf(':');
+        HostAndPort to = HostAndPort.fromString(endpoint);
         try (SSLSocket socket = (SSLSocket) context.getSocketFactory().createSocket()) {
             // Without this check, a wrong host name would be reported as a problem of the client certificate.
             SSLParameters checks = socket.getSSLParameters();
@@ -92,8 +93,7 @@ final class TlsProbe extends X509ExtendedKeyManager {
             socket.setSSLParameters(checks);
             socket.setSoTimeout(TIMEOUT_MILLIS);
             socket.connect(
-                    new InetSocketAddress(
-                            endpoint.substring(0, colon), Integer.parseInt(endpoint.substring(colon + 1))),
+                    new InetSocketAddress(to.getHost(), to.getPort()),
                     TIMEOUT_MILLIS);
             socket.startHandshake();
         }

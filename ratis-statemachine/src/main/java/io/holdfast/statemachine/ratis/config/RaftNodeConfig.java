@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.regex.Pattern;
+import org.apache.ratis.thirdparty.com.google.common.net.HostAndPort;
 
 /**
  * The configuration of a node: its cluster, members, addresses, data folder and timeouts.
@@ -70,13 +71,12 @@ public record RaftNodeConfig(
 
     /** {@return the host on which this node listens} */
     public String bindHost() {
-        String host = bindAddress.substring(0, bindAddress.lastIndexOf(':'));
-        return host.startsWith("[") ? host.substring(1, host.length() - 1) : host; // IPv6
+        return HostAndPort.fromString(bindAddress).getHost();
     }
 
     /** {@return the port on which this node listens} */
     public int bindPort() {
-        return Integer.parseInt(bindAddress.substring(bindAddress.lastIndexOf(':') + 1));
+        return HostAndPort.fromString(bindAddress).getPort();
     }
 
     private static Member find(List<Member> members, String nodeId) {

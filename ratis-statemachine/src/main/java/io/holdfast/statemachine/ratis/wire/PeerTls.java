@@ -20,6 +20,7 @@ import java.util.stream.Collectors;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSocket;
+import org.apache.ratis.thirdparty.com.google.common.net.HostAndPort;
 import org.apache.ratis.thirdparty.io.netty.util.NetUtil;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -233,7 +234,7 @@ public final class PeerTls {
 
     /** {@return the host of {@code HOST:PORT}, in one spelling} */
     public static String host(String address) {
-        return canonical(address.substring(0, address.lastIndexOf(':')).replaceAll("[\\[\\]]", ""));
+        return canonical(HostAndPort.fromString(address).getHost());
     }
 
     /** {@return the host in lower case. An IPv6 address has many spellings; this returns the one that Java uses} */
