@@ -9,9 +9,7 @@ const PEM_BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----.*?-----END \1-----/gs;
 
 function read(file: string): string {
   try {
-    const bytes = readFileSync(file);
-    if (bytes[0] === 0xfe && bytes[1] === 0xff) bytes.swap16();
-    return new TextDecoder(bytes[0] === 0xff && bytes[1] === 0xfe ? "utf-16le" : "utf-8").decode(bytes);
+    return new TextDecoder().decode(readFileSync(file));
   } catch (error) {
     throw new InvalidArgument(`cannot read ${file}: ${(error as Error).message}`);
   }
@@ -46,7 +44,7 @@ export class AccessToken {
     const text = read(this.file);
     const token = text.replace(/(^|[ \t])#.*/gm, "").trim().split("\n")[0]!.trim();
     if (/^[!-~]+$/.test(token)) return { token, text };
-    throw new InvalidArgument(`the access token in ${this.file} must be one word of printable ASCII`);
+    throw new InvalidArgument(`the access token in ${this.file} must be one word of printable ASCII, saved as UTF-8`);
   }
 }
 

@@ -158,22 +158,23 @@ test("a library that ends the process only as the sole listener still ends it", 
   assert.equal(await holder(`${library}; process.emit("SIGTERM", "SIGTERM")`), "9");
 });
 
-test("a token file can have comments and any usual encoding", async (context) => {
+test("a token file can have comments, but no UTF-16", async (context) => {
   const folder = mkdtempSync(join(tmpdir(), "holdfast-"));
   context.after(() => rmSync(folder, { recursive: true }));
   const content = "# für den Shop\r\nfirst#token # Jürgen\r\nsecond\r\n";
-  const wide = () => Buffer.from(`\ufeff${content}`, "utf16le");
+  const accessTokenFile = join(folder, "token");
   const sent: unknown[] = [];
   const endpoint = await scripted((request) => {
     sent.push(request.headers.authorization);
     return [200, GRANT];
   });
-  for (const bytes of [Buffer.from(content), Buffer.from(content, "latin1"), wide(), wide().swap16()]) {
-    const accessTokenFile = join(folder, "token");
+  for (const bytes of [Buffer.from(content), Buffer.from(content, "latin1"), Buffer.from(`\ufeff${content}`)]) {
     writeFileSync(accessTokenFile, bytes);
     await connect(endpoint, { accessTokenFile, timeoutMs: 60_000 }).check("a", 7n);
   }
   assert.deepEqual(new Set(sent), new Set(["Bearer first#token"]));
+  writeFileSync(accessTokenFile, `\ufeff${content}`, "utf16le");
+  assert.throws(() => connect(endpoint, { accessTokenFile }), /UTF-8/);
 });
 
 test("the previous token is sent while its file is being replaced", async (context) => {

@@ -325,14 +325,18 @@ class Faults(unittest.TestCase):
             with locks.lock("a", ttl=600) as held, patch("time.time", return_value=later):
                 self.assertTrue(held.is_held)
 
-    def test_a_token_file_can_have_comments_and_any_usual_encoding(self):
+    def test_a_token_file_can_have_comments_but_no_utf_16(self):
         endpoint = self.node(lambda _: (200, {"header": {}, "current": {}}))
-        for encoding in ("utf-8", "utf-8-sig", "latin-1", "utf-16"):
+        for encoding in ("utf-8", "utf-8-sig", "latin-1"):
             with tempfile.NamedTemporaryFile() as file:
                 file.write("# für den Shop\r\nfirst#token # Jürgen\r\nsecond\r\n".encode(encoding))
                 file.flush()
                 holdfast.connect(endpoint, access_token_file=file.name, timeout=60).check("a", 7)
                 self.assertEqual(self.requests[-1][1]["Authorization"], "Bearer first#token")
+        with tempfile.NamedTemporaryFile("w", encoding="utf-16") as wide:
+            print("token", file=wide, flush=True)
+            with self.assertRaisesRegex(holdfast.InvalidArgument, "UTF-8"):
+                holdfast.connect(endpoint, access_token_file=wide.name)
 
     def test_the_previous_token_is_sent_while_its_file_is_being_replaced(self):
         endpoint = self.node(lambda _: (200, {"header": {}, "current": {}}))

@@ -41,10 +41,10 @@ class AccessToken:
             content = Path(file).read_bytes()
         except (OSError, ValueError) as e:
             raise InvalidArgument(f"cannot read the access token file {file}: {e}") from e
-        text = content.decode("utf-16" if content[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8-sig", "replace")
+        text = content.decode("utf-8-sig", "replace")
         token = re.sub(r"(?m)(^|[ \t])#.*", "", text).strip().partition("\n")[0].strip()
         if not re.fullmatch(r"[!-~]+", token):
-            raise InvalidArgument(f"the access token {file} must be one word of printable ASCII")
+            raise InvalidArgument(f"the access token {file} must be one word of printable ASCII, saved as UTF-8")
         return token, text.endswith(token)
 
 

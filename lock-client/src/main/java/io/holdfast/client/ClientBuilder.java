@@ -224,6 +224,9 @@ public final class ClientBuilder {
             }
             accessToken = Optional.of(token);
             return this;
+        } catch (HoldfastException.InvalidArgument e) {
+            throw new HoldfastException.InvalidArgument(
+                    "access_token", e.getMessage() + ". Correct it in " + file + ", and save that file as UTF-8");
         } catch (IOException e) {
             // The message of these two exceptions is only the path.
             String cause = e instanceof NoSuchFileException

@@ -1,6 +1,5 @@
 package io.holdfast.protocol;
 
-import static java.nio.charset.StandardCharsets.UTF_16;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
@@ -19,19 +18,24 @@ public final class AccessTokenLines {
     /**
      * Reads the lines of a file. A comment begins with {@code #} at the start of a line or after a space.
      *
-     * @param file in UTF-16 with a byte-order mark, as Windows PowerShell writes it, or in any encoding that extends
-     *     ASCII, such as UTF-8 or Latin-1
+     * @param file in UTF-8; see {@link #withComments}
      * @return each line without its comment and the spaces around it, also if nothing is left
      * @throws IOException if the file cannot be read
      */
     public static List<String> read(Path file) throws IOException {
-        byte[] bytes = Files.readAllBytes(file);
-        int mark = bytes.length < 2 ? 0 : ((bytes[0] & 0xFF) << 8) | (bytes[1] & 0xFF);
-        // Tokens are ASCII, so bytes that are not valid can be replaced.
-        return new String(bytes, mark == 0xFEFF || mark == 0xFFFE ? UTF_16 : UTF_8)
-                .lines()
-                .map(line -> strip(COMMENT.matcher(strip(line)).replaceFirst("")))
+        return withComments(file).stream()
+                .map(line -> strip(COMMENT.matcher(line).replaceFirst("")))
                 .toList();
+    }
+
+    /**
+     * {@return the lines of a file, without the spaces and invisible characters around them}
+     *
+     * @param file in UTF-8. Tokens are ASCII, so bytes that are not valid are replaced
+     * @throws IOException if the file cannot be read
+     */
+    public static List<String> withComments(Path file) throws IOException {
+        return new String(Files.readAllBytes(file), UTF_8).lines().map(AccessTokenLines::strip).toList();
     }
 
     private static String strip(String text) {

@@ -10,6 +10,7 @@ import io.holdfast.cli.output.Printer;
 import io.holdfast.cli.process.SecretFiles;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.protocol.AccessTokenLines;
+import io.holdfast.protocol.InvisibleCharacters;
 import io.holdfast.server.access.AccessTokens;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -69,8 +70,9 @@ final class FolderTokens {
                 || linesOf(file).stream().anyMatch(it -> it.startsWith("sha256 "));
     }
 
+    /** Refuses other encodings than UTF-8, because the lines are written back. */
     private static List<String> linesOf(Path file) throws IOException {
-        return Files.exists(file) ? Files.readAllLines(file) : List.of();
+        return Files.exists(file) ? Files.readAllLines(file).stream().map(InvisibleCharacters::strip).toList() : List.of();
     }
 
     /** Withdraws all tokens, and makes one that no host has had. */
@@ -154,7 +156,7 @@ final class FolderTokens {
     /** Records for good that a key belongs to a removed host. Does nothing in a folder without tokens. */
     void addRemovedHost(String nodeId, String key) throws IOException {
         if (Files.exists(file) && !read(file).removedHosts().containsKey(key)) {
-            List<String> lines = new ArrayList<>(Files.readAllLines(file));
+            List<String> lines = new ArrayList<>(linesOf(file));
             lines.add("removed " + nodeId + " " + key);
             save(lines);
         }

@@ -170,7 +170,7 @@ public final class AccessTokens {
                 throw new IOException(file + ":" + (i + 1)
                         + ": an access token must have 16 to 256 visible ASCII characters, and a hash the form 'sha256 ' and 64 digits 0-9 and a-f"
                         + InvisibleCharacters.findIn(line)
-                                .map(it -> "; this one contains " + it)
+                                .map(it -> "; this one contains " + it + ". Remove that, or save the file as UTF-8")
                                 .orElse(""));
             }
             tokens.add(line);
@@ -190,7 +190,7 @@ public final class AccessTokens {
 
     /** {@code holdfast init} would later remove this host without replacing the tokens that it has. */
     private static void requireNoTokenOfOperator(Path file, List<String> tokens) throws IOException {
-        List<String> lines = new String(Files.readAllBytes(file), UTF_8).lines().toList();
+        List<String> lines = AccessTokenLines.withComments(file);
         if (lines.contains(UNEXPOSED) && !tokenOfNodes(lines).stream().toList().containsAll(tokens)) {
             throw new IOException(file + " is from 'holdfast init' and has a token of the operator in clear text, which"
                     + " would give a removed host all permissions. Install access-tokens.hosts from the folder of init"

@@ -1,6 +1,7 @@
 package io.holdfast.server.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.awaitility.Awaitility.await;
 
@@ -83,7 +84,7 @@ class AccessTokensTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"UTF-8", "ISO-8859-1", "UTF-16", "x-UTF-16LE-BOM"})
+    @ValueSource(strings = {"UTF-8", "ISO-8859-1"})
     void a_comment_can_follow_a_token_in_each_usual_encoding(String encoding) throws IOException {
         String text = "# für alle\r\nfirst-token-0123456789  # Jürgen\r\nsecond#token-0123456789\t#old\r\n";
         AccessTokens tokens =
@@ -91,6 +92,21 @@ class AccessTokensTest {
 
         assertThat(tokens.own()).contains("first-token-0123456789");
         assertThat(tokens.content().hashes()).contains(AccessTokens.hash("second#token-0123456789"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"UTF-16", "x-UTF-16LE-BOM", "UTF-16LE", "UTF-16BE"})
+    void a_file_in_utf_16_is_refused(String encoding) throws IOException {
+        Path file = Files.writeString(folder.resolve("other"), "# all\r\nfirst-token-0123456789\r\n", Charset.forName(encoding));
+
+        assertThatThrownBy(() -> AccessTokens.in(file)).hasMessageContaining("save the file as UTF-8");
+    }
+
+    @Test
+    void a_node_refuses_the_file_of_the_operator_also_with_a_byte_order_mark() throws IOException {
+        Path file = Files.writeString(folder.resolve("other"), "\uFEFF" + AccessTokens.UNEXPOSED + "\nfirst-token-0123456789\n");
+
+        assertThatThrownBy(() -> AccessTokens.ofNode(file)).hasMessageContaining("has a token of the operator");
     }
 
     private boolean isDenied() {

@@ -1,8 +1,10 @@
 package io.holdfast.client.internal.credentials;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.holdfast.client.HoldfastClient;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
@@ -19,12 +21,20 @@ class TokenFileTest {
     Path folder;
 
     @ParameterizedTest
-    @ValueSource(strings = {"UTF-8", "ISO-8859-1", "UTF-16", "x-UTF-16LE-BOM"})
+    @ValueSource(strings = {"UTF-8", "ISO-8859-1"})
     void the_first_token_is_read_without_its_comment(String encoding) throws IOException {
         String text = "# für den Shop\r\n\r\nfirst#token-0123456789 # Jürgen\r\nsecond-token-0123456789\r\n";
         Path file = Files.writeString(folder.resolve("token"), text, Charset.forName(encoding));
 
         assertThat(new TokenFile(file).get()).isEqualTo("first#token-0123456789");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"UTF-16", "x-UTF-16LE-BOM", "UTF-16LE", "UTF-16BE"})
+    void a_file_in_utf_16_is_refused(String encoding) throws IOException {
+        Path file = Files.writeString(folder.resolve("token"), "first-token-0123456789\r\n", Charset.forName(encoding));
+
+        assertThatThrownBy(() -> HoldfastClient.builder().accessTokenFile(file)).hasMessageContainingAll(file.toString(), "UTF-8");
     }
 
     @Test
