@@ -1,5 +1,6 @@
 package io.holdfast.client;
 
+import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import io.holdfast.client.internal.connect.Router;
 import io.holdfast.v1.AccessRule;
@@ -12,8 +13,6 @@ import io.holdfast.v1.ListPrincipalsRequest;
 import io.holdfast.v1.Principal;
 import io.holdfast.v1.PrincipalToken;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
@@ -236,11 +235,7 @@ public final class AccessAdmin {
     }
 
     private static byte[] sha256(String token) {
-        try {
-            return MessageDigest.getInstance("SHA-256").digest(token.getBytes(StandardCharsets.UTF_8));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JVM has SHA-256", e);
-        }
+        return Hashing.sha256().hashString(token, StandardCharsets.UTF_8).asBytes();
     }
 
     /**

@@ -9,7 +9,6 @@ import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.config.MemberConfig;
 import io.holdfast.server.tls.CertificateAuthority;
-import io.netty.util.NetUtil;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,10 +42,6 @@ public final class CertificateFiles {
         } catch (ConfigException e) {
             throw CommandFailure.usage("config", String.valueOf(e.getMessage()));
         }
-    }
-
-    static boolean isIpv6Address(String host) {
-        return NetUtil.isValidIpV6Address(host);
     }
 
     /**

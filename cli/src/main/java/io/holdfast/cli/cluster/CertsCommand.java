@@ -1,5 +1,6 @@
 package io.holdfast.cli.cluster;
 
+import com.google.common.net.InetAddresses;
 import io.holdfast.cli.options.OutputOptions;
 import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.cli.output.ExitCode;
@@ -129,7 +130,7 @@ public final class CertsCommand implements Callable<ExitCode> {
 
     /** A file name has no colon, because {@code scp} would take its beginning for a host. */
     private static String fileName(String host) {
-        return CertificateFiles.isIpv6Address(host) ? "ipv6-" + host.replace(':', '-') : host;
+        return host.contains(":") && InetAddresses.isInetAddress(host) ? "ipv6-" + host.replace(':', '-') : host;
     }
 
     private void requireNewFiles(List<String> names) {

@@ -2,6 +2,7 @@ package io.holdfast.server.access;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.hash.Hashing;
 import io.holdfast.protocol.AccessTokenLines;
 import io.holdfast.protocol.InvisibleCharacters;
 import io.holdfast.statemachine.ratis.identity.FormerMembers;
@@ -9,8 +10,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -209,10 +208,6 @@ public final class AccessTokens {
     }
 
     public static byte[] digest(byte[] bytes) {
-        try {
-            return MessageDigest.getInstance("SHA-256").digest(bytes);
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JVM has SHA-256", e);
-        }
+        return Hashing.sha256().hashBytes(bytes).asBytes();
     }
 }

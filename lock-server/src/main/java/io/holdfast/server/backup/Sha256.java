@@ -1,8 +1,8 @@
 package io.holdfast.server.backup;
 
+import com.google.common.hash.Hashing;
+import com.google.common.io.MoreFiles;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -10,8 +10,6 @@ import java.util.HexFormat;
 
 /** Computes SHA-256 digests. */
 public final class Sha256 {
-    private static final int BUFFER_BYTES = 64 << 10;
-
     private Sha256() {}
 
     /** {@return a new digest} */
@@ -34,13 +32,6 @@ public final class Sha256 {
     }
 
     public static String of(Path file) throws IOException {
-        MessageDigest digest = start();
-        byte[] buffer = new byte[BUFFER_BYTES];
-        try (InputStream in = Files.newInputStream(file)) {
-            for (int n = in.read(buffer); n >= 0; n = in.read(buffer)) {
-                digest.update(buffer, 0, n);
-            }
-        }
-        return hex(digest);
+        return MoreFiles.asByteSource(file).hash(Hashing.sha256()).toString();
     }
 }

@@ -1,10 +1,8 @@
 package io.holdfast.statemachine.ratis.identity;
 
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.cert.Certificate;
-import java.util.HexFormat;
 import java.util.Set;
+import org.apache.ratis.thirdparty.com.google.common.hash.Hashing;
 
 /**
  * Identifies the certificates of removed members, which the authority of the nodes has signed like those of members.
@@ -24,12 +22,6 @@ public record FormerMembers(Set<String> hosts, Set<String> keys) {
 
     /** {@return the SHA-256 hash of the public key in a certificate, in hexadecimal digits} A renewal keeps it. */
     public static String keyOf(Certificate certificate) {
-        try {
-            return HexFormat.of()
-                    .formatHex(MessageDigest.getInstance("SHA-256")
-                            .digest(certificate.getPublicKey().getEncoded()));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JVM has SHA-256", e);
-        }
+        return Hashing.sha256().hashBytes(certificate.getPublicKey().getEncoded()).toString();
     }
 }
