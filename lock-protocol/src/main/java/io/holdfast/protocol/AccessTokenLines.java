@@ -35,7 +35,10 @@ public final class AccessTokenLines {
      * @throws IOException if the file cannot be read
      */
     public static List<String> withComments(Path file) throws IOException {
-        return new String(Files.readAllBytes(file), UTF_8).lines().map(AccessTokenLines::strip).toList();
+        return new String(Files.readAllBytes(file), UTF_8)
+                .lines()
+                .map(AccessTokenLines::strip)
+                .toList();
     }
 
     private static String strip(String text) {

@@ -48,9 +48,12 @@ public final class Pem {
         String problem = name + " contains no certificates in PEM, or is not saved as UTF-8";
         List<X509Certificate> found;
         try {
-            found = CertificateFactory.getInstance("X.509").generateCertificates(new ByteArrayInputStream(prepared)).stream()
-                    .map(X509Certificate.class::cast)
-                    .toList();
+            found =
+                    CertificateFactory.getInstance("X.509")
+                            .generateCertificates(new ByteArrayInputStream(prepared))
+                            .stream()
+                            .map(X509Certificate.class::cast)
+                            .toList();
         } catch (CertificateException e) {
             throw new CertificateException(problem + ": " + e.getMessage(), e);
         }

@@ -27,7 +27,9 @@ public final class PrivateKeys {
     private static final Pattern KEY = Pattern.compile(
             "-----BEGIN (|RSA |EC |ENCRYPTED )PRIVATE KEY-----(.*?)-----END \\1PRIVATE KEY-----", Pattern.DOTALL);
 
-    /** An EC key in hexadecimal (RFC 5915): the secret number, and the identifier of the curve P-256, P-384 or P-521. */
+    /**
+     * An EC key in hexadecimal (RFC 5915): the secret number, and the identifier of the curve P-256, P-384 or P-521.
+     */
     private static final Pattern SEC_1 =
             Pattern.compile("30(?:81)?..02010104..((?:..){1,66}?)a0..(06082a8648ce3d030107|06052b8104002[23]).*");
 
@@ -42,7 +44,8 @@ public final class PrivateKeys {
     public static PrivateKey read(byte[] pem) throws GeneralSecurityException {
         Matcher key = KEY.matcher(new String(pem, StandardCharsets.ISO_8859_1));
         if (!key.find()) {
-            throw new InvalidKeySpecException("it has no key in PEM (PKCS #8, PKCS #1 or SEC 1), or is not saved as UTF-8");
+            throw new InvalidKeySpecException(
+                    "it has no key in PEM (PKCS #8, PKCS #1 or SEC 1), or is not saved as UTF-8");
         }
         if (key.group().contains("ENCRYPTED")) { // in the first line, or in the header Proc-Type
             throw new InvalidKeySpecException("the key has a password; remove it with 'openssl pkey'");
@@ -70,8 +73,10 @@ public final class PrivateKeys {
 
     private static KeySpec ofPkcs1(byte[] der) {
         // What PKCS #8 puts before the key: the length of the rest, version 0, the algorithm RSA, and the key's length.
-        String before = String.format(Locale.ROOT, "3082%04x020100300d06092a864886f70d01010105000482%04x", der.length + 22, der.length);
-        return new PKCS8EncodedKeySpec(HexFormat.of().parseHex(before + HexFormat.of().formatHex(der)));
+        String before = String.format(
+                Locale.ROOT, "3082%04x020100300d06092a864886f70d01010105000482%04x", der.length + 22, der.length);
+        return new PKCS8EncodedKeySpec(
+                HexFormat.of().parseHex(before + HexFormat.of().formatHex(der)));
     }
 
     private static KeySpec ofSec1(byte[] der) throws GeneralSecurityException {

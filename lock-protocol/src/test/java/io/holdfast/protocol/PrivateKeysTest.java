@@ -59,7 +59,8 @@ class PrivateKeysTest {
     }
 
     private static byte[] inSec1(ECPrivateKey ofP384) {
-        return HexFormat.of().parseHex(String.format(Locale.ROOT, "303e0201010430%096xa00706052b81040022", ofP384.getS()));
+        return HexFormat.of()
+                .parseHex(String.format(Locale.ROOT, "303e0201010430%096xa00706052b81040022", ofP384.getS()));
     }
 
     private static String pem(String type, byte[] der) {

@@ -35,8 +35,7 @@ class ClientSecretsIT {
         Driver.build();
         Path certificate = folder.resolve("app.pem");
         Path key = folder.resolve("app.key");
-        CertificateAuthority signer =
-                CertificateAuthority.create(folder.resolve("ca.pem"), folder.resolve("ca.key"));
+        CertificateAuthority signer = CertificateAuthority.create(folder.resolve("ca.pem"), folder.resolve("ca.key"));
         signer.issue("app", List.of(), certificate, key);
         Files.writeString(folder.resolve("both.pem"), Files.readString(key) + Files.readString(certificate));
         Files.writeString(folder.resolve("from-notepad"), "\uFEFF" + TOKEN + "\r\n");

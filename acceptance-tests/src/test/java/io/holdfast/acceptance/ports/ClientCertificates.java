@@ -37,7 +37,9 @@ record ClientCertificates(Path folder) {
             SslContext context = SslContextBuilder.forClient()
                     .sslProvider(SslProvider.JDK)
                     .trustManager(Pem.certificates(folder.resolve("ca.pem")))
-                    .keyManager(PrivateKeys.read(Files.readAllBytes(own.resolve("key"))), Pem.certificates(own.resolve("pem")))
+                    .keyManager(
+                            PrivateKeys.read(Files.readAllBytes(own.resolve("key"))),
+                            Pem.certificates(own.resolve("pem")))
                     .build();
             return ((JdkSslContext) context).context();
         } catch (IOException | GeneralSecurityException e) {

@@ -128,7 +128,8 @@ final class AccessFolder {
     /** {@return whether this command has made a certificate} The user can have added another one. */
     private static boolean isIssuedFor(String principal, Path certificate) throws IOException {
         try {
-            X509Certificate own = Pem.certificates(principal, Files.readAllBytes(certificate)).getFirst();
+            X509Certificate own =
+                    Pem.certificates(principal, Files.readAllBytes(certificate)).getFirst();
             return own.getSubjectX500Principal().getName().equals("CN=client of " + principal);
         } catch (NoSuchFileException | CertificateException e) {
             return false;

@@ -72,7 +72,9 @@ final class BrowserCertificate {
 
     /** The servers know the authority, so the chain need not contain it. */
     private static Certificate[] chain(Path folder, String name) throws IOException {
-        return new Certificate[] {Pem.certificates(folder.resolve(name + ".pem")).getFirst()};
+        return new Certificate[] {
+            Pem.certificates(folder.resolve(name + ".pem")).getFirst()
+        };
     }
 
     private static void write(KeyStore store, Path file) throws IOException {

@@ -197,7 +197,8 @@ public final class ClientOptions {
             return Optional.empty();
         }
         try {
-            return Optional.of(Pem.certificates(file.get()).getFirst().getNotAfter().toInstant());
+            return Optional.of(
+                    Pem.certificates(file.get()).getFirst().getNotAfter().toInstant());
         } catch (IOException e) {
             throw CommandFailure.usage("tls-certificate", "cannot read " + file.get() + ": " + e.getMessage());
         }

@@ -58,10 +58,12 @@ record FolderPacking(Path folder, Path tls) {
             // The nodes accept each other's certificates at the ports for clients.
             variables.put(
                     "HOLDFAST_TLS_CERTIFICATE",
-                    root.resolve("tls/" + MemberCertificates.nameOf(first) + ".pem").toString());
+                    root.resolve("tls/" + MemberCertificates.nameOf(first) + ".pem")
+                            .toString());
             variables.put(
                     "HOLDFAST_TLS_KEY",
-                    root.resolve("tls/" + MemberCertificates.nameOf(first) + ".key").toString());
+                    root.resolve("tls/" + MemberCertificates.nameOf(first) + ".key")
+                            .toString());
         }
         if (Files.exists(token)) {
             variables.put(

@@ -72,7 +72,11 @@ final class FolderTokens {
 
     /** Refuses other encodings than UTF-8, because the lines are written back. */
     private static List<String> linesOf(Path file) throws IOException {
-        return Files.exists(file) ? Files.readAllLines(file).stream().map(InvisibleCharacters::strip).toList() : List.of();
+        return Files.exists(file)
+                ? Files.readAllLines(file).stream()
+                        .map(InvisibleCharacters::strip)
+                        .toList()
+                : List.of();
     }
 
     /** Withdraws all tokens, and makes one that no host has had. */

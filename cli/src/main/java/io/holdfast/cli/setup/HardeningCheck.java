@@ -19,7 +19,8 @@ final class HardeningCheck {
     private HardeningCheck() {}
 
     /** Refuses the command unless the cluster is upgraded, and has the members of the folder. */
-    static void require(Path tls, List<ServerConfig> present, List<ServerConfig> gone) throws IOException, InterruptedException {
+    static void require(Path tls, List<ServerConfig> present, List<ServerConfig> gone)
+            throws IOException, InterruptedException {
         RunningMembers running = runningMembers(tls, present.getFirst());
         requireUpgraded(running);
         requireSameMembers(running, present, gone);

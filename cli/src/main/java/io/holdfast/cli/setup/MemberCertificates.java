@@ -42,8 +42,7 @@ final class MemberCertificates {
 
     /** Requires the authority, and also its key if a certificate is missing or will be renewed. */
     void requireAuthority(List<ServerConfig> configs, boolean isRenewing) throws IOException {
-        boolean signs =
-                isRenewing || configs.stream().anyMatch(it -> Files.notExists(fileOf(it)));
+        boolean signs = isRenewing || configs.stream().anyMatch(it -> Files.notExists(fileOf(it)));
         for (String name : signs ? List.of("ca.pem", "ca.key") : List.of("ca.pem")) {
             if (Files.notExists(tls.resolve(name))) {
                 throw CommandFailure.usage(
@@ -76,13 +75,15 @@ final class MemberCertificates {
         }
         for (ServerConfig it : configs) {
             if (shared.isPresent() && shared.get().isMissingIn(fileOf(it))) {
-                CertificateFiles.renew(tls, List.of(nameOf(it)), List.of(shared.get().name()));
+                CertificateFiles.renew(
+                        tls, List.of(nameOf(it)), List.of(shared.get().name()));
             }
         }
     }
 
     void renew(List<ServerConfig> configs) {
-        CertificateFiles.renew(tls, configs.stream().map(MemberCertificates::nameOf).toList(), List.of())
+        CertificateFiles.renew(
+                        tls, configs.stream().map(MemberCertificates::nameOf).toList(), List.of())
                 .forEach((file, end) -> Printer.note("renewed " + file + " until " + end));
     }
 
@@ -102,10 +103,10 @@ final class MemberCertificates {
     String keyOf(ServerConfig config) throws IOException {
         Path file = fileOf(config);
         try {
-            return FormerMembers.keyOf(Pem.certificates(file.toString(), Files.readAllBytes(file)).getFirst());
+            return FormerMembers.keyOf(
+                    Pem.certificates(file.toString(), Files.readAllBytes(file)).getFirst());
         } catch (CertificateException e) {
-            throw CommandFailure.usage(
-                    "dir", e.getMessage() + "; delete it and its key, and repeat this command");
+            throw CommandFailure.usage("dir", e.getMessage() + "; delete it and its key, and repeat this command");
         }
     }
 }

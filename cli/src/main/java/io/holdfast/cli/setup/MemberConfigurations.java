@@ -108,8 +108,7 @@ final class MemberConfigurations {
         }
     }
 
-    static Map<String, String> ofNewCluster(List<MemberConfig> members, ClusterOptions options)
-            throws IOException {
+    static Map<String, String> ofNewCluster(List<MemberConfig> members, ClusterOptions options) throws IOException {
         String first = ConfigurationText.withFirstHosts(
                 ConfigurationText.withBackups(
                         ConfigurationText.withAuditLog(ConfigurationText.create(members, options))),
@@ -125,8 +124,7 @@ final class MemberConfigurations {
     }
 
     /** A host that an earlier run has removed counts too, so that the command can be repeated. */
-    List<ServerConfig> toRemove(List<ServerConfig> present, List<String> hosts)
-            throws IOException {
+    List<ServerConfig> toRemove(List<ServerConfig> present, List<String> hosts) throws IOException {
         List<ServerConfig> found = new ArrayList<>();
         for (String host : hosts) {
             found.add(Stream.concat(present.stream(), removed().reversed().stream())
@@ -142,8 +140,8 @@ final class MemberConfigurations {
         return found;
     }
 
-    Map<String, String> ofChangedCluster(
-            List<ServerConfig> present, List<String> added, List<ServerConfig> gone) throws IOException {
+    Map<String, String> ofChangedCluster(List<ServerConfig> present, List<String> added, List<ServerConfig> gone)
+            throws IOException {
         if (hostsOf(gone.stream().map(ServerConfig::self).toList()).stream().anyMatch(added::contains)) {
             throw CommandFailure.usage(
                     "add",

@@ -88,9 +88,12 @@ final class OperatorFolder {
             }
             List<ServerConfig> wanted = MemberConfigurations.checked(texts);
             Optional<SharedName> sharedName = SharedName.find(
-                    folder, options.sharedName(), MemberConfigurations.hostsOf(wanted.getFirst().members()));
+                    folder,
+                    options.sharedName(),
+                    MemberConfigurations.hostsOf(wanted.getFirst().members()));
             if (!present.isEmpty() || !members.removed().isEmpty()) {
-                certificates.requireAuthority(wanted, isRenewing || options.sharedName().isPresent());
+                certificates.requireAuthority(
+                        wanted, isRenewing || options.sharedName().isPresent());
             }
             boolean isExposed = !present.isEmpty() && hasTokens(present.getFirst()) && tokens.canBeExposed();
             if (isExposed && !gone.isEmpty() && !isHardening) {

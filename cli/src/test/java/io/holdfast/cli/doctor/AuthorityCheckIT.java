@@ -57,7 +57,8 @@ class AuthorityCheckIT {
 
     @Test
     void the_command_of_doctor_repairs_an_authority_without_a_key_usage() throws Exception {
-        run("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=old -keyout ca.key -out ca.pem");
+        run(
+                "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=old -keyout ca.key -out ca.pem");
         issue(CertificateAuthority.open(file("ca.pem"), file("ca.key")));
         assertThat(run(VERIFY)).contains("does not include key usage");
 

@@ -46,7 +46,9 @@ public record JavaCommand(Path java, List<String> jvmArguments, String classPath
                         "-Xms64m",
                         "-Xmx512m"),
                 // A node must not find files of tests, such as their log settings. Netty would load Bouncy Castle.
-                filtered(System.getProperty("java.class.path"), name -> !name.matches("test-classes|bc[a-z]+-jdk18on-.*")));
+                filtered(
+                        System.getProperty("java.class.path"),
+                        name -> !name.matches("test-classes|bc[a-z]+-jdk18on-.*")));
     }
 
     /** {@return the JDK of this JVM with the options of {@code holdfast server}} */

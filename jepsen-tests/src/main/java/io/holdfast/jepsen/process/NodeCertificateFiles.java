@@ -33,7 +33,8 @@ record NodeCertificateFiles(Path folder) {
     String issue(String node, String host) throws IOException {
         Path certificate = folder.resolve(node + ".pem");
         Path key = folder.resolve(node + ".key");
-        CertificateAuthority signer = Files.exists(authority()) ? signer() : CertificateAuthority.create(authority(), authorityKey());
+        CertificateAuthority signer =
+                Files.exists(authority()) ? signer() : CertificateAuthority.create(authority(), authorityKey());
         signer.issue(node, List.of(host), certificate, key);
         return "tls:\n  certificate: " + certificate + "\n  key: " + key + "\n  ca: " + authority()
                 + "\n  raft: required\n";

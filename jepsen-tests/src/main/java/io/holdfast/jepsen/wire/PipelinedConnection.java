@@ -103,9 +103,7 @@ public abstract class PipelinedConnection implements AutoCloseable {
             socket.setTcpNoDelay(true);
             socket.setReceiveBufferSize(SOCKET_BUFFER_BYTES);
             socket.setSendBufferSize(SOCKET_BUFFER_BYTES);
-            socket.connect(
-                    new InetSocketAddress(to.getHost(), to.getPort()),
-                    CONNECT_MILLIS);
+            socket.connect(new InetSocketAddress(to.getHost(), to.getPort()), CONNECT_MILLIS);
             Socket transport = credentials.tls().isPresent()
                     ? credentials.tls().get().secure(socket, applicationProtocols(), timeout)
                     : socket;

@@ -86,7 +86,8 @@ public final class CertificateAuthority {
     public static CertificateAuthority create(Path certificate, Path key) throws IOException {
         // Clients that trust two authorities with the same name use only one of them.
         X500Name name = commonName("Holdfast CA " + Integer.toHexString(new SecureRandom().nextInt()));
-        Instant end = ZonedDateTime.now(ZoneOffset.UTC).plusYears(AUTHORITY_YEARS).toInstant();
+        Instant end =
+                ZonedDateTime.now(ZoneOffset.UTC).plusYears(AUTHORITY_YEARS).toInstant();
         try {
             KeyPair keys = newKeys();
             // Clients that verify strictly, such as Python 3.13, refuse an authority without a key usage.
@@ -122,7 +123,8 @@ public final class CertificateAuthority {
                 .max(Comparator.comparing(CertificateAuthority::expires))
                 .orElseThrow(() -> new IOException(key + " is not the key of " + certificate));
         if (authority.expires().isBefore(Instant.now())) {
-            throw new IOException("the authority expired on " + authority.expires() + "; make a new one in another folder");
+            throw new IOException(
+                    "the authority expired on " + authority.expires() + "; make a new one in another folder");
         }
         return authority;
     }
@@ -145,11 +147,15 @@ public final class CertificateAuthority {
         try {
             KeyPair keys = newKeys();
             X509CertificateHolder issuer = new JcaX509CertificateHolder(own);
-            SubjectKeyIdentifier ofIssuer = Optional.ofNullable(SubjectKeyIdentifier.fromExtensions(issuer.getExtensions()))
+            SubjectKeyIdentifier ofIssuer = Optional.ofNullable(
+                            SubjectKeyIdentifier.fromExtensions(issuer.getExtensions()))
                     .orElse(identifier(own.getPublicKey()));
             X509v3CertificateBuilder draft = draft(issuer.getSubject(), commonName(name), keys.getPublic(), expires())
                     .addExtension(Extension.subjectKeyIdentifier, false, identifier(keys.getPublic()))
-                    .addExtension(Extension.authorityKeyIdentifier, false, new AuthorityKeyIdentifier(ofIssuer.getKeyIdentifier()))
+                    .addExtension(
+                            Extension.authorityKeyIdentifier,
+                            false,
+                            new AuthorityKeyIdentifier(ofIssuer.getKeyIdentifier()))
                     .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature));
             if (hosts.isEmpty()) {
                 draft.addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(id_kp_clientAuth));
@@ -165,7 +171,8 @@ public final class CertificateAuthority {
 
     /**
      * Signs a certificate again, with a new serial number and a new end. Key, names and extensions stay the same, so
-     * only one file of each node or client changes. The certificate of a node gets an extended key usage if it has none.
+     * only one file of each node or client changes. The certificate of a node gets an extended key usage if it has
+     * none.
      *
      * @param file a certificate, which may have expired. It can be followed by authorities, or by its key
      * @param addedHosts what the certificate of a node gets in addition
@@ -188,7 +195,8 @@ public final class CertificateAuthority {
         }
         try {
             String renewed = Pem.text(List.of(sign(copy(old, end, addedHosts), key)));
-            return Optional.of(text.replaceFirst("-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----", renewed.strip()));
+            return Optional.of(
+                    text.replaceFirst("-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----", renewed.strip()));
         } catch (GeneralSecurityException e) {
             throw new IOException(file + " cannot be signed: " + e.getMessage(), e);
         }
@@ -205,7 +213,8 @@ public final class CertificateAuthority {
         }
         Extension hosts = old.getExtension(Extension.subjectAlternativeName);
         if (hosts != null) {
-            GeneralNamesBuilder names = new GeneralNamesBuilder().addNames(GeneralNames.getInstance(hosts.getParsedValue()));
+            GeneralNamesBuilder names =
+                    new GeneralNamesBuilder().addNames(GeneralNames.getInstance(hosts.getParsedValue()));
             draft.replaceExtension(Extension.subjectAlternativeName, hosts.isCritical(), with(addedHosts, names));
             if (certificate.getBasicConstraints() < 0 && certificate.getExtendedKeyUsage() == null) {
                 draft.addExtension(Extension.extendedKeyUsage, false, USAGE_OF_NODE);
@@ -217,7 +226,8 @@ public final class CertificateAuthority {
     private static GeneralNames with(List<String> hosts, GeneralNamesBuilder names) throws IOException {
         for (String host : hosts.stream().distinct().toList()) {
             if (!IPAddress.isValid(host) && !DNS_NAME.matcher(host).matches()) {
-                throw new IOException("'" + host + "' is no IP address, and no host name of letters, digits, hyphens and dots");
+                throw new IOException(
+                        "'" + host + "' is no IP address, and no host name of letters, digits, hyphens and dots");
             }
             names.addName(new GeneralName(IPAddress.isValid(host) ? GeneralName.iPAddress : GeneralName.dNSName, host));
         }
@@ -243,7 +253,8 @@ public final class CertificateAuthority {
         return new JcaX509v3CertificateBuilder(issuer, serial, Date.from(START), Date.from(end), subject, key);
     }
 
-    private static X509Certificate sign(X509v3CertificateBuilder draft, PrivateKey key) throws GeneralSecurityException {
+    private static X509Certificate sign(X509v3CertificateBuilder draft, PrivateKey key)
+            throws GeneralSecurityException {
         try {
             ContentSigner signer = new JcaContentSignerBuilder(PrivateKeys.signatureAlgorithm(key)).build(key);
             return new JcaX509CertificateConverter().getCertificate(draft.build(signer));
@@ -254,7 +265,8 @@ public final class CertificateAuthority {
 
     private static void write(X509Certificate certificate, Path file, PrivateKey key, Path keyFile) throws IOException {
         if (keyFile.getFileSystem().supportedFileAttributeViews().contains("posix")) {
-            Files.createFile(keyFile, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+            Files.createFile(
+                    keyFile, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
         } else {
             Files.createFile(keyFile);
         }

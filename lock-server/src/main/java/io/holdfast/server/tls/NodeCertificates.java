@@ -170,7 +170,9 @@ public final class NodeCertificates {
             return new X509Certificate[0];
         }
         try {
-            return Pem.certificates(name + ": " + config.get(name).orElseThrow(), content.get(name).array())
+            return Pem.certificates(
+                            name + ": " + config.get(name).orElseThrow(),
+                            content.get(name).array())
                     .toArray(X509Certificate[]::new);
         } catch (GeneralSecurityException e) {
             throw new IOException(e.getMessage(), e);

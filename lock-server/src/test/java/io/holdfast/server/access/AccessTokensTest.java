@@ -97,14 +97,16 @@ class AccessTokensTest {
     @ParameterizedTest
     @ValueSource(strings = {"UTF-16", "x-UTF-16LE-BOM", "UTF-16LE", "UTF-16BE"})
     void a_file_in_utf_16_is_refused(String encoding) throws IOException {
-        Path file = Files.writeString(folder.resolve("other"), "# all\r\nfirst-token-0123456789\r\n", Charset.forName(encoding));
+        Path file = Files.writeString(
+                folder.resolve("other"), "# all\r\nfirst-token-0123456789\r\n", Charset.forName(encoding));
 
         assertThatThrownBy(() -> AccessTokens.in(file)).hasMessageContaining("save the file as UTF-8");
     }
 
     @Test
     void a_node_refuses_the_file_of_the_operator_also_with_a_byte_order_mark() throws IOException {
-        Path file = Files.writeString(folder.resolve("other"), "\uFEFF" + AccessTokens.UNEXPOSED + "\nfirst-token-0123456789\n");
+        Path file = Files.writeString(
+                folder.resolve("other"), "\uFEFF" + AccessTokens.UNEXPOSED + "\nfirst-token-0123456789\n");
 
         assertThatThrownBy(() -> AccessTokens.ofNode(file)).hasMessageContaining("has a token of the operator");
     }

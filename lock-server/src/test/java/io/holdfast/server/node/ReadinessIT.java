@@ -101,8 +101,8 @@ class ReadinessIT {
     void members_forward_although_clients_have_their_own_authority_which_other_certificates_still_need()
             throws Exception {
         CertificateAuthority nodes = CertificateAuthority.create(root.resolve("ca.pem"), root.resolve("ca.key"));
-                CertificateAuthority clients =
-                        CertificateAuthority.create(root.resolve("clients.pem"), root.resolve("clients.key"));
+        CertificateAuthority clients =
+                CertificateAuthority.create(root.resolve("clients.pem"), root.resolve("clients.key"));
         nodes.issue("node", List.of("127.0.0.1"), root.resolve("node.pem"), root.resolve("node.key"));
         nodes.issue("web", List.of("web.example"), root.resolve("web.pem"), root.resolve("web.key"));
         clients.issue("shop", List.of(), root.resolve("shop.pem"), root.resolve("shop.key"));

@@ -62,8 +62,7 @@ class RestartWithCertificatesIT {
 
     @Test
     void a_request_that_waits_at_a_node_which_missed_the_principal_is_judged_by_its_certificate() throws Exception {
-        CertificateAuthority authority =
-                CertificateAuthority.create(root.resolve("ca.pem"), root.resolve("ca.key"));
+        CertificateAuthority authority = CertificateAuthority.create(root.resolve("ca.pem"), root.resolve("ca.key"));
         authority.issue("node", List.of("127.0.0.1"), root.resolve("node.pem"), root.resolve("node.key"));
         authority.issue("shop", List.of(), root.resolve("shop.pem"), root.resolve("shop.key"));
         for (int node = 0; node < 3; node++) {

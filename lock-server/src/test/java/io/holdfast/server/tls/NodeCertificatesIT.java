@@ -135,7 +135,8 @@ class NodeCertificatesIT {
     void a_renewal_adds_the_usage_that_browsers_require_once() throws Exception {
         Path file = folder.resolve("old.pem");
         // The authority signs a certificate without any usage, as other tools do.
-        X509v3CertificateBuilder old = new X509v3CertificateBuilder(new JcaX509CertificateHolder(certificate("first.pem")))
+        X509v3CertificateBuilder old = new X509v3CertificateBuilder(
+                        new JcaX509CertificateHolder(certificate("first.pem")))
                 .removeExtension(Extension.extendedKeyUsage);
         PrivateKey key = PrivateKeys.read(Files.readAllBytes(folder.resolve("ca.key")));
         ContentSigner signer = new JcaContentSignerBuilder("SHA384withECDSA").build(key);
@@ -143,7 +144,8 @@ class NodeCertificatesIT {
         assertThat(certificate("old.pem").getExtendedKeyUsage()).isNull();
 
         for (int i = 0; i < 2; i++) {
-            Files.writeString(file, authority.renew(file, authority.expires(), List.of()).orElseThrow());
+            Files.writeString(
+                    file, authority.renew(file, authority.expires(), List.of()).orElseThrow());
 
             assertThat(certificate("old.pem").getExtendedKeyUsage()).isEqualTo(SERVER_AND_CLIENT);
             assertThat(certificate("old.pem").getNotAfter())
@@ -158,8 +160,7 @@ class NodeCertificatesIT {
 
     @Test
     void an_authority_can_be_used_again_and_its_keys_are_private() throws Exception {
-        CertificateAuthority again =
-                CertificateAuthority.open(folder.resolve("ca.pem"), folder.resolve("ca.key"));
+        CertificateAuthority again = CertificateAuthority.open(folder.resolve("ca.pem"), folder.resolve("ca.key"));
         again.issue("later", List.of("lock-1", "::1"), folder.resolve("later.pem"), folder.resolve("later.key"));
 
         assertThat(NodeCertificates.of(
@@ -182,13 +183,16 @@ class NodeCertificatesIT {
 
     @Test
     void certificates_are_read_as_editors_save_them_but_not_in_utf_16_or_in_part() throws Exception {
-        String text = Files.readString(folder.resolve("first.pem")).strip() + Files.readString(folder.resolve("ca.pem"));
+        String text =
+                Files.readString(folder.resolve("first.pem")).strip() + Files.readString(folder.resolve("ca.pem"));
         String edited = "\uFEFF" + text.replace("\n", " \r\n  ") + Files.readString(folder.resolve("first.key"));
 
         assertThat(Pem.certificates("edited", edited.getBytes(UTF_8)))
                 .containsExactly(certificate("first.pem"), certificate("ca.pem"));
-        assertThatThrownBy(() -> Pem.certificates("wide", text.getBytes(UTF_16))).hasMessageContainingAll("wide", "UTF-8");
-        assertThatThrownBy(() -> Pem.certificates("cut", text.substring(0, text.length() - 99).getBytes(UTF_8)))
+        assertThatThrownBy(() -> Pem.certificates("wide", text.getBytes(UTF_16)))
+                .hasMessageContainingAll("wide", "UTF-8");
+        assertThatThrownBy(() -> Pem.certificates(
+                        "cut", text.substring(0, text.length() - 99).getBytes(UTF_8)))
                 .hasMessageContaining("Incomplete");
     }
 
@@ -200,8 +204,7 @@ class NodeCertificatesIT {
                 .orElseThrow();
 
         Files.writeString(
-                folder.resolve("damaged.key"),
-                "-----BEGIN PRIVATE KEY-----\nAAAAA\n-----END PRIVATE KEY-----\n");
+                folder.resolve("damaged.key"), "-----BEGIN PRIVATE KEY-----\nAAAAA\n-----END PRIVATE KEY-----\n");
 
         await().atMost(PATIENCE).until(() -> {
             certificates.reloadIfChanged();

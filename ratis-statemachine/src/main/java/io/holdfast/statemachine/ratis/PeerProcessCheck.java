@@ -41,13 +41,14 @@ final class PeerProcessCheck {
      */
     boolean hasEnded() {
         try (Socket socket = new Socket()) {
-            socket.connect(new InetSocketAddress(address.getHost(), address.getPort()), (int) CONNECT_TIMEOUT.toMillis());
+            socket.connect(
+                    new InetSocketAddress(address.getHost(), address.getPort()), (int) CONNECT_TIMEOUT.toMillis());
             socket.setSoTimeout((int) CONNECTION_TIME.toMillis());
             return !readToEnd(socket);
         } catch (ConnectException e) {
             return true;
         } catch (IOException e) {
-            LOG.debug("{}:{} cannot be reached, or keeps the connection open", host, port, e);
+            LOG.debug("{}:{} cannot be reached, or keeps the connection open", address.getHost(), address.getPort(), e);
             return false;
         }
     }

@@ -29,9 +29,7 @@ final class RaftPortProbe {
         HostAndPort to = HostAndPort.fromString(endpoint);
         try (Socket socket = new Socket()) {
             socket.setSoTimeout(TIMEOUT_MILLIS);
-            socket.connect(
-                    new InetSocketAddress(to.getHost(), to.getPort()),
-                    TIMEOUT_MILLIS);
+            socket.connect(new InetSocketAddress(to.getHost(), to.getPort()), TIMEOUT_MILLIS);
             InputStream in = socket.getInputStream();
             if (!Arrays.equals(in.readNBytes(GREETING.length), GREETING)) {
                 return Optional.empty();

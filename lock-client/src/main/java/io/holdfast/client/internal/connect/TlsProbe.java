@@ -92,9 +92,7 @@ final class TlsProbe extends X509ExtendedKeyManager {
             checks.setEndpointIdentificationAlgorithm("HTTPS");
             socket.setSSLParameters(checks);
             socket.setSoTimeout(TIMEOUT_MILLIS);
-            socket.connect(
-                    new InetSocketAddress(to.getHost(), to.getPort()),
-                    TIMEOUT_MILLIS);
+            socket.connect(new InetSocketAddress(to.getHost(), to.getPort()), TIMEOUT_MILLIS);
             socket.startHandshake();
         }
     }

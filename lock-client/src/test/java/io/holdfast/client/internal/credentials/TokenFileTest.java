@@ -34,7 +34,8 @@ class TokenFileTest {
     void a_file_in_utf_16_is_refused(String encoding) throws IOException {
         Path file = Files.writeString(folder.resolve("token"), "first-token-0123456789\r\n", Charset.forName(encoding));
 
-        assertThatThrownBy(() -> HoldfastClient.builder().accessTokenFile(file)).hasMessageContainingAll(file.toString(), "UTF-8");
+        assertThatThrownBy(() -> HoldfastClient.builder().accessTokenFile(file))
+                .hasMessageContainingAll(file.toString(), "UTF-8");
     }
 
     @Test

@@ -22,6 +22,8 @@ public record FormerMembers(Set<String> hosts, Set<String> keys) {
 
     /** {@return the SHA-256 hash of the public key in a certificate, in hexadecimal digits} A renewal keeps it. */
     public static String keyOf(Certificate certificate) {
-        return Hashing.sha256().hashBytes(certificate.getPublicKey().getEncoded()).toString();
+        return Hashing.sha256()
+                .hashBytes(certificate.getPublicKey().getEncoded())
+                .toString();
     }
 }

@@ -92,13 +92,15 @@ class PeerTlsIT extends PeerConnectionsTest {
         keys.setCertificateEntry("ca", authority);
         for (Map.Entry<String, GeneralName> it : hostsByAlias.entrySet()) {
             KeyPair own = generator.generateKeyPair();
-            Certificate signed = sign(it.getKey(), own, signer, Extension.subjectAlternativeName, new GeneralNames(it.getValue()));
+            Certificate signed =
+                    sign(it.getKey(), own, signer, Extension.subjectAlternativeName, new GeneralNames(it.getValue()));
             keys.setKeyEntry(it.getKey(), own.getPrivate(), PASSWORD, new Certificate[] {signed, authority});
         }
         return keys;
     }
 
-    private static Certificate sign(String name, KeyPair own, KeyPair signer, ASN1ObjectIdentifier extension, ASN1Encodable value)
+    private static Certificate sign(
+            String name, KeyPair own, KeyPair signer, ASN1ObjectIdentifier extension, ASN1Encodable value)
             throws Exception {
         X509v3CertificateBuilder draft = new JcaX509v3CertificateBuilder(
                         new X500Name("CN=ca"),
