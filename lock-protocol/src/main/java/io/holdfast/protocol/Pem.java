@@ -17,6 +17,7 @@ import java.util.regex.Pattern;
 public final class Pem {
     private static final Pattern KEY = Pattern.compile(
             "-----BEGIN ([A-Z ]*PRIVATE KEY|EC PARAMETERS)-----.*?-----END \\1-----\\s*", Pattern.DOTALL);
+    private static final Pattern MARK = Pattern.compile("-----(BEGIN|END) [A-Z0-9 ]+-----");
 
     private Pem() {}
 
@@ -42,9 +43,9 @@ public final class Pem {
      * @throws CertificateException if there is none, or one is damaged or incomplete
      */
     public static List<X509Certificate> certificates(String name, byte[] content) throws CertificateException {
-        // The JDK fails at a private key, and finds a certificate only at the start of a line.
+        // The JDK fails at a private key, and needs BEGIN and END on lines without other characters.
         String text = KEY.matcher(new String(content, ISO_8859_1)).replaceAll("");
-        byte[] prepared = text.replace("-----BEGIN", "\n-----BEGIN").getBytes(ISO_8859_1);
+        byte[] prepared = MARK.matcher(text).replaceAll("\n$0\n").getBytes(ISO_8859_1);
         String problem = name + " contains no certificates in PEM, or is not saved as UTF-8";
         List<X509Certificate> found;
         try {

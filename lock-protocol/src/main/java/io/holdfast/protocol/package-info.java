@@ -1,4 +1,4 @@
-/** Forms of text that the server, the client and the command line read in the same way. */
+/** The formats of credentials, which the node and the client must read in the same way. */
 @NullMarked
 package io.holdfast.protocol;
 
