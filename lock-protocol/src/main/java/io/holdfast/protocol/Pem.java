@@ -46,6 +46,11 @@ public final class Pem {
         // The JDK fails at a private key, and needs BEGIN and END on lines without other characters.
         String text = KEY.matcher(new String(content, ISO_8859_1)).replaceAll("");
         byte[] prepared = MARK.matcher(text).replaceAll("\n$0\n").getBytes(ISO_8859_1);
+        if (text.lastIndexOf("-----BEGIN") > text.lastIndexOf("-----END ")
+                || MARK.matcher(text).results().count() % 2 != 0) {
+            // The JDK would leave out the last certificate.
+            throw new CertificateException(name + " is incomplete: a line with BEGIN has none with END");
+        }
         String problem = name + " contains no certificates in PEM, or is not saved as UTF-8";
         List<X509Certificate> found;
         try {

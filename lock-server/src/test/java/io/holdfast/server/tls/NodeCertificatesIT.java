@@ -193,7 +193,7 @@ class NodeCertificatesIT {
                 .hasMessageContainingAll("wide", "UTF-8");
         assertThatThrownBy(() -> Pem.certificates(
                         "cut", text.substring(0, text.length() - 99).getBytes(UTF_8)))
-                .hasMessageContaining("Incomplete");
+                .hasMessageContaining("cut is incomplete");
     }
 
     @Test
