@@ -95,6 +95,7 @@
     <protobuf.version>3.25.9</protobuf.version>
     <proto-google-common-protos.version>2.64.1</proto-google-common-protos.version>
     <jackson.version>2.23.1</jackson.version>
+    <snakeyaml.version>2.7</snakeyaml.version>
     <picocli.version>4.7.7</picocli.version>
     <progressbar.version>0.10.2</progressbar.version>
     <!-- Charts in reports of the fault harness. -->
@@ -392,6 +393,11 @@
         <version>${jackson.version}</version>
         <type>pom</type>
         <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>org.yaml</groupId>
+        <artifactId>snakeyaml</artifactId>
+        <version>${snakeyaml.version}</version>
       </dependency>
       <dependency>
         <groupId>info.picocli</groupId>

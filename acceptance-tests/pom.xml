@@ -47,6 +47,13 @@
       <scope>test</scope>
     </dependency>
 
+    <!-- For the tests of the Helm chart. -->
+    <dependency>
+      <groupId>com.fasterxml.jackson.dataformat</groupId>
+      <artifactId>jackson-dataformat-yaml</artifactId>
+      <scope>test</scope>
+    </dependency>
+
     <!-- For the tests of the storage guards in applications. -->
     <dependency>
       <groupId>io.holdfast</groupId>

@@ -121,7 +121,8 @@ public final class InvisibleCharacters {
                 || (c >= 0xFFF9 && c <= 0xFFFB);
     }
 
-    private static String name(int c) {
+    /** {@return the number and the name of a character, such as {@code U+00A0 (no-break space)}} */
+    public static String name(int c) {
         String name = c == 0xFEFF
                 ? "byte-order mark"
                 : String.valueOf(Character.getName(c)).toLowerCase(Locale.ROOT);

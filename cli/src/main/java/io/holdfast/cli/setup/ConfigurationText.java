@@ -1,20 +1,21 @@
 package io.holdfast.cli.setup;
 
+import static io.holdfast.server.config.ConfigText.scalar;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.server.config.ConfigKeys;
+import io.holdfast.server.config.ConfigText;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.config.MemberConfig;
 import io.holdfast.server.config.ServerConfig;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
+import java.util.Optional;
 import java.util.stream.Stream;
 import java.util.zip.CRC32;
 
@@ -26,9 +27,6 @@ final class ConfigurationText {
     private static final int RAFT_OFFSET = 10;
     private static final Map<String, Integer> OFFSETS = Map.of("redis", 20, "http", 30, "etcd", 50, "zookeeper", 60);
     private static final int MAX_CLIENT_PORT = 65_535 - 60;
-
-    /** The key, and all lines of its list. A comment or an empty line counts only if the list continues after it. */
-    private static final Pattern MEMBERS = Pattern.compile("(?m)^members:.*\n(?:(?:[ \t]*(?:#.*)?\n)*+[ \t-].*\n)*+");
 
     /** It is a comment, because only {@code setup} reads it. */
     private static final String FIRST_HOSTS = "# Keep this line for 'holdfast setup'. A checksum of the first hosts: ";
@@ -60,16 +58,18 @@ final class ConfigurationText {
         String files = HostNames.fileName(client.host());
         List<String> lines = new ArrayList<>(List.of(
                 "# After a change, run 'holdfast init', and 'holdfast setup' on the host. holdfast.yaml explains all keys.",
-                "cluster: " + scalar(options.cluster().orElse("prod")),
-                "node: " + members.getFirst().id(),
-                "data: " + scalar(options.data().orElse("/var/lib/holdfast/data")),
-                list(members).stripTrailing(),
+                ConfigText.of(
+                                options.cluster().orElse("prod"),
+                                members.getFirst().id(),
+                                Path.of(options.data().orElse("/var/lib/holdfast/data")),
+                                members)
+                        .stripTrailing(),
                 "bind:",
-                "  client: " + quoted(new HostPort(listen, client.port())),
-                "  raft: " + quoted(new HostPort(listen, client.port() + RAFT_OFFSET))));
+                "  client: " + scalar(new HostPort(listen, client.port())),
+                "  raft: " + scalar(new HostPort(listen, client.port() + RAFT_OFFSET))));
         Stream.concat(Stream.of("http"), options.doors().stream())
                 .forEach(key -> lines.add("  " + key + ": "
-                        + quoted(new HostPort(listen, client.port() + Objects.requireNonNull(OFFSETS.get(key))))));
+                        + scalar(new HostPort(listen, client.port() + Objects.requireNonNull(OFFSETS.get(key))))));
         lines.addAll(List.of(
                 "tls:",
                 "  certificate: " + files + ".pem",
@@ -85,42 +85,12 @@ final class ConfigurationText {
 
     /** {@return a configuration with an audit log in its data folder, where the node can always write} */
     static String withAuditLog(String text) {
-        if (Pattern.compile("(?m)^audit\\b").matcher(text).find()) {
-            return text;
-        }
-        return text.replaceFirst("(?m)^members:", "audit:\n  file: " + ConfigKeys.IN_DATA_FOLDER + "\n$0");
+        return ConfigText.withGroup(text, "audit", "file", ConfigKeys.IN_DATA_FOLDER);
     }
 
     /** {@return a configuration whose node makes backups, unless it already has keys for them} */
     static String withBackups(String text) {
-        if (Pattern.compile("(?m)^backup\\b").matcher(text).find()) {
-            return text;
-        }
-        return text.replaceFirst("(?m)^members:", "backup:\n  folder: " + ConfigKeys.BESIDE_DATA_FOLDER + "\n$0");
-    }
-
-    private static String scalar(String text) {
-        return text.matches("[A-Za-z/][A-Za-z0-9._/-]*") && !text.matches("(?i)null|true|false|yes|no|on|off")
-                ? text
-                : quoted(text);
-    }
-
-    static String quoted(Object value) {
-        return "'" + value.toString().replace("'", "''") + "'";
-    }
-
-    private static String list(List<MemberConfig> members) {
-        return members.stream()
-                .map(it -> "  - { id: " + scalar(it.id()) + ", client: " + quoted(it.client()) + ", raft: "
-                        + quoted(it.raft()) + (it.priority() == 0 ? "" : ", priority: " + it.priority()) + " }\n")
-                .collect(Collectors.joining("", "members:\n", ""));
-    }
-
-    /** {@return a configuration with other members} The caller must check that the result says what it should. */
-    static String withMembers(String text, List<MemberConfig> members) {
-        String lines = text.replace("\r\n", "\n");
-        return MEMBERS.matcher(lines.endsWith("\n") ? lines : lines + "\n")
-                .replaceFirst(Matcher.quoteReplacement(list(members)));
+        return ConfigText.withGroup(text, "backup", "folder", ConfigKeys.BESIDE_DATA_FOLDER);
     }
 
     /** {@return whether a configuration still has the hosts that {@code init} first saw; true if it does not say} */
@@ -150,12 +120,17 @@ final class ConfigurationText {
     /** {@return the configuration of one member, changed for another one} The caller must check the result. */
     static String forMember(String text, ServerConfig model, MemberConfig member) {
         String files = HostNames.fileName(member.client().host());
-        String ownAddress = model.self().client().toString().replaceFirst("\\d+$", "");
-        return text.replaceFirst("(?m)^node:.*", Matcher.quoteReplacement("node: " + scalar(member.id())))
-                .replaceFirst("\\bcertificate: *[^\\s,}]+", "certificate: " + files + ".pem")
-                .replaceFirst("\\bkey: *[^\\s,}]+", "key: " + files + ".key")
-                .replaceAll(
-                        "(?<![\\w.-])" + Pattern.quote(ownAddress),
-                        member.client().toString().replaceFirst("\\d+$", ""));
+        String changed = ConfigText.withValue(text, ConfigKeys.NODE.name(), member.id());
+        changed = ConfigText.withValue(changed, ConfigKeys.TLS_CERTIFICATE.name(), files + ".pem");
+        changed = ConfigText.withValue(changed, ConfigKeys.TLS_KEY.name(), files + ".key");
+        for (Map.Entry<String, Object> key : model.values().entrySet()) {
+            Object value = key.getValue() instanceof Optional<?> optional ? optional.orElse(null) : key.getValue();
+            if (value instanceof HostPort address
+                    && address.host().equals(model.self().client().host())) {
+                changed = ConfigText.withValue(
+                        changed, key.getKey(), new HostPort(member.client().host(), address.port()));
+            }
+        }
+        return changed;
     }
 }

@@ -7,6 +7,7 @@ import io.holdfast.cli.process.TemporaryFolder;
 import io.holdfast.server.config.ConfigException;
 import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.ConfigKeys;
+import io.holdfast.server.config.ConfigText;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.config.MemberConfig;
 import io.holdfast.server.config.ServerConfig;
@@ -120,7 +121,7 @@ final class MemberConfigurations {
     }
 
     private static String copyFor(MemberConfig member, String text, ServerConfig model, List<MemberConfig> members) {
-        return ConfigurationText.withMembers(ConfigurationText.forMember(text, model, member), members);
+        return ConfigText.withMembers(ConfigurationText.forMember(text, model, member), members);
     }
 
     /** A host that an earlier run has removed counts too, so that the command can be repeated. */
@@ -181,7 +182,7 @@ final class MemberConfigurations {
             String text = Files.readString(config.file());
             texts.put(
                     config.file().getFileName().toString(),
-                    isChanged ? ConfigurationText.withMembers(text, members) : text);
+                    isChanged ? ConfigText.withMembers(text, members) : text);
         }
         for (MemberConfig member : members) {
             if (staying.stream().noneMatch(it -> it.node().equals(member.id()))) {

@@ -5,6 +5,7 @@ import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.cli.output.Printer;
 import io.holdfast.cli.process.SecretFiles;
 import io.holdfast.server.config.ConfigKeys;
+import io.holdfast.server.config.ConfigText;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.statemachine.disk.Folders;
@@ -37,7 +38,7 @@ final class MonitoringFolder {
         List<String> targets = configs.stream()
                 .flatMap(node -> node.get(ConfigKeys.BIND_HTTP).stream()
                         .map(http -> new HostPort(node.self().client().host(), http.port())))
-                .map(ConfigurationText::quoted)
+                .map(ConfigText::scalar)
                 .toList();
         if (targets.isEmpty()) {
             return Optional.empty();
@@ -73,7 +74,7 @@ final class MonitoringFolder {
                 """,
                         clientCertificate(configs),
                         String.join(", ", targets),
-                        ConfigurationText.quoted(configs.getFirst().cluster())));
+                        ConfigText.scalar(configs.getFirst().cluster())));
         return Optional.of(token());
     }
 

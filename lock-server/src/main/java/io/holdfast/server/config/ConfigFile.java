@@ -1,9 +1,13 @@
 package io.holdfast.server.config;
 
+import static io.holdfast.server.config.YamlFile.isNull;
+import static io.holdfast.server.config.YamlFile.kind;
+import static io.holdfast.server.config.YamlFile.line;
+import static io.holdfast.server.config.YamlFile.text;
+
 import io.holdfast.door.FrontDoor;
 import io.holdfast.protocol.Spelling;
 import io.holdfast.server.config.ConfigException.Problem;
-import io.holdfast.server.config.YamlFile.Node;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,6 +24,11 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.yaml.snakeyaml.nodes.MappingNode;
+import org.yaml.snakeyaml.nodes.Node;
+import org.yaml.snakeyaml.nodes.NodeTuple;
+import org.yaml.snakeyaml.nodes.ScalarNode;
+import org.yaml.snakeyaml.nodes.SequenceNode;
 
 /** Reads the configuration file of a node and reports all its problems together. */
 public final class ConfigFile {
@@ -38,7 +47,7 @@ public final class ConfigFile {
     private final List<String> warnings = new ArrayList<>();
     private final Map<String, Object> values = new HashMap<>();
 
-    private ConfigFile(Path file, List<FrontDoor> doors, Node.Mapping root, boolean needsFiles) {
+    private ConfigFile(Path file, List<FrontDoor> doors, MappingNode root, boolean needsFiles) {
         this.needsFiles = needsFiles;
         this.file = file;
         this.doors = doors;
@@ -147,8 +156,8 @@ public final class ConfigFile {
             top.report(
                     top.lineOf(key.name()),
                     key.name(),
-                    "is " + top.find(key.name()).orElseThrow().kind() + ", but its old name " + oldName + " is "
-                            + top.find(oldName).orElseThrow().kind() + "; remove one of the two");
+                    "is " + kind(top.find(key.name()).orElseThrow()) + ", but its old name " + oldName + " is "
+                            + kind(top.find(oldName).orElseThrow()) + "; remove one of the two");
         }
         return value.or(() -> oldValue);
     }
@@ -212,16 +221,18 @@ public final class ConfigFile {
      * Version 0.5 and earlier took the name of an alias for its value. The data that they stored there must be found.
      */
     private Optional<Path> folderOfEarlierVersions(ConfigKey<?> key) {
-        if (top.find(key.name()).orElse(null) instanceof Node.Scalar scalar
-                && !scalar.alias().isEmpty()
-                && !scalar.alias().equals(scalar.text())
-                && Files.exists(file.resolveSibling(scalar.alias()).resolve("identity"))) {
-            warnings.add(key + " is the alias *" + scalar.alias()
-                    + ", but an earlier version has put the data into the folder " + file.resolveSibling(scalar.alias())
-                    + ", which stays in use; write that path");
-            return Optional.of(Path.of(scalar.alias()));
-        }
-        return Optional.empty();
+        // The node of an alias is that of its anchor, which stands before the key.
+        Optional<String> alias = YamlFile.find(top.root, key.name())
+                .filter(it -> it.getValueNode().getStartMark().getIndex()
+                        < it.getKeyNode().getStartMark().getIndex())
+                .map(NodeTuple::getValueNode)
+                .filter(it -> !text(it).equals(Optional.of(it.getAnchor())))
+                .map(Node::getAnchor)
+                .filter(it -> Files.exists(file.resolveSibling(it).resolve("identity")));
+        alias.ifPresent(it -> warnings.add(key + " is the alias *" + it
+                + ", but an earlier version has put the data into the folder " + file.resolveSibling(it)
+                + ", which stays in use; write that path"));
+        return alias.map(Path::of);
     }
 
     private <T> T value(ConfigKey<T> key) {
@@ -297,8 +308,9 @@ public final class ConfigFile {
                     : ConfigKeys.TLS_CERTIFICATE;
             String password = bind.substring("bind.".length()) + ".password-file";
             for (String key : List.of(tls.name(), ConfigKeys.ACCESS_TOKENS.name(), password)) {
-                if (top.find(key).orElse(null) instanceof Node.Nothing it
-                        && it.isBlank()
+                if (top.find(key).orElse(null) instanceof ScalarNode it
+                        && isNull(it)
+                        && it.getValue().isEmpty()
                         && problems.stream().noneMatch(problem -> problem.key().equals(key))) {
                     top.report(
                             top.lineOf(key),
@@ -357,13 +369,13 @@ public final class ConfigFile {
         Map<String, String> used = new HashMap<>();
         for (int i = 0; i < items.size(); i++) {
             String name = ConfigKeys.MEMBERS + "[" + i + "]";
-            if (items.get(i) instanceof Node.Mapping mapping) {
+            if (items.get(i) instanceof MappingNode mapping) {
                 member(new Section(mapping, name + "."), used).ifPresent(members::add);
             } else {
                 top.report(
-                        items.get(i).line(),
+                        line(items.get(i)),
                         name,
-                        "is " + items.get(i).kind() + "; it must be a group of keys: id, client, raft");
+                        "is " + kind(items.get(i)) + "; it must be a group of keys: id, client, raft");
             }
         }
         return members;
@@ -402,14 +414,11 @@ public final class ConfigFile {
         Optional<MemberConfig> self =
                 members.stream().filter(member -> member.id().equals(node)).findFirst();
         // A member with other problems is not in the list, but its id can still be the one of this node.
-        Set<String> ids = new HashSet<>();
-        if (top.find(ConfigKeys.MEMBERS).orElse(null) instanceof Node.Items list) {
-            list.items().stream()
-                    .filter(Node.Mapping.class::isInstance)
-                    .map(item -> ((Node.Mapping) item).entries().get(ConfigKeys.MEMBER_ID.name()))
-                    .forEach(id -> ids.add(id instanceof Node.Scalar scalar ? scalar.text() : ""));
-        }
-        if (node != null && top.isSet(ConfigKeys.MEMBERS) && !ids.contains(node)) {
+        boolean isListed = top.find(ConfigKeys.MEMBERS).orElse(null) instanceof SequenceNode list
+                && list.getValue().stream()
+                        .flatMap(item -> YamlFile.find(item, ConfigKeys.MEMBER_ID.name()).stream())
+                        .anyMatch(id -> text(id.getValueNode()).orElse("").equals(node));
+        if (node != null && top.isSet(ConfigKeys.MEMBERS) && !isListed) {
             top.refuse(
                     ConfigKeys.NODE.name(),
                     "the id of a member: "
@@ -420,10 +429,10 @@ public final class ConfigFile {
 
     /** A group of keys in the file: the whole file, or one member. */
     private final class Section {
-        private final Node.Mapping root;
+        private final MappingNode root;
         private final String prefix;
 
-        Section(Node.Mapping root, String prefix) {
+        Section(MappingNode root, String prefix) {
             this.root = root;
             this.prefix = prefix;
         }
@@ -438,27 +447,25 @@ public final class ConfigFile {
             }
             Optional<T> value = parse(key);
             if (value.isEmpty()) {
-                String hint = find(key.name()).orElseThrow() instanceof Node.Scalar scalar
-                        ? key.hint().apply(scalar.text()).map(it -> ". " + it).orElse("")
-                        : "";
-                refuse(key.name(), key.limit() + hint);
+                Optional<String> hint = find(key.name()).flatMap(YamlFile::text).flatMap(key.hint());
+                refuse(key.name(), key.limit() + hint.map(it -> ". " + it).orElse(""));
             }
             return value;
         }
 
         <T> Optional<T> parse(ConfigKey<T> key) {
-            Node node = find(key.name()).orElse(null);
-            if (node instanceof Node.Items list && key.equals(ConfigKeys.OPEN_PORTS)) {
-                List<String> names = list.items().stream()
-                        .map(it -> it instanceof Node.Scalar name ? name.text() : it.kind())
+            Optional<Node> node = find(key.name());
+            if (node.orElse(null) instanceof SequenceNode list && key.equals(ConfigKeys.OPEN_PORTS)) {
+                List<String> names = list.getValue().stream()
+                        .map(it -> text(it).orElse(kind(it)))
                         .toList();
                 return key.parser().apply(names.isEmpty() ? key.defaultText() : String.join(",", names));
             }
-            return node instanceof Node.Scalar scalar ? key.parser().apply(scalar.text()) : Optional.empty();
+            return node.flatMap(YamlFile::text).flatMap(key.parser());
         }
 
         boolean isSet(String name) {
-            return find(name).filter(node -> !(node instanceof Node.Nothing)).isPresent();
+            return find(name).filter(node -> !isNull(node)).isPresent();
         }
 
         /** {@return the items of a list; if there are none, reports this} */
@@ -468,8 +475,8 @@ public final class ConfigFile {
                 report(0, name, "is missing; it must be " + limit);
                 return List.of();
             }
-            if (found.get() instanceof Node.Items list && !list.items().isEmpty()) {
-                return list.items();
+            if (found.get() instanceof SequenceNode list && !list.getValue().isEmpty()) {
+                return list.getValue();
             }
             refuse(name, limit);
             return List.of();
@@ -477,7 +484,7 @@ public final class ConfigFile {
 
         /** Reports a value that is not allowed. */
         void refuse(String name, String limit) {
-            String value = find(name).map(Node::kind).orElse("not set");
+            String value = find(name).map(YamlFile::kind).orElse("not set");
             report(lineOf(name), name, "is " + value + "; it must be " + limit);
         }
 
@@ -486,41 +493,35 @@ public final class ConfigFile {
         }
 
         int lineOf(String name) {
-            return find(name).map(Node::line).orElse(prefix.isEmpty() ? 0 : root.line());
+            return find(name).map(YamlFile::line).orElse(prefix.isEmpty() ? 0 : line(root));
         }
 
         private Optional<Node> find(String name) {
-            Node node = root;
-            for (String part : name.split("\\.", -1)) {
-                if (!(node instanceof Node.Mapping mapping)
-                        || !mapping.entries().containsKey(part)) {
-                    return Optional.empty();
-                }
-                node = mapping.entries().get(part);
-            }
-            return Optional.ofNullable(node);
+            return YamlFile.find(root, name).map(NodeTuple::getValueNode);
         }
 
         void refuseUnknownKeys(List<String> known) {
             refuseUnknownKeys(root, "", known);
         }
 
-        private void refuseUnknownKeys(Node.Mapping mapping, String path, List<String> known) {
-            mapping.entries().forEach((key, node) -> {
-                String name = path + key;
+        private void refuseUnknownKeys(MappingNode mapping, String path, List<String> known) {
+            Set<String> seen = new HashSet<>();
+            for (NodeTuple entry : mapping.getValue()) {
+                String name = path + YamlFile.key(entry);
+                Node node = entry.getValueNode();
+                int line = line(entry.getKeyNode());
                 boolean isGroup = known.stream().anyMatch(it -> it.startsWith(name + "."));
-                boolean hasDot = key.indexOf('.') >= 0;
-                if (!hasDot && known.contains(name)) {
-                    return;
-                }
-                if (isGroup && node instanceof Node.Mapping group) {
+                boolean hasDot = YamlFile.key(entry).contains(".");
+                if (!seen.add(name)) {
+                    report(line, name, "is set twice");
+                } else if (isGroup && node instanceof MappingNode group) {
                     refuseUnknownKeys(group, name + ".", known);
-                } else if (isGroup && !(node instanceof Node.Nothing)) {
-                    report(node.line(), name, "is " + node.kind() + "; it must be a group of keys");
-                } else if (!isGroup) {
-                    report(node.line(), name, "is not a known key" + suggestion(name, hasDot, known));
+                } else if (isGroup && !isNull(node)) {
+                    report(line, name, "is " + kind(node) + "; it must be a group of keys");
+                } else if (!isGroup && (hasDot || !known.contains(name))) {
+                    report(line, name, "is not a known key" + suggestion(name, hasDot, known));
                 }
-            });
+            }
         }
 
         private static String suggestion(String name, boolean hasDot, List<String> known) {

@@ -1,70 +1,38 @@
 package io.holdfast.server.config;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.JsonToken;
 import io.holdfast.protocol.InvisibleCharacters;
 import io.holdfast.protocol.Passwords;
 import io.holdfast.server.config.ConfigException.Problem;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.nio.ByteBuffer;
+import java.io.InputStream;
+import java.io.StringReader;
 import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.yaml.snakeyaml.Yaml;
+import org.yaml.snakeyaml.error.MarkedYAMLException;
+import org.yaml.snakeyaml.error.YAMLException;
+import org.yaml.snakeyaml.nodes.MappingNode;
+import org.yaml.snakeyaml.nodes.Node;
+import org.yaml.snakeyaml.nodes.NodeTuple;
+import org.yaml.snakeyaml.nodes.ScalarNode;
+import org.yaml.snakeyaml.nodes.Tag;
+import org.yaml.snakeyaml.reader.UnicodeReader;
 
 /** A YAML file whose nodes know their lines. All values stay text: {@link ConfigKey} says how to parse them. */
-final class YamlFile {
-    private static final long MAX_BYTES = 1 << 20;
+record YamlFile(Path file, String content) {
+    private static final int MAX_BYTES = 1 << 20;
 
-    private final Path file;
-    private final String text;
-    private final Map<String, Node> anchors = new HashMap<>();
+    /** Tabs, invisible characters, and the spaces and punctuation that only look like those of ASCII. */
+    private static final Pattern MISLEADING = Pattern.compile("[\\p{C}\\p{Z}\\p{P}\\p{Sm}&&[^ -~]]");
 
-    private YamlFile(Path file, String text) {
-        this.file = file;
-        this.text = text;
-    }
-
-    /** A part of the file. */
-    sealed interface Node {
-        /** {@return the line where it begins, counted from 1} */
-        int line();
-
-        /**
-         * A single value, as written in the file.
-         *
-         * @param alias the name of the alias that stands for it at this place; empty if there is none
-         */
-        record Scalar(int line, String text, String alias) implements Node {}
-
-        /** A key without a value: either blank, or with {@code null} or {@code ~}. */
-        record Nothing(int line, boolean isBlank) implements Node {}
-
-        /** Keys with values, in the order of the file. */
-        record Mapping(int line, Map<String, Node> entries) implements Node {}
-
-        /** A list. */
-        record Items(int line, List<Node> items) implements Node {}
-
-        /** {@return a description for error messages} */
-        default String kind() {
-            return switch (this) {
-                case Scalar it -> "\"" + Passwords.hide(it.text()) + "\"";
-                case Nothing it -> "empty";
-                case Mapping it -> "a group of keys";
-                case Items it -> "a list";
-            };
-        }
-    }
+    private static final Pattern COMMENT = Pattern.compile("(^\\s*| )#.*");
 
     /**
      * Reads the text of a file.
@@ -72,11 +40,12 @@ final class YamlFile {
      * @throws ConfigException if the file cannot be read or is not text
      */
     static YamlFile read(Path file) throws ConfigException {
-        try {
-            if (Files.isRegularFile(file) && Files.size(file) > MAX_BYTES) {
+        try (InputStream in = Files.newInputStream(file)) {
+            byte[] bytes = in.readNBytes(MAX_BYTES + 1);
+            if (bytes.length > MAX_BYTES) {
                 throw problem(file, 0, "the file is larger than 1 MiB, the limit for a configuration");
             }
-            return new YamlFile(file, decode(Files.readAllBytes(file)));
+            return new YamlFile(file, new UnicodeReader(new ByteArrayInputStream(bytes)).readAllAsString());
         } catch (NoSuchFileException e) {
             throw problem(file, 0, "there is no such file");
         } catch (CharacterCodingException e) {
@@ -86,132 +55,90 @@ final class YamlFile {
         }
     }
 
-    /** Decodes UTF-8, or UTF-16 if the file begins with the byte order mark that Windows editors write. */
-    private static String decode(byte[] bytes) throws CharacterCodingException {
-        boolean isUtf16 = bytes.length >= 2
-                && ((bytes[0] == (byte) 0xff && bytes[1] == (byte) 0xfe)
-                        || (bytes[0] == (byte) 0xfe && bytes[1] == (byte) 0xff));
-        return (isUtf16 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8)
-                .newDecoder()
-                .decode(ByteBuffer.wrap(bytes))
-                .toString();
-    }
-
     /**
-     * Parses the file.
+     * Parses the file. Aliases can make circles of nodes, so a reader must follow only the keys that it knows.
      *
-     * @throws ConfigException if it is not YAML, does not consist of a single mapping, or contains a key twice
+     * @throws ConfigException if it is not YAML, or does not consist of a single mapping
      */
-    Node.Mapping parse() throws ConfigException {
-        try (AnchorParser parser = AnchorParser.of(text)) {
-            return document(parser);
-        } catch (JsonProcessingException e) {
-            int line = e.getLocation() == null ? 0 : e.getLocation().getLineNr();
-            String reason = e.getOriginalMessage();
-            throw hiddenError()
-                    .orElseGet(() -> problem(
-                            file,
-                            line,
-                            "not YAML: " + reason.lines().findFirst().orElse(reason)));
-        } catch (ConfigException e) {
-            throw hiddenError().orElse(e);
-        } catch (IOException e) {
-            throw new IllegalStateException("the parser reads from memory", e);
+    MappingNode parse() throws ConfigException {
+        Node root;
+        try {
+            root = new Yaml().compose(new StringReader(content));
+        } catch (MarkedYAMLException e) {
+            String context = e.getContext() == null ? "" : e.getContext() + ", ";
+            throw hiddenErrorOr(e.getProblemMark().getLine() + 1, "not YAML: " + context + e.getProblem());
+        } catch (YAMLException | NumberFormatException e) { // the second is for an escape beyond Unicode
+            throw hiddenErrorOr(0, "not YAML: " + e.getMessage());
         }
+        if (root instanceof MappingNode keys) {
+            return keys;
+        }
+        throw root == null || isNull(root)
+                ? problem(file, 0, "the file is empty")
+                : hiddenErrorOr(line(root), "the file must contain keys with values");
     }
 
-    private Node.Mapping document(AnchorParser parser) throws IOException, ConfigException {
-        JsonToken first = parser.nextToken();
-        if (first == null || first == JsonToken.VALUE_NULL) {
-            throw problem(file, 0, "the file is empty");
-        }
-        if (first != JsonToken.START_OBJECT) {
-            throw problem(file, line(parser), "the file must contain keys with values");
-        }
-        Node.Mapping root = mapping(parser);
-        if (parser.nextToken() != null) {
-            throw problem(file, line(parser), "the file must contain one document, but a second one begins here");
-        }
-        return root;
+    /** {@return the key and the value at a path such as {@code tls.key}} */
+    static Optional<NodeTuple> find(Node group, String path) {
+        String[] names = path.split("\\.", 2);
+        Optional<NodeTuple> first = group instanceof MappingNode keys
+                ? keys.getValue().stream()
+                        .filter(it -> key(it).equals(names[0]))
+                        .findFirst()
+                : Optional.empty();
+        return names.length == 1 ? first : first.flatMap(it -> find(it.getValueNode(), names[1]));
     }
 
-    private Node node(AnchorParser parser) throws IOException, ConfigException {
-        if (parser.isCurrentAlias()) {
-            return aliased(parser.getText(), line(parser));
-        }
-        Optional<String> anchor = parser.anchor();
-        Node node = value(parser);
-        anchor.ifPresent(name -> anchors.put(name, node));
-        return node;
+    static String key(NodeTuple entry) {
+        return entry.getKeyNode() instanceof ScalarNode key ? key.getValue() : kind(entry.getKeyNode());
     }
 
-    private Node aliased(String name, int line) throws ConfigException {
-        Node node = anchors.get(name);
-        if (node == null) {
-            throw problem(
-                    file,
-                    line,
-                    "the alias *" + name + " has no value, because no earlier line has the anchor &" + name
-                            + "; add the anchor, or write the value without *");
-        }
-        return node instanceof Node.Scalar scalar ? new Node.Scalar(line, scalar.text(), name) : node;
+    /** {@return the line where a node begins, counted from 1} */
+    static int line(Node node) {
+        return node.getStartMark().getLine() + 1;
     }
 
-    private Node value(AnchorParser parser) throws IOException, ConfigException {
-        return switch (parser.currentToken()) {
-            case START_OBJECT -> mapping(parser);
-            case START_ARRAY -> items(parser);
-            case VALUE_NULL -> new Node.Nothing(line(parser), parser.getText().isEmpty());
-            default -> new Node.Scalar(line(parser), InvisibleCharacters.strip(parser.getText()), "");
+    /** {@return whether a value is blank, {@code null} or {@code ~}} */
+    static boolean isNull(Node node) {
+        return node instanceof ScalarNode && node.getTag().equals(Tag.NULL);
+    }
+
+    /** {@return the text of a single value; empty for null, a list and a group} */
+    static Optional<String> text(Node node) {
+        return node instanceof ScalarNode scalar && !isNull(node)
+                ? Optional.of(InvisibleCharacters.strip(scalar.getValue()))
+                : Optional.empty();
+    }
+
+    /** {@return a description of a value for error messages} */
+    static String kind(Node node) {
+        return switch (node) {
+            case ScalarNode scalar ->
+                text(scalar).map(it -> "\"" + Passwords.hide(it) + "\"").orElse("empty");
+            case MappingNode group -> "a group of keys";
+            default -> "a list";
         };
-    }
-
-    private Node.Mapping mapping(AnchorParser parser) throws IOException, ConfigException {
-        int line = line(parser);
-        Map<String, Node> entries = new LinkedHashMap<>();
-        while (parser.nextToken() != JsonToken.END_OBJECT) {
-            String key = parser.currentName();
-            int keyLine = line(parser);
-            parser.nextToken();
-            if (entries.putIfAbsent(key, node(parser)) != null) {
-                throw problem(file, keyLine, "the key " + key + " is set twice");
-            }
-        }
-        return new Node.Mapping(line, entries);
-    }
-
-    private Node.Items items(AnchorParser parser) throws IOException, ConfigException {
-        int line = line(parser);
-        List<Node> items = new ArrayList<>();
-        while (parser.nextToken() != JsonToken.END_ARRAY) {
-            items.add(node(parser));
-        }
-        return new Node.Items(line, items);
-    }
-
-    private static int line(JsonParser parser) {
-        return parser.currentTokenLocation().getLineNr();
     }
 
     private static ConfigException problem(Path file, int line, String message) {
         return new ConfigException(List.of(new Problem(file, line, "", message)));
     }
 
-    /** {@return the first error in the file that is hard to see, such as a tab} */
-    private Optional<ConfigException> hiddenError() {
-        List<String> lines = text.lines().toList();
+    /** The parser often fails only some lines after an error that is hard to see, such as a tab. */
+    private ConfigException hiddenErrorOr(int line, String message) {
+        List<String> lines = content.lines().toList();
         for (int i = 0; i < lines.size(); i++) {
             Optional<String> error = hiddenError(lines.get(i));
             if (error.isPresent()) {
-                return Optional.of(problem(file, i + 1, error.get()));
+                return problem(file, i + 1, error.get());
             }
         }
-        return Optional.empty();
+        return problem(file, line, message);
     }
 
     /** Adds to a problem what is hard to see in its line. */
     Problem explain(Problem problem) {
-        return text.lines()
+        return content.lines()
                 .skip(Math.max(0, problem.line() - 1))
                 .findFirst()
                 .filter(line -> problem.line() > 0)
@@ -221,38 +148,22 @@ final class YamlFile {
     }
 
     private static Optional<String> hiddenError(String line) {
-        String stripped = line.strip();
-        if (stripped.startsWith("```") || stripped.startsWith("~~~")) {
+        if (line.strip().startsWith("```") || line.strip().startsWith("~~~")) {
             return Optional.of("this line is a Markdown fence, not part of the configuration; remove it");
         }
-        if (stripped.startsWith("#")) {
+        Matcher found = MISLEADING.matcher(COMMENT.matcher(line).replaceFirst(""));
+        if (!found.find()) {
             return Optional.empty();
         }
-        int tab = line.indexOf('\t');
-        if (tab >= 0) {
-            return Optional.of("there is a tab in column " + (tab + 1) + "; YAML allows only spaces there");
-        }
-        for (int i = 0; i < line.length(); i++) {
-            String name = misleadingCharacter(line.charAt(i), i);
-            if (!name.isEmpty()) {
-                return Optional.of("there is " + name + " "
-                        + String.format(Locale.ROOT, "(U+%04X)", (int) line.charAt(i)) + " in column " + (i + 1)
-                        + ", as copied from a web page or document; type it again");
-            }
-        }
-        return Optional.empty();
-    }
-
-    /** {@return the name of a character that is invisible or looks like another one; empty for all others} */
-    private static String misleadingCharacter(char c, int column) {
-        return switch (c) {
-            case '\u00a0', '\u2007', '\u202f' -> "a non-breaking space";
-            case '\u200b', '\u200c', '\u200d', '\u2060', '\u00ad' -> "an invisible character";
-            case '\ufeff' -> column == 0 ? "" : "an invisible character";
-            case '\u2018', '\u2019', '\u201c', '\u201d', '\u201e' -> "a typographic quotation mark";
-            case '\u2010', '\u2011', '\u2012', '\u2013', '\u2014', '\u2212' -> "a dash that is not the ordinary hyphen";
-            case '\uff1a', '\u2236' -> "a character that looks like a colon";
-            default -> Character.getType(c) == Character.SPACE_SEPARATOR && c != ' ' ? "a special space" : "";
-        };
+        int c = line.codePointAt(found.start());
+        String column = " in column " + (found.start() + 1);
+        return Optional.of(
+                switch (c) {
+                    case 0 -> "the file is not UTF-8; save it with that encoding";
+                    case '\t' -> "there is a tab" + column + "; YAML allows only spaces there";
+                    default ->
+                        "there is the character " + InvisibleCharacters.name(c) + column
+                                + ", as copied from a web page or document; type it again";
+                });
     }
 }

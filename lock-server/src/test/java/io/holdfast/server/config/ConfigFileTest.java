@@ -125,7 +125,26 @@ class ConfigFileTest {
     @Test
     void an_alias_without_an_anchor_is_refused() {
         assertThatThrownBy(() -> load(MINIMAL.replace("data: data", "data: *me")))
-                .hasMessageContaining("the alias *me has no value");
+                .hasMessageContaining("holdfast.yaml:3: not YAML: found undefined alias me");
+    }
+
+    @Test
+    void an_alias_that_contains_itself_is_refused() throws IOException {
+        assertThat(messages(MINIMAL + "tick: &t {max-step: *t}\n"))
+                .singleElement()
+                .asString()
+                .startsWith("tick.max-step is a group of keys");
+    }
+
+    @Test
+    void a_change_of_a_text_keeps_its_comments_and_touches_only_its_own_key() {
+        String text = "\ufeff# \uD83D\uDD12 key: old.key\n" + MINIMAL + "\n# ours\ntls: {'key': \"a b\" } # secret\n";
+        MemberConfig only = new MemberConfig("n3", new HostPort("h", 1), new HostPort("h", 2));
+
+        assertThat(ConfigText.withValue(text, "tls.key", "new.key")).isEqualTo(text.replace("\"a b\"", "new.key"));
+        assertThat(ConfigText.withGroup(text, "tls", "ca", "ca.pem")).isEqualTo(text);
+        assertThat(ConfigText.withMembers(text, List.of(only)))
+                .isEqualTo(text.replaceFirst("(?s)- id: n1.*7412", "- { id: n3, client: 'h:1', raft: 'h:2' }"));
     }
 
     @Test
@@ -394,7 +413,7 @@ class ConfigFileTest {
                 "snapshot: {log-bytes: 32}     | it must be 1MiB to 1GiB. The unit is missing: write 32MiB",
                 "bind: {client: 'http://h:1'}  | with a port of 1 to 65535. Leave out http://",
                 "bind: {client: '::1:7401'}    | An IPv6 address needs brackets, for example [::1]:7401",
-                "failover: {grace: “1s”}       | Note: there is a typographic quotation mark (U+201C) in column 19",
+                "failover: {grace: “1s”}       | Note: there is the character U+201C (left double quotation mark) in column 19",
             })
     void a_wrong_value_is_refused_with_its_cause(String line, String cause) throws IOException {
         assertThat(messages(MINIMAL + line + "\n")).singleElement().asString().contains(cause);
@@ -434,14 +453,13 @@ class ConfigFileTest {
         assertThat(problems(MINIMAL.replace("cluster: test", "cluster:\u00a0test")))
                 .singleElement()
                 .asString()
-                .endsWith(
-                        ":1: there is a non-breaking space (U+00A0) in column 9, as copied from a web page or document;"
-                                + " type it again");
+                .endsWith(":1: there is the character U+00A0 (no-break space) in column 9, as copied from a web page or"
+                        + " document; type it again");
         assertThat(load(MINIMAL.replace("node: n1", "node: n1\u00a0")).node()).isEqualTo("n1");
         assertThat(messages(MINIMAL.replace("node: n1", "node: n\u00a01")))
                 .singleElement()
                 .asString()
-                .contains("it must be the id of a member: n1, n2. Note: there is a non-breaking space");
+                .contains("it must be the id of a member: n1, n2. Note: there is the character U+00A0");
     }
 
     @Test
@@ -487,8 +505,9 @@ class ConfigFileTest {
         assertThat(problems("")).singleElement().asString().endsWith("holdfast.yaml: the file is empty");
         assertThat(problems("- a\n")).singleElement().asString().endsWith(":1: the file must contain keys with values");
         assertThat(problems("a: [\n")).singleElement().asString().contains("not YAML: ");
-        assertThat(problems("node: n1\nnode: n2\n")).singleElement().asString().contains("node");
-        assertThat(problems(MINIMAL + "---\na: b\n")).singleElement().asString().contains("one document");
+        assertThat(problems(MINIMAL + "node: n2\n")).singleElement().asString().endsWith(":11: node is set twice");
+        assertThat(problems("a: \"\\UFFFFFFFF\"")).singleElement().asString().contains("not YAML: ");
+        assertThat(problems(MINIMAL + "---\na: b\n")).singleElement().asString().contains("a single document");
         assertThat(problems("#".repeat(2_000_000))).singleElement().asString().contains("larger than");
         ConfigException absent =
                 catchThrowableOfType(ConfigException.class, () -> ConfigFile.load(folder.resolve("absent.yaml")));
@@ -509,6 +528,10 @@ class ConfigFileTest {
 
         assertThat(catchThrowableOfType(ConfigException.class, () -> ConfigFile.load(file)))
                 .hasMessageContaining("UTF-8");
+        assertThat(problems(new String(MINIMAL.getBytes(StandardCharsets.UTF_16LE), StandardCharsets.UTF_8)))
+                .singleElement()
+                .asString()
+                .contains("not UTF-8");
     }
 
     @Test
