@@ -1,7 +1,6 @@
 package io.holdfast.cli;
 
 import io.holdfast.cli.options.Arguments;
-import io.holdfast.cli.options.NameConverter;
 import io.holdfast.cli.options.TransportStart;
 import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.cli.output.ExitCode;
@@ -10,18 +9,13 @@ import io.holdfast.cli.output.Printer;
 import io.holdfast.cli.process.JobWatchdog;
 import io.holdfast.cli.process.StandbyRenewal;
 import io.holdfast.client.HoldfastException;
-import io.holdfast.protocol.InvisibleCharacters;
 import io.holdfast.protocol.Passwords;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
@@ -29,9 +23,6 @@ import picocli.CommandLine.ParseResult;
 
 /** The {@code holdfast} command. */
 public final class Main {
-    /** The reasons for which a command fails that has not found the owner of a lock. */
-    private static final Set<String> NOT_FOUND = Set.of("NOT_HELD", "NOT_WAITING");
-
     private Main() {}
 
     /**
@@ -60,87 +51,32 @@ public final class Main {
     }
 
     private static int run(String[] arguments, boolean ownsJvm) {
-        boolean isJson = wantsJson(arguments);
         try {
             // With 'run' and 'elect', the words of the user's command may have any encoding: it gets their bytes.
             if (JobWatchdog.current().isEmpty()
                     && StandbyRenewal.ofThisProcess().isEmpty()) {
                 Arguments.requireUtf8(arguments);
             }
-            List<String> words = WordOrder.reorder(Arrays.asList(arguments), HoldfastCommand.subcommands());
-            requireCommand("holdfast", words, HoldfastCommand.subcommands());
+            List<String> words = WordOrder.commandFirst("holdfast", List.of(arguments), HoldfastCommand.subcommands());
             if (words.isEmpty() || !words.get(0).equals("server")) {
                 SilentLogging.use();
             }
             if (ownsJvm) {
                 TransportStart.beginFor(words);
             }
-            return execute(words, null);
+            CommandLine line = commandLine(words);
+            line.setExecutionExceptionHandler((e, command, parsed) -> report(e, wantsJson(words)));
+            line.setParameterExceptionHandler((e, args) -> report(e, wantsJson(words)));
+            return line.execute(WordOrder.subcommandSecond(line, words).toArray(String[]::new));
         } catch (CommandFailure e) {
-            return report(e, isJson);
+            return report(e, wantsJson(List.of(arguments)));
         } catch (Error e) { // picocli handles only exceptions; without this, the exit code would be 1, "not obtained"
-            return report(internal(e), isJson);
+            return report(internal(e), wantsJson(List.of(arguments)));
         }
-    }
-
-    /** {@return the words with a subcommand such as {@code cluster status} before the options of both} */
-    private static List<String> ordered(CommandLine line, List<String> words) {
-        CommandLine command = words.isEmpty() ? null : line.getSubcommands().get(words.get(0));
-        if (command == null || command.getSubcommands().isEmpty()) {
-            return words;
-        }
-        Collection<String> below = command.getSubcommands().keySet();
-        boolean isGroup = command.getCommandSpec().positionalParameters().isEmpty();
-        if (!isGroup && words.stream().noneMatch(below::contains)) {
-            return words; // such as: backup --force FILE
-        }
-        List<String> rest = WordOrder.reorder(words.subList(1, words.size()), below);
-        if (isGroup) {
-            requireCommand("holdfast " + words.get(0), rest, below);
-        } else if (rest.isEmpty() || !below.contains(rest.get(0))) {
-            return words;
-        }
-        List<String> all = new ArrayList<>(List.of(words.get(0)));
-        all.addAll(rest);
-        return all;
-    }
-
-    private static void requireCommand(String parent, List<String> words, Collection<String> commands) {
-        if (!words.isEmpty() && !words.get(0).startsWith("-") && !commands.contains(words.get(0))) {
-            throw Suggestions.noSuchCommand(parent, words.get(0), commands);
-        }
-    }
-
-    /**
-     * Runs a command.
-     *
-     * @param earlier the failure of a first try, which removed invisible characters from the id of the owner; if it is
-     *     given, the id is used as typed
-     */
-    private static int execute(List<String> words, @Nullable Exception earlier) {
-        CommandLine line =
-                commandLine(words, earlier == null ? CommandLine.defaultFactory() : NameConverter.exactOwners());
-        line.setExecutionExceptionHandler((e, command, parsed) -> {
-            boolean isNotFound = e instanceof CommandFailure failure && NOT_FOUND.contains(failure.reason());
-            if (earlier == null && isNotFound && hasInvisibleCharacters(words)) {
-                return execute(words, e);
-            }
-            return report(earlier == null ? e : earlier, wantsJson(parsed));
-        });
-        line.setParameterExceptionHandler((e, args) -> report(e, wantsJson(args)));
-        return line.execute(ordered(line, words).toArray(String[]::new));
-    }
-
-    private static boolean hasInvisibleCharacters(List<String> words) {
-        return words.stream().anyMatch(it -> !InvisibleCharacters.strip(it).equals(it));
     }
 
     public static CommandLine commandLine(List<String> words) {
-        return commandLine(words, CommandLine.defaultFactory());
-    }
-
-    private static CommandLine commandLine(List<String> words, CommandLine.IFactory factory) {
-        CommandLine line = new CommandLine(new HoldfastCommand(), factory);
+        CommandLine line = new CommandLine(new HoldfastCommand());
         HoldfastCommand.addSubcommands(line, words);
         HelpText.use(line);
         line.setCaseInsensitiveEnumValuesAllowed(true)
@@ -154,9 +90,7 @@ public final class Main {
 
     private static int exitCode(CommandLine.RunLast strategy, ParseResult parsed) {
         int code = strategy.execute(parsed);
-        CommandLine last =
-                parsed.asCommandLineList().get(parsed.asCommandLineList().size() - 1);
-        Object result = last.getExecutionResult();
+        Object result = parsed.asCommandLineList().getLast().getExecutionResult();
         return result instanceof ExitCode exit ? exit.code() : code;
     }
 
@@ -243,18 +177,13 @@ public final class Main {
                 ExitCode.INTERNAL, "INTERNAL_ERROR", "", "internal error, please report it: " + e + place);
     }
 
-    private static boolean wantsJson(ParseResult parsed) {
-        return wantsJson(parsed.originalArgs().toArray(String[]::new));
-    }
-
     /**
      * {@return whether the user wants JSON}. This does not use picocli, which may have failed to parse the arguments.
      */
-    private static boolean wantsJson(String[] arguments) {
-        if (arguments.length > 0 && arguments[0].equals("run")) {
+    private static boolean wantsJson(List<String> words) {
+        if (!words.isEmpty() && words.getFirst().equals("run")) {
             return false; // 'run' has no such option, but the user's command may have one
         }
-        String all = String.join("\n", Arrays.asList(arguments));
-        return all.matches("(?s)(.*\n)?(-o\njson|-o=?json|--output[=\n]json)(\n.*)?");
+        return String.join("\n", words).matches("(?s)(.*\n)?(-o\njson|-o=?json|--output[=\n]json)(\n.*)?");
     }
 }

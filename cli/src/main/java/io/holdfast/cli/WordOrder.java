@@ -1,15 +1,16 @@
 package io.holdfast.cli;
 
 import io.holdfast.cli.output.CommandFailure;
-import io.holdfast.cli.output.ExitCode;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
+import picocli.CommandLine;
 
 /**
  * Moves options that stand before the command to the place after it: {@code --endpoints A acquire x} becomes
- * {@code acquire --endpoints A x}.
+ * {@code acquire --endpoints A x}. Picocli's inherited options cannot do this: all commands would accept all of these
+ * options, and the command must be known before picocli starts, so that it reads the annotations of only that one.
  */
 final class WordOrder {
     /** The options with a value that nearly all commands have. */
@@ -29,55 +30,65 @@ final class WordOrder {
     private WordOrder() {}
 
     /**
-     * Changes the order of the words of a command line.
+     * Moves the command to the front. {@code help X} becomes {@code X --help}.
      *
-     * @param words the arguments of the process
-     * @param commands the names of the commands
-     * @return the command, if there is one, then the options before it, then the rest; {@code help X} becomes {@code X
-     *     --help}
+     * @param parent the words before these, for errors
+     * @throws CommandFailure if there is no such command, or if an option before it belongs to only some commands
      */
-    static List<String> reorder(List<String> words, Collection<String> commands) {
-        int at = 0;
-        while (at < words.size() && isOption(words.get(at))) {
-            at += WITH_VALUE.contains(words.get(at)) ? 2 : 1;
-        }
+    static List<String> commandFirst(String parent, List<String> words, Collection<String> commands) {
+        int at = firstArgument(words);
         if (at >= words.size()) {
             return words;
         }
+        List<String> ordered = new ArrayList<>(words);
         String command = words.get(at);
-        List<String> rest = words.subList(at + 1, words.size());
-        if (command.equals("help") && !commands.contains(command)) {
-            List<String> asked = new ArrayList<>(rest);
-            asked.add("--help");
-            return asked;
+        if (command.equals("help")) {
+            ordered.remove(at);
+            ordered.add("--help");
+            return commandFirst(parent, ordered, commands);
         }
-        requireCommon(words.subList(0, at), command);
-        List<String> reordered = new ArrayList<>();
-        reordered.add(command);
-        reordered.addAll(words.subList(0, at));
-        reordered.addAll(rest);
-        return reordered;
-    }
-
-    private static boolean isOption(String word) {
-        return word.startsWith("-") && !word.equals("--");
-    }
-
-    /** Rejects options that only some commands have: it is not known whether the next word is their value. */
-    private static void requireCommon(List<String> options, String command) {
-        for (int i = 0; i < options.size(); i++) {
-            String option = options.get(i);
-            String name = option.startsWith("--") ? option.split("=", 2)[0] : option;
-            boolean isShortWithValue = option.startsWith("-o") && option.length() > 2;
-            if (WITH_VALUE.contains(option)) {
-                i++;
-            } else if (!WITH_VALUE.contains(name) && !WITHOUT_VALUE.contains(name) && !isShortWithValue) {
-                throw new CommandFailure(
-                        ExitCode.USAGE,
-                        "USAGE",
-                        "",
-                        "option " + name + " belongs after the command: holdfast " + command + " " + name + " …");
+        if (command.startsWith("-")) {
+            // It is not known whether the next word is the value of this option, or the command.
+            if (words.stream().anyMatch(commands::contains)) {
+                throw CommandFailure.usage("", "option " + command.split("=", 2)[0] + " belongs after the command");
             }
+            return words;
         }
+        if (!commands.contains(command)) {
+            throw Suggestions.noSuchCommand(parent, command, commands);
+        }
+        ordered.addFirst(ordered.remove(at));
+        return ordered;
+    }
+
+    /** {@return the words with a subcommand such as {@code cluster status} before the options of both} */
+    static List<String> subcommandSecond(CommandLine line, List<String> words) {
+        CommandLine command = words.isEmpty() ? null : line.getSubcommands().get(words.getFirst());
+        if (command == null || command.getSubcommands().isEmpty()) {
+            return words;
+        }
+        Set<String> below = command.getSubcommands().keySet();
+        List<String> rest = words.subList(1, words.size());
+        boolean isGroup = command.getCommandSpec().positionalParameters().isEmpty();
+        if (!isGroup && rest.stream().skip(firstArgument(rest)).limit(1).noneMatch(below::contains)) {
+            return words; // such as: backup --force FILE
+        }
+        List<String> ordered = new ArrayList<>(commandFirst("holdfast " + words.getFirst(), rest, below));
+        ordered.addFirst(words.getFirst());
+        return ordered;
+    }
+
+    /** {@return the index of the first word that is neither a common option nor its value} */
+    private static int firstArgument(List<String> words) {
+        int at = 0;
+        while (at < words.size()) {
+            String word = words.get(at);
+            String name = word.startsWith("-o") ? "-o" : word.split("=", 2)[0];
+            if (!WITH_VALUE.contains(name) && !WITHOUT_VALUE.contains(name)) {
+                break;
+            }
+            at += WITH_VALUE.contains(word) ? 2 : 1;
+        }
+        return at;
     }
 }

@@ -93,7 +93,12 @@ final class InputIT {
         assertThat(holdfast("acquire", "new/1\u00a0\r").err()).contains("\"new/1\\u00a0\"", "U+00A0 (no-break space)");
         assertThat(client.list("", false)).noneMatch(lock -> lock.name().contains("new/"));
 
-        assertThat(holdfast("acquire", "new/1\r", "--owner", BYTE_ORDER_MARK + "w", "--ttl", "1h")
+        for (String command : List.of("acquire", "release")) {
+            assertThat(holdfast(command, "new/1", "--owner", BYTE_ORDER_MARK + "w")
+                            .err())
+                    .contains("'--owner'", "\"\\ufeffw\"", "U+FEFF (byte-order mark); remove it");
+        }
+        assertThat(holdfast("acquire", "new/1\r", "--owner", "w\r", "--ttl", "1h")
                         .code())
                 .isZero();
         assertThat(client.get("new/1", false).orElseThrow().holders().getFirst().owner())
@@ -105,7 +110,7 @@ final class InputIT {
     void a_lock_whose_name_has_invisible_characters_is_found_renewed_revoked_and_released() throws Exception {
         String name = BYTE_ORDER_MARK + "bom/1\u00a0";
         String shown = "\\ufeffbom/1\\u00a0";
-        String owner = BYTE_ORDER_MARK + "w";
+        String owner = "w";
         long token = acquire(name, owner);
         var unused = acquire("bom/1", owner);
 

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import io.holdfast.cli.output.CommandFailure;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class WordOrderTest {
     private static final List<String> COMMANDS = List.of("acquire", "run", "cluster");
@@ -29,6 +31,7 @@ final class WordOrderTest {
     void help_with_a_command_asks_for_the_help_of_that_command() {
         assertThat(reorder("help", "acquire")).isEqualTo("acquire --help");
         assertThat(reorder("help", "cluster", "status")).isEqualTo("cluster status --help");
+        assertThat(reorder("--timeout", "1s", "help", "run")).isEqualTo("run --timeout 1s --help");
         assertThat(reorder("help")).isEqualTo("--help");
         assertThat(reorder("--help")).isEqualTo("--help");
         assertThat(reorder()).isEmpty();
@@ -41,7 +44,21 @@ final class WordOrderTest {
                 .withMessageContaining("option --owner belongs after the command");
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "cluster -o json status, cluster status -o json",
+        "backup -o json verify f, backup verify -o json f",
+        "backup --node verify f, backup --node verify f",
+        "backup --force f, backup --force f"
+    })
+    void a_subcommand_is_moved_before_the_common_options(String typed, String ordered) {
+        List<String> words = List.of(typed.split(" ", -1));
+
+        assertThat(String.join(" ", WordOrder.subcommandSecond(Main.commandLine(words), words)))
+                .isEqualTo(ordered);
+    }
+
     private static String reorder(String... words) {
-        return String.join(" ", WordOrder.reorder(List.of(words), COMMANDS));
+        return String.join(" ", WordOrder.commandFirst("holdfast", List.of(words), COMMANDS));
     }
 }

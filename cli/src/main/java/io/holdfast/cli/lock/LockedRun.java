@@ -98,13 +98,10 @@ final class LockedRun {
         this.rules = rules;
     }
 
-    /** {@return the request for the lock, after a check of the names in it} */
+    /** {@return the request for the lock, after a check of its name} */
     static LockRequest request(String name, @Nullable String owner, LeaseOptions lease) {
         Arguments.requireUtf8(name);
         NameConverter.checkNewLock(name);
-        if (owner != null) {
-            NameConverter.requireVisible("--owner", owner);
-        }
         return LockRequest.of(name)
                 .withOwner(owner == null ? Owner.random() : new Owner.OneShot(owner))
                 .withTtl(lease.ttl())

@@ -35,11 +35,7 @@ public final class AcquireOptions {
 
     /** {@return the owner that the user named, or a new one} */
     public Owner owner() {
-        Owner chosen = owner.owner().orElseGet(Owner::random);
-        if (chosen instanceof Owner.OneShot one) {
-            NameConverter.requireVisible("--owner", one.id());
-        }
-        return chosen;
+        return owner.owner().orElseGet(Owner::random);
     }
 
     /** {@return whether the user named an owner or a session} */

@@ -6,9 +6,8 @@ import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.protocol.InvisibleCharacters;
 import java.util.regex.Pattern;
-import picocli.CommandLine;
-import picocli.CommandLine.IFactory;
 import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.TypeConversionException;
 
 /**
  * Reads the name of a lock. As on all ports, the name is exactly its bytes. Only control characters at its start and
@@ -28,50 +27,32 @@ public final class NameConverter implements ITypeConverter<String> {
         return CONTROLS_AT_EDGES.matcher(text).replaceAll("");
     }
 
-    /**
-     * Reads the id of an owner: removes invisible characters, such as a byte-order mark, from the start and the end.
-     */
+    /** Reads the id of an owner like a name, and refuses invisible characters. */
     public static final class OwnerId implements ITypeConverter<String> {
         @Override
         public String convert(String text) {
-            return InvisibleCharacters.strip(text);
+            String id = new NameConverter().convert(text);
+            InvisibleCharacters.findIn(id).ifPresent(it -> {
+                throw new TypeConversionException("the id is " + describe(id, it));
+            });
+            return id;
         }
-    }
-
-    /** {@return a factory of picocli whose commands keep the invisible characters in the id of an owner} */
-    public static IFactory exactOwners() {
-        return new IFactory() {
-            @Override
-            @SuppressWarnings("unchecked") // picocli uses a converter only as an ITypeConverter
-            public <K> K create(Class<K> type) throws Exception {
-                return type == OwnerId.class
-                        ? (K) new NameConverter()
-                        : CommandLine.defaultFactory().create(type);
-            }
-        };
     }
 
     /** Refuses to acquire a name with invisible characters, and warns about spaces that are easy to overlook. */
     public static void checkNewLock(String name) {
-        requireVisible("NAME", name);
+        InvisibleCharacters.findIn(name).ifPresent(it -> {
+            throw CommandFailure.usage("NAME", "NAME is " + describe(name, it));
+        });
         String shown = InvisibleCharacters.showName(name);
         if (!shown.equals(name)) {
             Printer.note("holdfast: warning: the spaces in " + shown + " are part of the name of the lock");
         }
     }
 
-    /**
-     * Rejects an invisible character in the name of a new lock or owner.
-     *
-     * @param field the option or argument, such as {@code --owner}
-     */
-    public static void requireVisible(String field, String text) {
-        InvisibleCharacters.findIn(text).ifPresent(it -> {
-            throw CommandFailure.usage(
-                    field,
-                    field + " is \"" + InvisibleCharacters.showName(text) + "\", with the invisible character " + it
-                            + "; remove it");
-        });
+    private static String describe(String text, String character) {
+        return "\"" + InvisibleCharacters.showName(text) + "\", with the invisible character " + character
+                + "; remove it";
     }
 
     /** Asks the cluster whether it knows a name. */
