@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.security.MessageDigest;
+import java.time.DateTimeException;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.zip.ZipEntry;
@@ -127,8 +128,9 @@ public final class BackupReader {
         byte[] bytes = contentOf(zip);
         try {
             return ManifestJson.read(bytes);
-        } catch (ManifestJson.Unreadable e) {
-            throw refused("its entry " + BackupWriter.MANIFEST + " " + e.getMessage());
+        } catch (IOException | DateTimeException e) {
+            throw refused("its entry " + BackupWriter.MANIFEST + " is not valid: "
+                    + String.valueOf(e.getMessage()).replace('\n', ' '));
         }
     }
 

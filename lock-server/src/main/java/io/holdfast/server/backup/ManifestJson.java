@@ -1,22 +1,20 @@
 package io.holdfast.server.backup;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.holdfast.server.backup.BackupManifest.Facts;
 import io.holdfast.server.backup.BackupManifest.Item;
 import java.io.IOException;
-import java.time.DateTimeException;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.LongStream;
 
 /**
  * Converts manifests to and from JSON, with 64-bit numbers as strings. Refuses a manifest with missing, unknown or
@@ -26,9 +24,12 @@ final class ManifestJson {
     private static final JsonMapper MAPPER = JsonMapper.builder()
             .enable(DeserializationFeature.FAIL_ON_READING_DUP_TREE_KEY)
             .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+            .enable(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
+            .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
+            .defaultSetterInfo(JsonSetter.Value.construct(Nulls.FAIL, Nulls.FAIL))
+            .withConfigOverride(long.class, it -> it.setFormat(JsonFormat.Value.forShape(JsonFormat.Shape.STRING)))
             .build();
 
-    private static final Pattern NUMBER = Pattern.compile("0|[1-9][0-9]{0,18}");
     private static final Pattern STATE_DIGEST = Pattern.compile("([0-9a-f]{16})?");
     private static final Pattern SHA256 = Pattern.compile("[0-9a-f]{64}");
 
@@ -37,125 +38,75 @@ final class ManifestJson {
 
     private ManifestJson() {}
 
-    /** A problem of a manifest, as the end of a sentence. */
-    static final class Unreadable extends Exception {
-        private static final long serialVersionUID = 1L;
-
-        Unreadable(String problem) {
-            super(problem);
-        }
-    }
+    /** The content of the file. The names of its fields, and those of {@link Item}, are part of the format. */
+    record Stored(
+            int format,
+            String product,
+            String cluster,
+            long term,
+            long index,
+            long leaseTime,
+            long lastToken,
+            @JsonFormat(shape = JsonFormat.Shape.STRING) int featureLevel,
+            String digest,
+            String createdAt,
+            List<Item> files) {}
 
     static byte[] write(BackupManifest manifest) throws IOException {
         Facts facts = manifest.facts();
-        ObjectNode json = JsonNodeFactory.instance.objectNode();
-        json.put("format", BackupManifest.FORMAT);
-        json.put("product", manifest.product());
-        json.put("cluster", facts.cluster());
-        json.put("term", Long.toString(facts.term()));
-        json.put("index", Long.toString(facts.index()));
-        json.put("leaseTime", Long.toString(facts.leaseTimeNanos()));
-        json.put("lastToken", Long.toString(facts.lastToken()));
-        json.put("featureLevel", Integer.toString(facts.featureLevel()));
-        json.put("digest", facts.digest());
-        json.put("createdAt", manifest.createdAt().toString());
-        ArrayNode files = json.putArray("files");
-        for (Item item : manifest.files()) {
-            files.addObject()
-                    .put("name", item.name())
-                    .put("bytes", Long.toString(item.bytes()))
-                    .put("sha256", item.sha256());
-        }
-        return MAPPER.writerWithDefaultPrettyPrinter().writeValueAsBytes(json);
+        Stored stored = new Stored(
+                BackupManifest.FORMAT,
+                manifest.product(),
+                facts.cluster(),
+                facts.term(),
+                facts.index(),
+                facts.leaseTimeNanos(),
+                facts.lastToken(),
+                facts.featureLevel(),
+                facts.digest(),
+                manifest.createdAt().toString(),
+                manifest.files());
+        return MAPPER.writerWithDefaultPrettyPrinter().writeValueAsBytes(stored);
     }
 
-    static BackupManifest read(byte[] bytes) throws Unreadable {
-        JsonNode json;
-        try {
-            json = MAPPER.readTree(bytes);
-        } catch (JsonProcessingException e) {
-            throw new Unreadable("is not JSON: " + e.getOriginalMessage());
-        } catch (IOException e) {
-            throw new Unreadable("is not readable: " + e.getMessage());
-        }
+    /**
+     * Reads a manifest.
+     *
+     * @throws IOException if it is not JSON, or if a field is missing, unknown or not valid
+     * @throws java.time.DateTimeException if its time is not valid
+     */
+    static BackupManifest read(byte[] bytes) throws IOException {
+        JsonNode json = MAPPER.readTree(bytes);
         // First, because all other fields depend on the format.
-        int format = json.path("format").asInt(0);
-        if (format != BackupManifest.FORMAT) {
-            throw new Unreadable("has format " + json.path("format").asText("none")
-                    + "; this version of Holdfast reads format " + BackupManifest.FORMAT);
-        }
-        requireFields(
-                json, "format product cluster term index leaseTime lastToken featureLevel digest createdAt files");
-        Facts facts = new Facts(
-                text(json, "cluster"),
-                number(json, "term"),
-                number(json, "index"),
-                number(json, "leaseTime"),
-                number(json, "lastToken"),
-                Math.toIntExact(Math.min(number(json, "featureLevel"), Integer.MAX_VALUE)),
-                matching(json, "digest", STATE_DIGEST));
-        return new BackupManifest(text(json, "product"), facts, time(json), items(json.path("files")));
-    }
-
-    private static List<Item> items(JsonNode files) throws Unreadable {
-        if (!files.isArray() || files.isEmpty()) {
-            throw new Unreadable("names no files");
-        }
-        List<Item> items = new ArrayList<>();
+        require(
+                json.path("format").asInt(0) == BackupManifest.FORMAT,
+                "it has format " + json.path("format").asText("none") + "; this version of Holdfast reads format "
+                        + BackupManifest.FORMAT);
+        Stored it = MAPPER.treeToValue(json, Stored.class);
+        require(
+                LongStream.of(it.term, it.index, it.leaseTime, it.lastToken, it.featureLevel)
+                        .allMatch(n -> n >= 0),
+                "term, index, leaseTime, lastToken or featureLevel is negative");
+        requireForm("digest", it.digest, STATE_DIGEST);
+        require(!it.files.isEmpty(), "it names no files");
         Set<String> names = new HashSet<>();
-        for (JsonNode file : files) {
-            requireFields(file, "name bytes sha256");
-            Item item = new Item(
-                    matching(file, "name", FILE_NAME), number(file, "bytes"), matching(file, "sha256", SHA256));
-            if (!names.add(item.name())) {
-                throw new Unreadable("names the file " + item.name() + " twice");
-            }
-            items.add(item);
+        for (Item file : it.files) {
+            requireForm("name", file.name(), FILE_NAME);
+            requireForm("sha256", file.sha256(), SHA256);
+            require(file.bytes() >= 0, "the size of " + file.name() + " is negative");
+            require(names.add(file.name()), "it names the file " + file.name() + " twice");
         }
-        return items;
+        Facts facts = new Facts(it.cluster, it.term, it.index, it.leaseTime, it.lastToken, it.featureLevel, it.digest);
+        return new BackupManifest(it.product, facts, Instant.parse(it.createdAt), it.files);
     }
 
-    private static void requireFields(JsonNode json, String fields) throws Unreadable {
-        Set<String> missing = new HashSet<>(List.of(fields.split(" ", -1)));
-        for (String field : json.properties().stream().map(it -> it.getKey()).toList()) {
-            if (!missing.remove(field)) {
-                throw new Unreadable("has the field " + field + ", which its format does not know");
-            }
-        }
-        if (!missing.isEmpty()) {
-            throw new Unreadable("does not contain the field "
-                    + missing.stream().sorted().findFirst().orElseThrow());
-        }
+    private static void requireForm(String field, String text, Pattern form) throws IOException {
+        require(form.matcher(text).matches(), field + " is \"" + text + "\"; it must match " + form);
     }
 
-    private static String text(JsonNode json, String field) throws Unreadable {
-        if (!json.path(field).isTextual()) {
-            throw new Unreadable("has no text in " + field);
-        }
-        return json.path(field).textValue();
-    }
-
-    private static String matching(JsonNode json, String field, Pattern form) throws Unreadable {
-        String text = text(json, field);
-        if (!form.matcher(text).matches()) {
-            throw new Unreadable("has \"" + text + "\" for " + field + "; it must match " + form);
-        }
-        return text;
-    }
-
-    private static long number(JsonNode json, String field) throws Unreadable {
-        try {
-            return Long.parseLong(matching(json, field, NUMBER));
-        } catch (NumberFormatException e) {
-            throw new Unreadable("has a number in " + field + " that is too large");
-        }
-    }
-
-    private static Instant time(JsonNode json) throws Unreadable {
-        try {
-            return Instant.parse(text(json, "createdAt"));
-        } catch (DateTimeException e) {
-            throw new Unreadable("has no time in createdAt: " + e.getMessage());
+    private static void require(boolean isValid, String problem) throws IOException {
+        if (!isValid) {
+            throw new IOException(problem);
         }
     }
 }

@@ -136,17 +136,18 @@ class BackupFileTest {
 
         assertRefused(
                 other,
-                "its entry manifest.json has format " + format.replace("\"", "")
+                "its entry manifest.json is not valid: it has format " + format.replace("\"", "")
                         + "; this version of Holdfast reads format 1");
     }
 
     @Test
     void a_manifest_without_a_format_is_refused() throws IOException {
         assertRefused(
-                zipWith(text -> text.replace("\"format\" : 1,", "")), "manifest.json has format none; this version");
-        assertRefused(zipWith(text -> "[]"), "manifest.json has format none");
-        assertRefused(zipWith(text -> text.substring(1)), "its entry manifest.json is not JSON: ");
-        assertRefused(zipWith(text -> text + "{}"), "its entry manifest.json is not JSON: ");
+                zipWith(text -> text.replace("\"format\" : 1,", "")),
+                "manifest.json is not valid: it has format none; this version");
+        assertRefused(zipWith(text -> "[]"), "manifest.json is not valid: it has format none");
+        assertRefused(zipWith(text -> text.substring(1)), "its entry manifest.json is not valid: ");
+        assertRefused(zipWith(text -> text + "{}"), "its entry manifest.json is not valid: ");
     }
 
     @ParameterizedTest
@@ -154,17 +155,17 @@ class BackupFileTest {
             delimiter = '|',
             quoteCharacter = '`',
             value = {
-                "\"term\" : \"3\",          | | does not contain the field term",
-                "\"term\" : \"3\",          | \"term\": \"3\", \"turn\": 1, | has the field turn, which its format does not know",
-                "\"term\" : \"3\"           | \"term\": \"3\", \"term\": \"3\" | is not JSON: ",
-                "\"term\" : \"3\"           | \"term\": 3 | has no text in term",
-                "\"term\" : \"3\"           | \"term\": \"-3\" | has \"-3\" for term",
-                "\"term\" : \"3\"           | \"term\": \"9223372036854775808\" | has a number in term that is too large",
-                "\"0123456789abcdef\"       | \"0123\" | has \"0123\" for digest",
-                "\"2026-03-01T12:00:00Z\"   | \"yesterday\" | has no time in createdAt",
-                "\"sha256\" : \"            | \"sha256\" : \"x | for sha256; it must match",
-                "\"bytes\" : \"16\"         | \"bytes\" : \"1e9\" | has \"1e9\" for bytes",
-                "\"name\" : \"CURRENT\",    | | does not contain the field name",
+                "\"term\" : \"3\",          | | Missing creator property 'term'",
+                "\"term\" : \"3\",          | \"term\": \"3\", \"turn\": 1, | Unrecognized field \"turn\"",
+                "\"term\" : \"3\"           | \"term\": \"3\", \"term\": \"3\" | Duplicate field 'term'",
+                "\"term\" : \"3\"           | \"term\": null | \"term\"",
+                "\"term\" : \"3\"           | \"term\": \"-3\" | term, index, leaseTime, lastToken or featureLevel is negative",
+                "\"term\" : \"3\"           | \"term\": \"9223372036854775808\" | \"term\"",
+                "\"0123456789abcdef\"       | \"0123\" | digest is \"0123\"",
+                "\"2026-03-01T12:00:00Z\"   | \"yesterday\" | 'yesterday'",
+                "\"sha256\" : \"            | \"sha256\" : \"x | sha256 is \"x",
+                "\"bytes\" : \"16\"         | \"bytes\" : \"1e9\" | \"bytes\"",
+                "\"name\" : \"CURRENT\",    | | Missing creator property 'name'",
                 "\"CURRENT\"                | \"empty.log\" | names the file empty.log twice",
             })
     void a_manifest_with_invalid_content_is_refused(String right, String wrong, String problem) throws IOException {
@@ -177,7 +178,7 @@ class BackupFileTest {
         String escaped = name.replace("\\", "\\\\").replace("\u0000", "\\u0000");
         Path evil = zipWith(text -> text.replace("\"CURRENT\"", "\"" + escaped + "\""));
 
-        assertRefused(evil, "its entry manifest.json has \"");
+        assertRefused(evil, "its entry manifest.json is not valid: name is \"");
         assertThat(folder.resolve("CURRENT")).doesNotExist();
     }
 
