@@ -3,33 +3,20 @@ package io.holdfast.server.http;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.protobuf.Descriptors.FieldDescriptor;
-import com.google.protobuf.Message;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
-import io.grpc.ServerMethodDefinition;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.door.NodeMemory;
-import io.holdfast.door.NodeMemory.Counted;
 import io.holdfast.door.UnlessStopped;
-import io.holdfast.server.error.ApiException;
 import io.holdfast.server.error.StatusMapper;
-import io.holdfast.server.http.ApiExchange.CallOrigin;
-import io.holdfast.server.http.StaticFiles.StaticFile;
-import io.holdfast.server.metrics.StatusPages;
 import io.holdfast.server.net.ClientChannel;
 import io.holdfast.server.net.ClientEntry;
 import io.holdfast.server.net.ClientLimits;
 import io.holdfast.server.net.ConnectionMemory;
 import io.holdfast.server.net.PortCounts;
-import io.holdfast.server.tls.NodeCertificates;
-import io.holdfast.v1.ClusterServiceGrpc;
 import io.holdfast.v1.ErrorReason;
-import io.holdfast.v1.WatchRequest;
-import io.holdfast.v1.WatchServiceGrpc;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
@@ -56,31 +43,26 @@ import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import io.netty.handler.codec.http.TooLongHttpHeaderException;
 import io.netty.handler.codec.http.TooLongHttpLineException;
-import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.timeout.IdleStateEvent;
 import io.netty.util.AttributeKey;
 import io.netty.util.concurrent.ScheduledFuture;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Answers the requests of one connection, one after the other. Used only by the thread of the connection. */
+/**
+ * Receives the requests of one connection, limits their time and memory, and writes their responses in order.
+ * {@link ApiRequests} and {@link PageRequests} make the responses. Used only by the thread of the connection.
+ */
 @SuppressWarnings("FutureReturnValueIgnored") // the connection closes after a failed write, and channelInactive reacts
 final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> {
     static final AttributeKey<ConnectionMemory> MEMORY = AttributeKey.valueOf("holdfast-memory");
@@ -98,19 +80,11 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     /** How long a request can wait for a lock or for events after the client has closed its sending side. */
     private static final int HALF_CLOSED_MILLIS = 500;
 
-    private static final ProblemDetails NO_CERTIFICATE = ProblemDetails.refusal(
-            HttpResponseStatus.FORBIDDEN,
-            "CERTIFICATE_REQUIRED",
-            "this node requires a client certificate, and the connection has none; set HOLDFAST_TLS_CERTIFICATE and"
-                    + " HOLDFAST_TLS_KEY for a client of Holdfast, use curl with --cert and --key, or"
-                    + " import the certificate into the browser");
-
-    private static final List<Metadata.Key<String>> CALL_HEADERS = List.of(
-            Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER),
-            Metadata.Key.of("holdfast-cluster-id", Metadata.ASCII_STRING_MARSHALLER));
-
     private final HttpSite site;
     private final Duration timeout;
+    private final ClientChecks checks;
+    private final PageRequests pages;
+    private final ApiRequests calls;
 
     /** Requests that arrived before the response to the previous one. */
     private final Queue<FullHttpRequest> next = new ArrayDeque<>();
@@ -145,6 +119,9 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     HttpConnection(HttpSite site, Duration timeout) {
         this.site = site;
         this.timeout = timeout;
+        this.checks = new ClientChecks(site, this);
+        this.pages = new PageRequests(site, checks, this);
+        this.calls = new ApiRequests(site, this);
     }
 
     @Override
@@ -172,14 +149,14 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         partBytes += bytes;
         hold(bytes);
         // The requests that need no certificate have no body. Such a client must not use up the memory for bodies.
-        if (partBytes > HttpDoor.MAX_LINE_BYTES + HttpDoor.MAX_HEADER_BYTES && lacksCertificate()) {
-            refuseAndClose(NO_CERTIFICATE);
+        if (partBytes > HttpDoor.MAX_LINE_BYTES + HttpDoor.MAX_HEADER_BYTES && checks.lacksCertificate()) {
+            refuseAndClose(ClientChecks.NO_CERTIFICATE);
         }
         startTimeout();
     }
 
-    private NodeMemory.Account buffers() {
-        return client().channel().attr(MEMORY).get().buffers();
+    NodeMemory.Account buffers() {
+        return channel().attr(MEMORY).get().buffers();
     }
 
     private void hold(int bytes) {
@@ -286,56 +263,23 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         canBeChunked = !request.protocolVersion().equals(HttpVersion.HTTP_1_0);
         try {
             QueryStringDecoder uri = new QueryStringDecoder(request.uri(), ISO_8859_1);
-            Optional<ProblemDetails> refusal = checkClient(request, uri.rawPath());
+            Optional<ProblemDetails> refusal = checks.checkClient(request, uri.rawPath());
             if (refusal.isPresent()) {
                 respond(refusal.get());
                 return;
             }
             HttpRoute route = HttpRoute.BY_PATH.get(uri.rawPath());
             if (route == null) {
-                page(request, uri.rawPath());
+                pages.answer(request, uri.rawPath());
             } else {
-                call(request, uri, route);
+                calls.answer(request, uri, route);
             }
         } catch (RuntimeException e) {
             respond(problem(e, request.uri()));
         }
     }
 
-    /** Decides whether this client may ask for a path at all. Access tokens and permissions are checked later. */
-    private Optional<ProblemDetails> checkClient(FullHttpRequest request, String path) {
-        // Probes and proxies have no certificate, and use any name of this machine.
-        if (StatusPages.isHealth(path)) {
-            return Optional.empty();
-        }
-        if (lacksCertificate() && site.files().find(path).isEmpty()) {
-            return Optional.of(NO_CERTIFICATE);
-        }
-        return checkHost(request);
-    }
-
-    private Optional<ProblemDetails> checkHost(FullHttpRequest request) {
-        InetAddress local = ((InetSocketAddress) client().channel().localAddress()).getAddress();
-        return BrowserGuard.checkHost(request, local);
-    }
-
-    /** {@return whether the node requires client certificates, and the handshake has not verified one} */
-    private boolean lacksCertificate() {
-        if (site.security()
-                .certificates()
-                .filter(NodeCertificates::requiresClientCertificates)
-                .isEmpty()) {
-            return false;
-        }
-        SSLSession tls = tls(client().channel());
-        try {
-            return tls == null || tls.getPeerCertificates().length == 0;
-        } catch (SSLPeerUnverifiedException e) {
-            return true;
-        }
-    }
-
-    private static ProblemDetails problem(Throwable failure, String uri) {
+    static ProblemDetails problem(Throwable failure, String uri) {
         StatusRuntimeException error = StatusMapper.of(failure, uri);
         return ProblemDetails.of(
                 error.getStatus(), Optional.ofNullable(error.getTrailers()).orElseGet(Metadata::new));
@@ -361,77 +305,13 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         };
     }
 
-    private void call(FullHttpRequest request, QueryStringDecoder uri, HttpRoute route) {
-        if (!request.method().equals(route.method())) {
-            refuseMethod(request, route.method());
-            return;
-        }
-        Optional<ProblemDetails> refusal = BrowserGuard.checkSite(request);
-        if (refusal.isPresent()) {
-            respond(refusal.get());
-            return;
-        }
-        if (route.method().equals(HttpMethod.GET)) {
-            start(request.headers(), route, MessageJson.read(route.request(), parameters(uri)));
-            return;
-        }
-        byte[] body = ByteBufUtil.getBytes(request.content());
-        if (body.length <= MessageJson.MAX_QUICK_BYTES) {
-            start(request.headers(), route, parse(route, body, uri));
-        } else {
-            parseAndStart(request.headers(), route, body, uri);
-        }
-    }
-
-    private static RequestForm parse(HttpRoute route, byte[] body, QueryStringDecoder uri) {
-        RequestForm form = MessageJson.read(route.request(), body);
-        form.readQueryOfPost(uri.rawQuery());
-        return form;
-    }
-
     /**
-     * Parses a large body and starts its call on another thread, so that the other connections of this thread do not
-     * wait for it (invariant I11). It is one task, because a parsed request that waited would need too much memory.
-     */
-    private void parseAndStart(HttpHeaders headers, HttpRoute route, byte[] body, QueryStringDecoder uri) {
-        Counted<byte[]> waiting = buffers().hold(body, 0); // it counts already, and is dropped with the connection
-        String client = ClientEntry.of(client().channel()).key();
-        CallOrigin origin = new CallOrigin(
-                attributes(client().channel()),
-                task -> site.largeBodies(route).execute(client, ApiExchange.class, task));
-        CompletableFuture.runAsync(
-                        () -> waiting.take()
-                                .ifPresent(it -> start(headers, route, parse(route, it, uri), origin, this::run)),
-                        task -> site.largeBodies(route).execute(client, Integer.highestOneBit(body.length), task))
-                .whenComplete((done, failure) -> {
-                    if (failure != null) {
-                        run(() -> respond(problem(failure, route.path())));
-                    }
-                });
-    }
-
-    private void start(HttpHeaders headers, HttpRoute route, RequestForm form) {
-        start(headers, route, form, CallOrigin.onThreadOf(this, client().channel()), Runnable::run);
-    }
-
-    /**
-     * Starts a call. Must be called on the thread of its origin.
+     * Takes over a call that has begun, to cancel it if the client goes.
      *
-     * @param connectionThread runs a task on the thread of the connection
+     * @param waits whether it can wait for a lock or for events
      */
-    private void start(
-            HttpHeaders headers, HttpRoute route, RequestForm form, CallOrigin origin, Executor connectionThread) {
-        Message.Builder message = form.message();
-        ApiExchange started = exchange(client().channel(), headers, route, form, origin);
-        FieldDescriptor wait = JsonMapping.field(message.getDescriptorForType(), "wait_ms");
-        boolean waits = started instanceof HttpEventStream || (wait != null && message.hasField(wait));
-        Message request = message.build();
-        connectionThread.execute(() -> adopt(started, waits));
-        started.start(headers(headers), request, form.fieldNames());
-    }
-
-    private void adopt(ApiExchange started, boolean waits) {
-        if (client().channel().isActive()) {
+    void adopt(ApiExchange started, boolean waits) {
+        if (channel().isActive()) {
             exchange = started;
             canWait = waits;
             endWaitIfInputIsClosed();
@@ -456,47 +336,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         }
     }
 
-    /**
-     * Decodes the query as UTF-8.
-     *
-     * @param uri returns each byte as one character, whether the client has sent it with or without an escape
-     */
-    private static Map<String, List<String>> parameters(QueryStringDecoder uri) {
-        Map<String, List<String>> decoded = new LinkedHashMap<>();
-        try {
-            uri.parameters()
-                    .forEach((name, values) -> decoded.put(
-                            utf8(name),
-                            values.stream().map(HttpConnection::utf8).toList()));
-        } catch (IllegalArgumentException e) {
-            throw ApiException.because(
-                    ErrorReason.INVALID_FIELD, "the query of the URL is not valid: " + e.getMessage());
-        }
-        return decoded;
-    }
-
-    private static String utf8(String bytes) {
-        return MessageJson.utf8(bytes.getBytes(ISO_8859_1), "the query of the URL");
-    }
-
-    private ApiExchange exchange(
-            Channel client, HttpHeaders headers, HttpRoute route, RequestForm form, CallOrigin origin) {
-        Message.Builder message = form.message();
-        ServerMethodDefinition<?, ?> method =
-                Objects.requireNonNull(site.methods().get(route.rpc().getFullMethodName()));
-        if (route.rpc() == WatchServiceGrpc.getWatchMethod()) {
-            Optional.ofNullable(headers.get(HttpEventStream.LAST_EVENT_ID))
-                    .ifPresent(id -> HttpEventStream.resume(message, id));
-            return new HttpEventStream(this, client, method, (WatchRequest) message.build(), site.eventTexts());
-        }
-        if (route.rpc() == ClusterServiceGrpc.getBackupMethod()) {
-            return new BackupDownload(this, client, method);
-        }
-        Optional<String> key = IdempotencyKey.apply(route.path(), message, headers.get(IdempotencyKey.HEADER, ""));
-        return new ApiExchange.Single(this, client, method, key, Refusals.of(message), site.largeBodies(route), origin);
-    }
-
-    private void refuseMethod(FullHttpRequest request, HttpMethod allowed) {
+    void refuseMethod(FullHttpRequest request, HttpMethod allowed) {
         HttpResponse response = response(ProblemDetails.refusal(
                 HttpResponseStatus.METHOD_NOT_ALLOWED,
                 "WRONG_METHOD",
@@ -511,102 +351,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
                 .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, client.remoteAddress())
                 .set(ClientEntry.OF_CALL, ClientEntry.of(client))
                 .set(ConnectionMemory.KEY, client.attr(MEMORY).get());
-        SSLSession tls = tls(client);
+        SSLSession tls = ClientChecks.tls(client);
         return (tls == null ? attributes : attributes.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, tls)).build();
-    }
-
-    private static @Nullable SSLSession tls(Channel client) {
-        if (!client.eventLoop().inEventLoop()) {
-            // Netty empties the pipeline of a closed connection, which would then look like one without a certificate.
-            throw new IllegalStateException("only the thread of a connection can read its TLS session");
-        }
-        SslHandler encryption = client.pipeline().get(SslHandler.class);
-        return encryption == null ? null : encryption.engine().getSession();
-    }
-
-    /** {@return the only headers that gRPC calls of HTTP clients have} */
-    private static Metadata headers(HttpHeaders from) {
-        Metadata headers = new Metadata();
-        for (Metadata.Key<String> key : CALL_HEADERS) {
-            String value = from.get(key.name());
-            if (value != null) {
-                headers.put(key, value);
-            }
-        }
-        return headers;
-    }
-
-    private void page(FullHttpRequest request, String path) {
-        if (!request.method().equals(HttpMethod.GET) && !request.method().equals(HttpMethod.HEAD)) {
-            refuseMethod(request, HttpMethod.GET);
-            return;
-        }
-        Optional<StaticFile> file = site.files().find(path);
-        if (file.isPresent()) {
-            respond(response(file.get(), request.headers()));
-            return;
-        }
-        // The health needs no token, like the health checks of gRPC.
-        boolean needsToken = path.equals("/metrics");
-        Optional<ProblemDetails> refusal = BrowserGuard.checkSite(request);
-        if (refusal.isPresent()) {
-            respond(refusal.get());
-        } else {
-            boolean isCallerUnknown = needsToken
-                    && !site.security().access().hasMetricsToken(headers(request.headers()))
-                    && !identify(request);
-            boolean withMessages = !lacksCertificate() && checkHost(request).isEmpty();
-            site.workers().execute(() -> {
-                Optional<StatusPages.Page> page = isCallerUnknown
-                        ? Optional.of(site.statusPages().healthMetrics())
-                        : site.statusPages().page(path, withMessages);
-                HttpResponse response = page.<HttpResponse>map(
-                                it -> response(HttpResponseStatus.valueOf(it.status()), it.type(), it.body()))
-                        .orElseGet(() -> response(ProblemDetails.refusal(
-                                HttpResponseStatus.NOT_FOUND,
-                                "NO_SUCH_PAGE",
-                                "there is nothing at " + path + "; /openapi.json lists all paths")));
-                run(() -> respond(response));
-            });
-        }
-    }
-
-    /**
-     * Checks the credentials of a request.
-     *
-     * @return false if this node does not know the permissions yet
-     * @throws ApiException if they are not valid
-     */
-    private boolean identify(FullHttpRequest request) {
-        Metadata headers = headers(request.headers());
-        SSLSession tls = tls(client().channel());
-        boolean canIdentify = site.security().access().canIdentify(headers, tls);
-        if (canIdentify) {
-            ClientEntry.of(client().channel())
-                    .setPrincipal(
-                            site.security().access().identify(headers, tls).name());
-        }
-        return canIdentify;
-    }
-
-    private static FullHttpResponse response(StaticFile file, HttpHeaders request) {
-        boolean isKnown = file.tag().equals(request.get(HttpHeaderNames.IF_NONE_MATCH));
-        boolean isCompressed = request.containsValue(HttpHeaderNames.ACCEPT_ENCODING, HttpHeaderValues.GZIP, true);
-        FullHttpResponse response = response(
-                isKnown ? HttpResponseStatus.NOT_MODIFIED : HttpResponseStatus.OK,
-                file.type(),
-                isKnown ? Unpooled.EMPTY_BUFFER : (isCompressed ? file.compressed() : file.content()).duplicate());
-        response.headers()
-                .set(HttpHeaderNames.ETAG, file.tag())
-                .set(HttpHeaderNames.CACHE_CONTROL, "no-cache")
-                .set(HttpHeaderNames.VARY, HttpHeaderNames.ACCEPT_ENCODING)
-                .set("content-security-policy", "default-src 'self'; frame-ancestors 'none'; base-uri 'none'")
-                .set("x-frame-options", "DENY")
-                .set("referrer-policy", "no-referrer");
-        if (isCompressed && !isKnown) {
-            response.headers().set(HttpHeaderNames.CONTENT_ENCODING, HttpHeaderValues.GZIP);
-        }
-        return response;
     }
 
     static FullHttpResponse response(ProblemDetails problem) {
@@ -617,7 +363,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         return response(status, type, Unpooled.wrappedBuffer(body.getBytes(UTF_8)));
     }
 
-    private static FullHttpResponse response(HttpResponseStatus status, String type, ByteBuf body) {
+    static FullHttpResponse response(HttpResponseStatus status, String type, ByteBuf body) {
         FullHttpResponse response = new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, status, body);
         setHeaders(response, type);
         HttpUtil.setContentLength(response, body.readableBytes());
@@ -632,7 +378,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
                 .set("cross-origin-resource-policy", "same-origin");
     }
 
-    private void respond(ProblemDetails problem) {
+    void respond(ProblemDetails problem) {
         respond(response(problem));
     }
 
@@ -666,6 +412,10 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         client().close();
     }
 
+    Channel channel() {
+        return client().channel();
+    }
+
     private ChannelHandlerContext client() {
         if (context == null) {
             throw new IllegalStateException("this handler is not part of a pipeline yet");
@@ -685,7 +435,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     private void finished() {
         exchange = null;
         isHead = false;
-        waitsForReader = !client().channel().isWritable();
+        waitsForReader = !channel().isWritable();
         if (waitsForReader) {
             return;
         }
@@ -699,13 +449,13 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
             } else if (partBytes > 0) {
                 startTimeout();
             }
-            client().channel().config().setAutoRead(true);
+            channel().config().setAutoRead(true);
             return;
         }
         // Later, because many requests can wait that are answered at once.
-        ClientChannel.requestSlices(client().channel()).execute(() -> {
+        ClientChannel.requestSlices(channel()).execute(() -> {
             try {
-                if (client().channel().isActive()) {
+                if (channel().isActive()) {
                     answer(request);
                 }
             } finally {
