@@ -152,11 +152,11 @@ public final class EventStream implements Watch.Source<LockEvent> {
         if (present == null) {
             if (!hasBegun) {
                 // The response names all members, for the case that the configured nodes fail later.
-                router.cluster().findNode(router.timeout());
+                router.discovery().findNode(router.timeout());
             }
             List<String> all = router.cluster().endpoints();
             endpoint = all.get(Math.floorMod(nextNode, all.size()));
-            router.cluster().verify(endpoint, VERIFY_NANOS);
+            router.discovery().verify(endpoint, VERIFY_NANOS);
             present = new ResponseStream<>(router.channel(endpoint), WatchServiceGrpc.getWatchMethod(), message());
             responses = present;
         }
@@ -221,7 +221,7 @@ public final class EventStream implements Watch.Source<LockEvent> {
         }
         hasBegun = true;
         isInterrupted = false;
-        router.cluster().refreshMembers(endpoint);
+        router.discovery().refreshMembers(endpoint);
         backoff.reset();
     }
 

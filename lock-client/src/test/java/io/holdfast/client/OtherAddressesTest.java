@@ -45,7 +45,7 @@ class OtherAddressesTest {
     /** On a busy machine, the first call takes longer than the client waits for a status. */
     @BeforeEach
     void loadGrpcClasses() {
-        var unused = router("n1:1").cluster().statusOf("n1:1", true, MAX_WAIT);
+        var unused = router("n1:1").discovery().statusOf("n1:1", true, MAX_WAIT);
         used.clear();
     }
 
@@ -94,25 +94,25 @@ class OtherAddressesTest {
     void a_leader_that_cannot_be_reached_is_not_tried_with_each_call() throws Exception {
         unreachable.addAll(List.of("n1:1", "n3:1"));
         Router router = router("outside:2");
-        var unused = router.cluster().statusOf("outside:2", false, MAX_WAIT);
+        var unused = router.discovery().statusOf("outside:2", false, MAX_WAIT);
         var unusedToo = router.call(ClusterServiceGrpc.getListMembersMethod(), ListMembersRequest.getDefaultInstance());
 
-        unused = router.cluster().statusOf("outside:2", false, MAX_WAIT);
+        unused = router.discovery().statusOf("outside:2", false, MAX_WAIT);
         assertThat(router.cluster().target()).isEqualTo("outside:2");
 
         unreachable.clear();
-        unused = router.cluster().statusOf("n1:1", false, MAX_WAIT);
+        unused = router.discovery().statusOf("n1:1", false, MAX_WAIT);
         assertThat(router.cluster().target()).isEqualTo("n1:1");
     }
 
     @Test
     void the_announced_address_is_used_when_a_load_balancer_fails() throws Exception {
         Router router = router("outside:1");
-        var unused = router.cluster().statusOf("outside:1", false, MAX_WAIT);
+        var unused = router.discovery().statusOf("outside:1", false, MAX_WAIT);
         unreachable.add("outside:1");
 
         var unusedToo = router.call(ClusterServiceGrpc.getListMembersMethod(), ListMembersRequest.getDefaultInstance());
-        unused = router.cluster().statusOf("n2:1", false, MAX_WAIT);
+        unused = router.discovery().statusOf("n2:1", false, MAX_WAIT);
 
         assertThat(router.cluster().target()).isEqualTo("n1:1");
     }

@@ -98,7 +98,7 @@ public final class ClusterSurvey {
     /** {@return the responses of those nodes that answer quickly} */
     private Map<String, Answer> askAgain(List<String> endpoints) {
         Map<String, Answer> answers =
-                ask(endpoints, endpoint -> router.cluster().statusOf(endpoint, true));
+                ask(endpoints, endpoint -> router.discovery().statusOf(endpoint, true));
         answers.values().removeIf(it -> it.status().isEmpty());
         return answers;
     }
@@ -112,7 +112,7 @@ public final class ClusterSurvey {
 
     private Map<String, Answer> askUntil(long endNanos, List<String> endpoints) {
         Duration limit = Duration.ofNanos(Math.max(MIN_SLOW_NANOS, endNanos - clock.nanoTime()));
-        return ask(endpoints, endpoint -> router.cluster().statusOf(endpoint, true, limit));
+        return ask(endpoints, endpoint -> router.discovery().statusOf(endpoint, true, limit));
     }
 
     /** Returns the status without digests, which is faster. */
@@ -165,7 +165,7 @@ public final class ClusterSurvey {
                 Duration limit = Duration.ofNanos(Math.min(slowNanos, end - clock.nanoTime()));
                 answers.putAll(ask(
                         endpoints(answers, Answer::isLate),
-                        it -> router.cluster().statusOf(it, false, limit)));
+                        it -> router.discovery().statusOf(it, false, limit)));
             }
             ClusterStatus status = status(answers);
             Optional<ClusterStatus.Node> found = choice.apply(status);
@@ -205,7 +205,7 @@ public final class ClusterSurvey {
     }
 
     private Map<String, Answer> ask(boolean withDigest) {
-        return ask(router.cluster().endpoints(), endpoint -> router.cluster().statusOf(endpoint, withDigest));
+        return ask(router.cluster().endpoints(), endpoint -> router.discovery().statusOf(endpoint, withDigest));
     }
 
     private Map<String, Answer> ask(List<String> endpoints, Function<String, GetNodeStatusResponse> call) {
@@ -288,7 +288,7 @@ public final class ClusterSurvey {
             return !idByAnnounced.isEmpty()
                     && ask(
                                     List.copyOf(idByAnnounced.keySet()),
-                                    endpoint -> router.cluster().statusOf(endpoint, false))
+                                    endpoint -> router.discovery().statusOf(endpoint, false))
                             .values()
                             .stream()
                             .allMatch(answer -> answer.status().isEmpty());

@@ -5,13 +5,19 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * What the calls of a client have found since the cluster has last answered one of them. It outlives each caller, so
  * many short calls learn as much as a long one. Thread safe.
  */
 final class NodeFailures {
+    // Applications configure this logger by its name.
+    private static final Logger LOG = LoggerFactory.getLogger(Router.class);
+
     /** A shorter outage, such as an election, is not logged. */
     private static final long MIN_OUTAGE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
@@ -75,6 +81,17 @@ final class NodeFailures {
             isEmpty = false;
         }
         nodes.put(endpoint, node);
+    }
+
+    /** Logs a warning if the client has reached none of these endpoints for a while. */
+    void warnOfOutage(List<String> endpoints, Supplier<String> hint) {
+        if (takeWarning(endpoints)) {
+            String problems = describe();
+            // In another thread, because the log can block and the hint needs a connection.
+            Thread warning = new Thread(() -> LOG.warn("No node answers ({}){}", problems, hint.get()), "holdfast-log");
+            warning.setDaemon(true);
+            warning.start();
+        }
     }
 
     /** {@return whether the client must now warn that it reaches none of these endpoints} */

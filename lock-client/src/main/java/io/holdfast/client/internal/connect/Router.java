@@ -41,6 +41,7 @@ public final class Router implements AutoCloseable {
     private final SingleFlight leaseTimeRequest;
     private final NodeCalls nodes;
     private final ClusterView cluster;
+    private final NodeDiscovery discovery;
 
     // Cancelled when the client starts to close. Calls that can wait at a node run in it.
     private final Context.CancellableContext waitingCalls = Context.ROOT.withCancellation();
@@ -61,13 +62,14 @@ public final class Router implements AutoCloseable {
         List<String> configured = List.copyOf(endpoints);
         this.nodes = new NodeCalls(configured, connections, clock);
         this.cluster = new ClusterView(configured, nodes, connections, clock);
+        this.discovery = new NodeDiscovery(configured, cluster, nodes, connections, clock);
         this.connections = connections;
         this.clock = clock;
         this.timeout = timeout;
         this.maxQueueNanos = includesQueue ? 0 : Long.MAX_VALUE;
         this.calls = new CallLimit(clock);
         this.timeouts = new TimeoutBackoff(clock);
-        this.leaseTimeRequest = new SingleFlight(clock, cluster::noNodeAnswered);
+        this.leaseTimeRequest = new SingleFlight(clock, discovery::noNodeAnswered);
     }
 
     /**
@@ -112,7 +114,7 @@ public final class Router implements AutoCloseable {
     public <Q, R> Answered<R> call(
             MethodDescriptor<Q, R> method, Q request, long blockNanos, Duration callTimeout, long maxWaitNanos)
             throws InterruptedException {
-        cluster.requireOneCluster(callTimeout);
+        discovery.requireOneCluster(callTimeout);
         long timeoutNanos = callTimeout.toNanos();
         CallKind kind = CallKind.of(method);
         // A call that waits for a lock at the node costs nothing there, and must not keep other calls waiting.
@@ -149,13 +151,13 @@ public final class Router implements AutoCloseable {
             CallFailure failure;
             boolean isSent = false;
             try {
-                cluster.verify(endpoint, limit);
+                discovery.verify(endpoint, limit);
                 isSent = true;
                 R response = nodes.send(method, request, endpoint, limit, context);
                 calls.answered(endpoint, sent.nanos(), blockNanos > 0);
                 timeouts.answered(clock.nanoTime() - sent.nanos() - blockNanos);
                 cluster.answered();
-                cluster.refreshMembers(endpoint);
+                discovery.refreshMembers(endpoint);
                 return new Answered<>(response, sent);
             } catch (InterruptedException e) {
                 cluster.callerLeft(endpoint, sent.nanos());
@@ -211,7 +213,7 @@ public final class Router implements AutoCloseable {
     public <Q, R> R callNode(String endpoint, MethodDescriptor<Q, R> method, Q request, Duration callTimeout)
             throws InterruptedException {
         try {
-            cluster.verify(endpoint, callTimeout.toNanos());
+            discovery.verify(endpoint, callTimeout.toNanos());
             return nodes.send(method, request, endpoint, callTimeout.toNanos(), Context.ROOT);
         } catch (StatusRuntimeException e) {
             NodeCalls.requireNotInterrupted();
@@ -247,6 +249,10 @@ public final class Router implements AutoCloseable {
     /** {@return what this client knows about its cluster} */
     public ClusterView cluster() {
         return cluster;
+    }
+
+    public NodeDiscovery discovery() {
+        return discovery;
     }
 
     /** {@return how many calls may be open now; it follows the load of the cluster} */
@@ -307,7 +313,7 @@ public final class Router implements AutoCloseable {
     }
 
     private void requestLeaseTime(Duration callTimeout) throws InterruptedException {
-        cluster.findNode(callTimeout);
+        discovery.findNode(callTimeout);
         if (!cluster.hasRecentLeaseTime()) {
             // That node has not caught up. With its time, the leader would refuse the request as too old.
             ListMembersResponse ofLeader = call(
@@ -319,7 +325,7 @@ public final class Router implements AutoCloseable {
             if (ofLeader.hasHeader()) {
                 cluster.learn(ofLeader.getHeader());
             } else {
-                cluster.discover(callTimeout);
+                discovery.discover(callTimeout);
             }
         }
     }

@@ -286,7 +286,7 @@ public final class LeaseStream implements RenewalSender {
             // At once, and not only when the watchdog has time.
             batch.extendLeases(leases);
             router.cluster().learn(leases.getHeader());
-            router.cluster().refreshMembers(endpoint);
+            router.discovery().refreshMembers(endpoint);
             agenda.soon(() -> answered(batch, leases));
         }
 
