@@ -110,7 +110,6 @@ class GuardExamplesIT {
         server.start();
         try {
             URI order = URI.create("http://127.0.0.1:" + server.getAddress().getPort() + "/orders/42");
-            // docs:begin request
             HttpRequest request = HttpRequest.newBuilder(order)
                     .header(FencingFilter.HEADER, Long.toString(lock.token()))
                     .PUT(HttpRequest.BodyPublishers.ofString("paid"))
@@ -118,7 +117,6 @@ class GuardExamplesIT {
             HttpResponse<String> response =
                     HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.ofString());
             WriteResult.of(response).orElseThrow();
-            // docs:end
             assertThat(response.statusCode()).isEqualTo(204);
         } finally {
             server.stop(0);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,12 +17,17 @@ class CombinationTest {
         Map<String, List<Combination>> rows = Combination.all().stream()
                 .collect(Collectors.groupingBy(
                         it -> it.language().title + " | " + it.title(), LinkedHashMap::new, Collectors.toList()));
+        Map<String, List<String>> libraries = new LinkedHashMap<>();
+        for (List<Combination> tested : rows.values()) {
+            Combination first = tested.getFirst();
+            String servers =
+                    tested.stream().map(it -> it.server().title).distinct().collect(Collectors.joining(", "));
+            String row = "| " + first.language().title + " | LIBRARIES | " + servers + " | "
+                    + (first.canName() ? "yes" : "no") + " |\n";
+            libraries.computeIfAbsent(row, _ -> new ArrayList<>()).add(first.title());
+        }
         StringBuilder table = new StringBuilder("|---|---|---|---|\n");
-        rows.forEach((start, tested) -> table.append("| %s | %s | %s |\n"
-                .formatted(
-                        start,
-                        tested.stream().map(it -> it.server().title).distinct().collect(Collectors.joining(", ")),
-                        tested.getFirst().canName() ? "yes" : "no")));
+        libraries.forEach((row, names) -> table.append(row.replace("LIBRARIES", String.join(", ", names))));
 
         assertThat(Files.readString(GuardServers.MANUAL.resolveSibling("guard-reference.md")))
                 .contains(table + "\n");

@@ -286,7 +286,6 @@ class JavaGuardsIT {
         try (EntityManagerFactory factory = hibernate(server)) {
             EntityManager entities = SharedEntityManagerCreator.createSharedEntityManager(factory);
             TransactionTemplate transactions = new TransactionTemplate(new JpaTransactionManager(factory));
-            // docs:begin payment
             jdbc.execute("INSERT INTO purchases (id, receipt) VALUES (1, '')");
             HoldfastClient frozen = holdfast.newClient();
             Payments late = new Payments(frozen, entities, transactions);
@@ -306,7 +305,6 @@ class JavaGuardsIT {
 
             assertThat(jdbc.queryForObject("SELECT receipt FROM purchases", String.class))
                     .isEqualTo("next");
-            // docs:end
         }
     }
 

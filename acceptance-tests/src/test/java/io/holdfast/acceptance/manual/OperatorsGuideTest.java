@@ -9,12 +9,15 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** The manual explains every warning and error that a node can log, and names only tests that exist. */
 class OperatorsGuideTest {
     private static final List<String> NODE = List.of("lock-server", "ratis-statemachine");
+
+    private static final int MIN_QUOTED_CHARS = 24;
 
     private static final Pattern CALL = Pattern.compile("LOG\\.(?:warn|error)\\((.*?)\\);", Pattern.DOTALL);
     private static final Pattern JOINED = Pattern.compile("\"\\s*\\+\\s*\"");
@@ -28,7 +31,7 @@ class OperatorsGuideTest {
                         NamedTests.ROOT.resolve(module).resolve("src/main/java"))
                 .values()
                 .forEach(source -> messages(source)
-                        .filter(message -> !guide.contains("`" + message + "`"))
+                        .filter(message -> !isListed(message, guide))
                         .forEach(missing::add)));
 
         assertThat(missing).isEmpty();
@@ -40,6 +43,13 @@ class OperatorsGuideTest {
 
         assertThat(NamedTests.in(manual)).isNotEmpty();
         assertThat(NamedTests.missingIn(manual)).isEmpty();
+    }
+
+    /** The manual can shorten a long text to its first words, followed by an ellipsis. */
+    private static boolean isListed(String message, String guide) {
+        return guide.contains("`" + message + "`")
+                || IntStream.range(MIN_QUOTED_CHARS, message.length())
+                        .anyMatch(end -> guide.contains("`" + message.substring(0, end) + " …`"));
     }
 
     /** What the manual must show of a source: the texts of its warnings and errors, with an ellipsis for each value. */

@@ -28,6 +28,7 @@ class PortDeclarationsTest {
                             + port.exceptions().get(rule) + ".\n"));
         }
 
-        assertThat(Files.readString(Path.of("../docs/developers/ports.md"))).contains(list + "\n");
+        assertThat(Files.readString(Path.of("../docs/contributors/port-rules.md")))
+                .contains(list + "\n");
     }
 }
