@@ -39,11 +39,6 @@ public record RequestProperties(
         return new RequestProperties(caller, authorization, other, origin, isForwarded, deadline);
     }
 
-    /** {@return a copy with another origin} */
-    public RequestProperties withOrigin(String other) {
-        return new RequestProperties(caller, authorization, classification, other, isForwarded, deadline);
-    }
-
     /** {@return a copy whose deadline is this far from now} */
     public RequestProperties withTimeout(Duration timeout) {
         Deadline end = Deadline.after(timeout.toNanos(), TimeUnit.NANOSECONDS);
