@@ -180,9 +180,7 @@ final class MemberConfigurations {
         Map<String, String> texts = new LinkedHashMap<>();
         for (ServerConfig config : staying) {
             String text = Files.readString(config.file());
-            texts.put(
-                    config.file().getFileName().toString(),
-                    isChanged ? ConfigText.withMembers(text, members) : text);
+            texts.put(config.file().getFileName().toString(), isChanged ? ConfigText.withMembers(text, members) : text);
         }
         for (MemberConfig member : members) {
             if (staying.stream().noneMatch(it -> it.node().equals(member.id()))) {
