@@ -64,13 +64,29 @@
     <test.progress.skip>${maven.test.skip}</test.progress.skip>
     <!-- The checks of Javadoc in main code. Modules with a public API set all/protected. -->
     <doclint>all,-missing</doclint>
+    <error.prone>-Xplugin:ErrorProne ${nullaway.flags} ${style.checks.off}</error.prone>
     <!-- The excluded fields are set by JUnit or Picocli. -->
     <nullaway.flags>-Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -XepOpt:NullAway:ExcludedFieldAnnotations=org.junit.jupiter.api.io.TempDir,picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.Mixin,picocli.CommandLine.ArgGroup,picocli.CommandLine.ParentCommand,picocli.CommandLine.Spec</nullaway.flags>
     <!-- These checks of Error Prone report correct code here, such as each deliberate comparison of identity. -->
     <style.checks.off>-Xep:AvoidValueSetter:OFF -Xep:BoxingComparator:OFF -Xep:CompareToZero:OFF -Xep:ExposedPrivateType:OFF -Xep:MixedMutabilityReturnType:OFF -Xep:NotJavadoc:OFF -Xep:RefactorSwitch:OFF -Xep:ReferenceEquality:OFF -Xep:UnnamedVariable:OFF</style.checks.off>
 
-    <test.jvm.args>--enable-native-access=ALL-UNNAMED -Dsun.misc.unsafe.memory.access=allow -XX:TieredStopAtLevel=1 -XX:+UseSerialGC</test.jvm.args>
+    <!-- Surefire and Failsafe share the following settings. Both read argLine, excludedGroups and trimStackTrace. -->
+    <argLine>--enable-native-access=ALL-UNNAMED -Dsun.misc.unsafe.memory.access=allow -XX:TieredStopAtLevel=1 -XX:+UseSerialGC "-Dlogback.configurationFile=${test.logging}" ${test.jvm.more}</argLine>
+    <excludedGroups>${tests.left.out}</excludedGroups>
+    <trimStackTrace>false</trimStackTrace>
+    <test.junit.settings>
+      junit.jupiter.testclass.order.default = org.junit.jupiter.api.ClassOrderer$OrderAnnotation
+      junit.jupiter.execution.parallel.enabled = true
+      junit.jupiter.execution.parallel.mode.default = same_thread
+      junit.jupiter.execution.parallel.mode.classes.default = concurrent
+      junit.jupiter.execution.parallel.config.strategy = fixed
+      junit.jupiter.execution.parallel.config.fixed.parallelism = ${test.classes.at.once}
+      junit.jupiter.execution.parallel.config.fixed.max-pool-size = ${test.classes.at.once}
+    </test.junit.settings>
+    <test.launcher.build>never</test.launcher.build>
     <test.jvm.more/>
+    <!-- .ci/run passes each module several times. A run without tests must not replace the summary of another run. -->
+    <test.run.suffix/>
     <!-- How many test classes run at the same time. Most of them wait for elections or leases. -->
     <test.classes.at.once>6</test.classes.at.once>
     <!-- Tags, which the profiles change. Surefire runs the unit tests, *Test and *Properties. Failsafe runs *IT. -->
@@ -737,11 +753,6 @@
               </rules>
             </configuration>
           </execution>
-          <!-- A module adds the goal and its allowed dependencies. -->
-          <execution>
-            <id>module-edges</id>
-            <phase>${lint.phase}</phase>
-          </execution>
           <execution>
             <id>one-version-of-each-library</id>
             <phase>${lint.phase}</phase>
@@ -836,7 +847,8 @@
 
       <!-- The classes that run are compiled by plain javac. The lint compiles the hand-written sources again, each execution
            into its own folder, so an earlier build without lint does not make it look up to date. It uses the goal
-           testCompile also for main code, because the goal compile would replace the jar of the module with that folder. -->
+           testCompile also for main code, because the goal compile would replace the jar of the module with that folder.
+           Both executions name the jars of Error Prone, because a plain build must not download them. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
@@ -846,6 +858,8 @@
           <showWarnings>false</showWarnings>
           <parameters>true</parameters>
           <proc>none</proc>
+          <!-- Only this API reads files of options, and passes -XDprocloader on to the part of javac that loads plugins. -->
+          <forceLegacyJavacApi>true</forceLegacyJavacApi>
         </configuration>
         <executions>
           <execution>
@@ -859,11 +873,7 @@
                 <compileSourceRoot>${project.build.sourceDirectory}</compileSourceRoot>
               </compileSourceRoots>
               <outputDirectory>${project.build.directory}/lint-main</outputDirectory>
-              <useIncrementalCompilation>true</useIncrementalCompilation>
-              <!-- Only this API passes -XDprocloader on to the part of javac that loads plugins. -->
-              <forceLegacyJavacApi>true</forceLegacyJavacApi>
               <showWarnings>true</showWarnings>
-              <proc>none</proc>
               <annotationProcessorPaths combine.self="override">
                 <path>
                   <groupId>com.google.errorprone</groupId>
@@ -877,16 +887,9 @@
                 </path>
               </annotationProcessorPaths>
               <compilerArgs>
-                <arg>-Werror</arg>
-                <arg>-XDprocloader=SharedPluginLoader</arg>
-                <arg>-XDcompilePolicy=simple</arg>
-                <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-                <arg>--should-stop=ifError=FLOW</arg>
-                <!-- classfile reports annotations that libraries use but do not contain.
-                     path reports class folders and manifest entries that do not exist. -->
-                <arg>-Xlint:all,-processing,-classfile,-path</arg>
+                <arg>@${build-tools}/lint.options</arg>
                 <arg>-Xdoclint:${doclint}</arg>
-                <arg>-Xplugin:ErrorProne ${nullaway.flags} ${style.checks.off} -Xep:RequireExplicitNullMarking:ERROR</arg>
+                <arg>${error.prone} -Xep:RequireExplicitNullMarking:ERROR</arg>
               </compilerArgs>
             </configuration>
           </execution>
@@ -901,11 +904,7 @@
                 <compileSourceRoot>${project.build.testSourceDirectory}</compileSourceRoot>
               </compileSourceRoots>
               <outputDirectory>${project.build.directory}/lint-tests</outputDirectory>
-              <useIncrementalCompilation>true</useIncrementalCompilation>
-              <!-- Only this API passes -XDprocloader on to the part of javac that loads plugins. -->
-              <forceLegacyJavacApi>true</forceLegacyJavacApi>
               <showWarnings>true</showWarnings>
-              <proc>none</proc>
               <annotationProcessorPaths combine.self="override">
                 <path>
                   <groupId>com.google.errorprone</groupId>
@@ -919,15 +918,11 @@
                 </path>
               </annotationProcessorPaths>
               <compilerArgs>
-                <arg>-Werror</arg>
-                <arg>-XDprocloader=SharedPluginLoader</arg>
-                <arg>-XDcompilePolicy=simple</arg>
-                <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-                <arg>--should-stop=ifError=FLOW</arg>
+                <arg>@${build-tools}/lint.options</arg>
                 <!-- try: a test may open a resource only to close it. this-escape: tests have no subclasses.
                      MemberName: the names of tests are sentences. -->
-                <arg>-Xlint:all,-processing,-classfile,-path,-try,-this-escape</arg>
-                <arg>-Xplugin:ErrorProne ${nullaway.flags} ${style.checks.off} -Xep:MemberName:OFF</arg>
+                <arg>-Xlint:-try,-this-escape</arg>
+                <arg>${error.prone} -Xep:MemberName:OFF</arg>
               </compilerArgs>
             </configuration>
           </execution>
@@ -998,27 +993,13 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.7.0</version>
         <configuration>
-          <argLine>${test.jvm.args} ${test.jvm.more}</argLine>
           <properties>
-            <configurationParameters>
-              junit.jupiter.testclass.order.default = org.junit.jupiter.api.ClassOrderer$OrderAnnotation
-              junit.jupiter.execution.parallel.enabled = true
-              junit.jupiter.execution.parallel.mode.default = same_thread
-              junit.jupiter.execution.parallel.mode.classes.default = concurrent
-              junit.jupiter.execution.parallel.config.strategy = fixed
-              junit.jupiter.execution.parallel.config.fixed.parallelism = ${test.classes.at.once}
-              junit.jupiter.execution.parallel.config.fixed.max-pool-size = ${test.classes.at.once}
-            </configurationParameters>
+            <configurationParameters>${test.junit.settings}</configurationParameters>
           </properties>
-          <systemPropertyVariables>
-            <logback.configurationFile>${test.logging}</logback.configurationFile>
-          </systemPropertyVariables>
           <environmentVariables>
-            <HOLDFAST_BUILD>never</HOLDFAST_BUILD>
+            <HOLDFAST_BUILD>${test.launcher.build}</HOLDFAST_BUILD>
           </environmentVariables>
-          <trimStackTrace>false</trimStackTrace>
           <groups>${unit.tests.chosen}</groups>
-          <excludedGroups>${tests.left.out}</excludedGroups>
           <includes>
             <include>**/*Test.java</include>
             <include>**/*Properties.java</include>
@@ -1031,30 +1012,14 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <version>3.7.0</version>
         <configuration>
-          <argLine>${test.jvm.args} ${test.jvm.more}</argLine>
           <properties>
-            <configurationParameters>
-              junit.jupiter.testclass.order.default = org.junit.jupiter.api.ClassOrderer$OrderAnnotation
-              junit.jupiter.execution.parallel.enabled = true
-              junit.jupiter.execution.parallel.mode.default = same_thread
-              junit.jupiter.execution.parallel.mode.classes.default = concurrent
-              junit.jupiter.execution.parallel.config.strategy = fixed
-              junit.jupiter.execution.parallel.config.fixed.parallelism = ${test.classes.at.once}
-              junit.jupiter.execution.parallel.config.fixed.max-pool-size = ${test.classes.at.once}
-            </configurationParameters>
+            <configurationParameters>${test.junit.settings}</configurationParameters>
           </properties>
-          <systemPropertyVariables>
-            <logback.configurationFile>${test.logging}</logback.configurationFile>
-          </systemPropertyVariables>
           <environmentVariables>
-            <HOLDFAST_BUILD>never</HOLDFAST_BUILD>
+            <HOLDFAST_BUILD>${test.launcher.build}</HOLDFAST_BUILD>
           </environmentVariables>
-          <trimStackTrace>false</trimStackTrace>
           <groups>${tests.chosen}</groups>
-          <excludedGroups>${tests.left.out}</excludedGroups>
-          <includes>
-            <include>**/*IT.java</include>
-          </includes>
+          <summaryFile>${project.build.directory}/failsafe-reports/failsafe-summary${test.run.suffix}.xml</summaryFile>
         </configuration>
         <executions>
           <execution>

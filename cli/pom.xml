@@ -100,31 +100,6 @@
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-enforcer-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>module-edges</id>
-            <goals>
-              <goal>enforce</goal>
-            </goals>
-            <configuration>
-              <rules>
-                <bannedDependencies>
-                  <message>cli depends on lock-client and lock-server, and contains neither the harness nor test doubles</message>
-                  <searchTransitive>true</searchTransitive>
-                  <excludes>
-                    <exclude>io.holdfast:jepsen-tests</exclude>
-                    <exclude>io.holdfast:test-support:*:*:compile</exclude>
-                    <exclude>io.holdfast:test-support:*:*:runtime</exclude>
-                  </excludes>
-                </bannedDependencies>
-              </rules>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
         <executions>
           <execution>

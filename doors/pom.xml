@@ -39,29 +39,6 @@
         <artifactId>maven-enforcer-plugin</artifactId>
         <executions>
           <execution>
-            <id>module-edges</id>
-            <goals>
-              <goal>enforce</goal>
-            </goals>
-            <configuration>
-              <rules>
-                <bannedDependencies>
-                  <message>Of our modules, a door depends on door-api (and through it lock-core) only</message>
-                  <searchTransitive>true</searchTransitive>
-                  <excludes>
-                    <exclude>io.holdfast:*:*:*:compile</exclude>
-                    <exclude>io.holdfast:*:*:*:provided</exclude>
-                    <exclude>io.holdfast:*:*:*:runtime</exclude>
-                  </excludes>
-                  <includes>
-                    <include>io.holdfast:door-api</include>
-                    <include>io.holdfast:lock-core</include>
-                  </includes>
-                </bannedDependencies>
-              </rules>
-            </configuration>
-          </execution>
-          <execution>
             <id>pure-keyspace</id>
             <phase>${lint.phase}</phase>
             <goals>

@@ -125,6 +125,7 @@
         <executions>
           <execution>
             <id>module-edges</id>
+            <phase>${lint.phase}</phase>
             <goals>
               <goal>enforce</goal>
             </goals>

@@ -46,28 +46,6 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
         <executions>
-          <execution>
-            <id>module-edges</id>
-            <goals>
-              <goal>enforce</goal>
-            </goals>
-            <configuration>
-              <rules>
-                <bannedDependencies>
-                  <message>lock-core depends on JSpecify only</message>
-                  <searchTransitive>true</searchTransitive>
-                  <excludes>
-                    <exclude>*:*:*:*:compile</exclude>
-                    <exclude>*:*:*:*:provided</exclude>
-                    <exclude>*:*:*:*:runtime</exclude>
-                  </excludes>
-                  <includes>
-                    <include>org.jspecify:jspecify</include>
-                  </includes>
-                </bannedDependencies>
-              </rules>
-            </configuration>
-          </execution>
           <!-- Checks imports. ArchitectureTest also finds fully qualified names. -->
           <execution>
             <id>pure-core</id>

@@ -44,39 +44,6 @@
   <build>
     <plugins>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-enforcer-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>module-edges</id>
-            <goals>
-              <goal>enforce</goal>
-            </goals>
-            <configuration>
-              <rules>
-                <bannedDependencies>
-                  <message>lock-protocol depends on protobuf and the gRPC stubs only</message>
-                  <searchTransitive>false</searchTransitive>
-                  <excludes>
-                    <exclude>*:*:*:*:compile</exclude>
-                    <exclude>*:*:*:*:provided</exclude>
-                    <exclude>*:*:*:*:runtime</exclude>
-                  </excludes>
-                  <includes>
-                    <include>org.jspecify:jspecify</include>
-                    <include>com.google.protobuf:*</include>
-                    <include>com.google.api.grpc:*</include>
-                    <include>io.grpc:grpc-api</include>
-                    <include>io.grpc:grpc-protobuf</include>
-                    <include>io.grpc:grpc-stub</include>
-                  </includes>
-                </bannedDependencies>
-              </rules>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
         <groupId>io.github.ascopes</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>
         <executions>

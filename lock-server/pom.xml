@@ -163,38 +163,6 @@
           </execution>
         </executions>
       </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-enforcer-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>module-edges</id>
-            <goals>
-              <goal>enforce</goal>
-            </goals>
-            <configuration>
-              <rules>
-                <bannedDependencies>
-                  <message>Of our modules, lock-server depends on ratis-statemachine (and through it lock-core), lock-protocol and the doors only</message>
-                  <searchTransitive>true</searchTransitive>
-                  <excludes>
-                    <exclude>io.holdfast:*:*:*:compile</exclude>
-                    <exclude>io.holdfast:*:*:*:provided</exclude>
-                    <exclude>io.holdfast:*:*:*:runtime</exclude>
-                  </excludes>
-                  <includes>
-                    <include>io.holdfast:ratis-statemachine</include>
-                    <include>io.holdfast:lock-core</include>
-                    <include>io.holdfast:lock-protocol</include>
-                    <include>io.holdfast:door-api</include>
-                    <include>io.holdfast:*-door</include>
-                  </includes>
-                </bannedDependencies>
-              </rules>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
     </plugins>
   </build>
 </project>

@@ -83,39 +83,6 @@
   <build>
     <plugins>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-enforcer-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>module-edges</id>
-            <goals>
-              <goal>enforce</goal>
-            </goals>
-            <configuration>
-              <rules>
-                <bannedDependencies>
-                  <message>ratis-statemachine depends on lock-core, Ratis, RocksDB, protobuf and SLF4J only</message>
-                  <searchTransitive>false</searchTransitive>
-                  <excludes>
-                    <exclude>*:*:*:*:compile</exclude>
-                    <exclude>*:*:*:*:provided</exclude>
-                    <exclude>*:*:*:*:runtime</exclude>
-                  </excludes>
-                  <includes>
-                    <include>org.jspecify:jspecify</include>
-                    <include>io.holdfast:lock-core</include>
-                    <include>org.apache.ratis:*</include>
-                    <include>org.rocksdb:rocksdbjni</include>
-                    <include>com.google.protobuf:protobuf-java</include>
-                    <include>org.slf4j:slf4j-api</include>
-                  </includes>
-                </bannedDependencies>
-              </rules>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
         <groupId>io.github.ascopes</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>
       </plugin>

@@ -26,37 +26,4 @@
       <artifactId>netty-handler</artifactId>
     </dependency>
   </dependencies>
-
-  <build>
-    <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-enforcer-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>module-edges</id>
-            <goals>
-              <goal>enforce</goal>
-            </goals>
-            <configuration>
-              <rules>
-                <bannedDependencies>
-                  <message>Of our modules, door-api depends on lock-core only</message>
-                  <searchTransitive>true</searchTransitive>
-                  <excludes>
-                    <exclude>io.holdfast:*:*:*:compile</exclude>
-                    <exclude>io.holdfast:*:*:*:provided</exclude>
-                    <exclude>io.holdfast:*:*:*:runtime</exclude>
-                  </excludes>
-                  <includes>
-                    <include>io.holdfast:lock-core</include>
-                  </includes>
-                </bannedDependencies>
-              </rules>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-    </plugins>
-  </build>
 </project>

@@ -71,12 +71,11 @@ class ArchitectureTest {
     /** The main classes of all modules. This module is built last. */
     private static final JavaClasses ALL = new ClassFileImporter().importPaths(classFolders());
 
-    private static final JavaClasses PRODUCT = ALL.that(resideOutsideOfPackages(
-            HARNESS,
-            "io.holdfast.bench..",
-            "io.holdfast.examples.stage..",
-            "io.holdfast.testing..",
-            "io.holdfast.support.."));
+    private static final String[] FOR_TESTS = {
+        HARNESS, "io.holdfast.bench..", "io.holdfast.examples.stage..", "io.holdfast.testing..", "io.holdfast.support.."
+    };
+
+    private static final JavaClasses PRODUCT = ALL.that(resideOutsideOfPackages(FOR_TESTS));
 
     private static final DescribedPredicate<JavaClass> IN_DOORS = inModule("doors/[a-z]+");
     private static final DescribedPredicate<JavaClass> IN_A_DOOR = IN_DOORS.and(not(inModule("doors/api")));
@@ -102,9 +101,57 @@ class ArchitectureTest {
         Pattern location = Pattern.compile("/" + folder + "/target/classes/");
         return DescribedPredicate.describe(
                 "are in " + folder,
-                type -> type.getSource()
+                type -> type.getBaseComponentType()
+                        .getSource()
                         .filter(it -> location.matcher(it.getUri().toString()).find())
                         .isPresent());
+    }
+
+    /** Checks that a module uses only its own classes, the JDK, JSpecify and these packages. */
+    private static void usesOnlyPackages(String folder, String... packages) {
+        check(noClasses()
+                .that(inModule(folder))
+                .should()
+                .dependOnClassesThat(not(inModule(folder))
+                        .and(resideOutsideOfPackages("java..", "javax..", "org.jspecify.."))
+                        .and(resideOutsideOfPackages(packages))));
+    }
+
+    @Test
+    void the_lowest_modules_use_only_their_few_libraries() {
+        usesOnlyPackages("lock-core");
+        usesOnlyPackages("lock-protocol", "com.google..", "io.grpc..");
+        usesOnlyPackages(
+                "ratis-statemachine",
+                CORE,
+                "org.apache.ratis..",
+                "org.rocksdb..",
+                "com.google.protobuf..",
+                "org.slf4j..");
+    }
+
+    @Test
+    void a_door_uses_only_the_interface_for_doors_and_the_core() {
+        check(noClasses()
+                .that(IN_DOORS)
+                .should()
+                .dependOnClassesThat(
+                        resideInAPackage("io.holdfast..").and(not(IN_DOORS)).and(not(resideInAPackage(CORE)))));
+        slices().matching("io.holdfast.(*)..")
+                .should()
+                .notDependOnEachOther()
+                .ignoreDependency(DescribedPredicate.alwaysTrue(), not(IN_A_DOOR))
+                .check(ALL.that(IN_A_DOOR));
+    }
+
+    @Test
+    void the_node_uses_neither_the_client_nor_the_command() {
+        check(noClasses().that(inModule("lock-server")).should().dependOnClassesThat(inModule("(lock-client|cli)")));
+    }
+
+    @Test
+    void the_product_uses_no_code_for_tests() {
+        check(noClasses().should().dependOnClassesThat().resideInAnyPackage(FOR_TESTS));
     }
 
     @Test
