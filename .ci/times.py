@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from xml.etree import ElementTree
 
-SLOWEST = 20
+SLOWEST = 10
 
 
 @dataclass

@@ -38,6 +38,9 @@ class UpgradeIT {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final Duration LASTING = Duration.ofMinutes(30);
 
+    /** Without a pause, the probe takes all processor time. */
+    private static final Duration PROBE_PAUSE = Duration.ofMillis(50);
+
     private final JavaCommand java = ClassArchive.quickJava();
     private final Shell shell = new Shell(java);
     private final Path folder = Path.of("target", "clusters", "upgrade-" + System.currentTimeMillis())
@@ -77,7 +80,7 @@ class UpgradeIT {
         WireGrant held = client.mustAcquire(client.request(lock, LASTING, Duration.ZERO));
         try (HoldfastClient library = Scenarios.library(cluster);
                 ClientLoadRun load = MixedLoad.start(MixedLoad.plan(CLIENTS), cluster, library);
-                ServiceProbe probe = new ServiceProbe(Names.fresh("probe"), new ClientCaller(library), Duration.ZERO)) {
+                ServiceProbe probe = new ServiceProbe(Names.fresh("probe"), new ClientCaller(library), PROBE_PAUSE)) {
             moreGrants(load);
             for (NodeProcess node : leaderLast(cluster)) {
                 assertThat(levels(cluster))
