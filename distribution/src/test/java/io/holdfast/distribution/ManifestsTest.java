@@ -15,6 +15,7 @@ import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.MemberConfig;
 import io.holdfast.server.config.ServerConfig;
+import io.holdfast.support.Checkout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,7 +30,7 @@ import org.yaml.snakeyaml.Yaml;
 
 /** The files for containers in {@code config/}. */
 class ManifestsTest {
-    private static final Path CONFIG = Path.of("..", "config");
+    private static final Path CONFIG = Checkout.file("config");
     private static final Path LAST_RELEASE = Path.of("src", "test", "resources", "kubernetes-ab62a393.yaml");
 
     @TempDir

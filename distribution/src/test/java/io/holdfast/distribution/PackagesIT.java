@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.holdfast.support.Checkout;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -160,7 +161,7 @@ class PackagesIT {
         Files.createDirectory(root.resolve("dev"));
         Files.createFile(root.resolve("dev/null"));
         Files.setPosixFilePermissions(root.resolve("dev/null"), PosixFilePermissions.fromString("rw-rw-rw-"));
-        Files.writeString(root.resolve("tmp/node.yaml"), Files.readString(Path.of("../config/compose/n1.yaml")));
+        Files.writeString(root.resolve("tmp/node.yaml"), Files.readString(Checkout.file("config/compose/n1.yaml")));
 
         JsonNode settings = json(blob(manifest.get("config"))).get("config");
         List<String> command = new ArrayList<>(List.of("unshare", "--mount", "--pid", "--fork"));

@@ -13,6 +13,7 @@ import io.holdfast.client.PermissionInfo;
 import io.holdfast.jepsen.process.ClassArchive;
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RealCluster;
+import io.holdfast.support.Checkout;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -39,7 +40,7 @@ import org.openqa.selenium.chrome.ChromeDriver;
 @Tag("faults")
 @Timeout(400)
 final class JobsIT {
-    private static final Path LAUNCHER = Path.of("..", "holdfast").toAbsolutePath();
+    private static final Path LAUNCHER = Checkout.file("holdfast");
     private static final Duration PATIENCE = Duration.ofSeconds(90);
     private static final int OTHER_LOCKS = 100_000;
     private static final int LOCKS_PER_REQUEST = 125;

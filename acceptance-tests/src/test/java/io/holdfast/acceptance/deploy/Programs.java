@@ -4,13 +4,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.holdfast.support.Checkout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
 
 /** Runs programs to their end. */
 final class Programs {
-    static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
+    static final Path ROOT = Checkout.ROOT;
 
     private Programs() {}
 

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.holdfast.acceptance.guards.Combination.Language;
 import io.holdfast.jepsen.process.ClassArchive;
+import io.holdfast.support.Checkout;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -26,13 +27,14 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 final class GuardDriver implements AutoCloseable {
     /** The property {@code guards.integrations} can name the clients of another checkout. */
-    static final Path INTEGRATIONS = Path.of(System.getProperty("guards.integrations", "../integrations"))
+    static final Path INTEGRATIONS = Path.of(System.getProperty(
+                    "guards.integrations", Checkout.file("integrations").toString()))
             .toAbsolutePath()
             .normalize();
 
     /** {@code .ci/install-tools} creates it, with the newest database libraries. */
     static final String PYTHON =
-            Path.of("../target/python-libraries/bin/python").toAbsolutePath().toString();
+            Checkout.file("target/python-libraries/bin/python").toString();
 
     static final Path GO_PROGRAMS = INTEGRATIONS.resolveSibling("target/go-programs");
 

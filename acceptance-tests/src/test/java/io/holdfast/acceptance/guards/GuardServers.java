@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.acceptance.guards.Combination.Language;
 import io.holdfast.acceptance.guards.Combination.Server;
+import io.holdfast.acceptance.languages.ClientBuilds;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.guard.PostgresFence;
 import io.holdfast.jepsen.process.ClassArchive;
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RealCluster;
 import io.holdfast.jepsen.resource.TestDatabase;
+import io.holdfast.support.Checkout;
 import io.holdfast.v1.GetLockRequest;
 import io.holdfast.v1.GetLockResponse;
 import java.io.IOException;
@@ -33,7 +35,7 @@ import java.util.stream.Collectors;
 
 /** Nodes, PostgreSQL and MariaDB. Both databases have accounts with the setup of the manual, and a ledger. */
 final class GuardServers implements AutoCloseable {
-    static final Path MANUAL = Path.of("../docs/developers/guards.md");
+    static final Path MANUAL = Checkout.file("docs/developers/guards.md");
     static final long FIRST_BALANCE = 1_000;
 
     private final RealCluster cluster;
@@ -50,10 +52,10 @@ final class GuardServers implements AutoCloseable {
 
     GuardServers(Path folder, int nodes) throws IOException, InterruptedException, SQLException {
         if (Combination.ofTheManual().stream().anyMatch(it -> it.language() == Language.NODE)) {
-            var unused = run("npm", "run", "--silent", "--prefix", GuardDriver.INTEGRATIONS + "/node", "build");
+            ClientBuilds.node(GuardDriver.INTEGRATIONS);
         }
         if (Combination.ofTheManual().stream().anyMatch(it -> it.language() == Language.GO)) {
-            var unused = run(GuardDriver.INTEGRATIONS + "/go/tests/build");
+            ClientBuilds.go(GuardDriver.INTEGRATIONS);
         }
         cluster =
                 RealCluster.start(folder.resolve("node"), nodes, ClassArchive.quickJava(), RealCluster.WITH_HTTP_PORT);
@@ -104,12 +106,6 @@ final class GuardServers implements AutoCloseable {
     String runWithServers(String... words) throws IOException, InterruptedException {
         ProcessBuilder program = limited(words);
         configure(program);
-        return outputOf(program);
-    }
-
-    private static String run(String... words) throws IOException, InterruptedException {
-        ProcessBuilder program = limited(words);
-        program.environment().put("npm_config_update_notifier", "false");
         return outputOf(program);
     }
 

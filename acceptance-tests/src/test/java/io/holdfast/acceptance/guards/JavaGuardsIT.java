@@ -32,6 +32,7 @@ import io.holdfast.guard.WriteResult;
 import io.holdfast.jepsen.resource.TestDatabase;
 import io.holdfast.spring.FencedLock;
 import io.holdfast.spring.FencedLockRegistry;
+import io.holdfast.support.Checkout;
 import io.holdfast.testing.InMemoryHoldfast;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
@@ -1017,7 +1018,7 @@ class JavaGuardsIT {
     @ParameterizedTest
     @EnumSource
     void the_steps_for_a_new_cluster_reset_a_column_that_has_the_trigger(Server server) throws IOException {
-        String manual = Files.readString(Path.of("../docs/developers/guards.md"));
+        String manual = Files.readString(Checkout.file("docs/developers/guards.md"));
         List<String> setups = Pattern.compile("(?s)```sql\n(.*?)```")
                 .matcher(manual.substring(manual.indexOf("## A column for the token")))
                 .results()

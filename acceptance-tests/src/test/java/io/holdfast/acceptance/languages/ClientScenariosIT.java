@@ -14,6 +14,7 @@ import io.holdfast.jepsen.process.ClassArchive;
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RealCluster;
 import io.holdfast.jepsen.resource.TestDatabase;
+import io.holdfast.support.Checkout;
 import io.holdfast.v1.GetLockRequest;
 import io.holdfast.v1.GetLockResponse;
 import io.holdfast.v1.Lock;
@@ -83,7 +84,7 @@ class ClientScenariosIT {
         database = new TestDatabase();
         execute("CREATE TABLE orders (id int PRIMARY KEY, state text)");
         execute("INSERT INTO orders (id) VALUES (0), (1), (2), (3), (4), (42)");
-        execute(Files.readAllLines(Path.of("../docs/developers/guards.md")).stream()
+        execute(Files.readAllLines(Checkout.file("docs/developers/guards.md")).stream()
                 .filter(line -> line.startsWith("ALTER TABLE tickets ADD COLUMN"))
                 .findFirst()
                 .orElseThrow()
@@ -685,7 +686,7 @@ class ClientScenariosIT {
         assertThat(run("PYTHONPATH=site $python $from/python/examples/reports.py"))
                 .startsWith("writing with token");
 
-        String readme = Files.readString(Path.of("../README.md"));
+        String readme = Files.readString(Checkout.file("README.md"));
         Files.writeString(folder.resolve("readme.py"), withSetup("python/examples/fenced_update.py", readme, "python"));
         Files.writeString(folder.resolve("readme.mjs"), withSetup("node/examples/fenced-update.ts", readme, "js"));
         run("PYTHONPATH=site $python readme.py; node readme.mjs");

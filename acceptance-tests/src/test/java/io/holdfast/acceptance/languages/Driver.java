@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.jepsen.process.ClassArchive;
 import io.holdfast.jepsen.process.JavaCommand;
+import io.holdfast.support.Checkout;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -22,14 +23,12 @@ import java.util.stream.Stream;
 
 /** A process that uses one of the clients, and answers each line of its input with one line. */
 final class Driver implements AutoCloseable {
-    static final Path INTEGRATIONS = Path.of("../integrations").toAbsolutePath().normalize();
+    static final Path INTEGRATIONS = Checkout.file("integrations");
 
     /** Debian's, for which psycopg2 and the build tools are installed. */
     static final String PYTHON = System.getProperty("python", "/usr/bin/python3");
 
     static final Path GO_PROGRAMS = INTEGRATIONS.resolveSibling("target/go-programs");
-
-    private static boolean isBuilt;
 
     enum Kind {
         JAVA,
@@ -98,12 +97,9 @@ final class Driver implements AutoCloseable {
     }
 
     /** Compiles the clients and the drivers for Node.js and Go, once for all test classes. */
-    static synchronized void build() throws Exception {
-        if (!isBuilt) {
-            shell(INTEGRATIONS.resolve("node"), "npm run --silent build");
-            shell(INTEGRATIONS.resolve("go"), "tests/build");
-            isBuilt = true;
-        }
+    static void build() throws IOException, InterruptedException {
+        ClientBuilds.node(INTEGRATIONS);
+        ClientBuilds.go(INTEGRATIONS);
     }
 
     static JavaCommand javaWithTestClasses() {
@@ -116,7 +112,7 @@ final class Driver implements AutoCloseable {
     }
 
     /** Runs a script that must succeed, with the variables {@code from} and {@code python}, and returns its output. */
-    static String shell(Path directory, String script) throws Exception {
+    static String shell(Path directory, String script) throws IOException, InterruptedException {
         Path log = Files.createTempFile("holdfast-script", ".log");
         ProcessBuilder builder = new ProcessBuilder("timeout", "--kill-after=5s", "8m", "bash", "-ec", script)
                 .directory(directory.toFile())

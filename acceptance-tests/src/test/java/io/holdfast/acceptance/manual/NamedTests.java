@@ -1,5 +1,6 @@
 package io.holdfast.acceptance.manual;
 
+import io.holdfast.support.Checkout;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -12,9 +13,10 @@ import java.util.stream.Stream;
 
 /** The tests that a page names, as {@code `AbcTest`} or {@code `AbcTest.what_is_true`}. */
 final class NamedTests {
-    static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
+    static final Path ROOT = Checkout.ROOT;
 
     private static final Pattern TEST = Pattern.compile("`(\\w*[a-z](?:Test|IT|Properties))(?:\\.(\\w+))?`");
+    private static final Pattern MODULE = Pattern.compile("<module>(.*)</module>");
 
     private NamedTests() {}
 
@@ -37,10 +39,10 @@ final class NamedTests {
 
     private static Map<String, String> tests() {
         Map<String, String> tests = new TreeMap<>();
-        try (Stream<Path> modules = Files.list(ROOT);
-                Stream<Path> integrations = Files.list(ROOT.resolve("integrations"));
-                Stream<Path> doors = Files.list(ROOT.resolve("doors"))) {
-            Stream.concat(modules, Stream.concat(integrations, doors))
+        try {
+            MODULE.matcher(Files.readString(ROOT.resolve("pom.xml")))
+                    .results()
+                    .map(module -> ROOT.resolve(module.group(1)))
                     // Some classes of the product end in Properties too.
                     .flatMap(module -> Stream.of(module.resolve("src/test/java"), module.resolve("src/main/java")))
                     .filter(Files::isDirectory)

@@ -2,6 +2,7 @@ package io.holdfast.acceptance.ports;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.support.Checkout;
 import io.holdfast.door.FrontDoor;
 import io.holdfast.server.config.Doors;
 import java.io.IOException;
@@ -28,7 +29,7 @@ class PortDeclarationsTest {
                             + port.exceptions().get(rule) + ".\n"));
         }
 
-        assertThat(Files.readString(Path.of("../docs/contributors/port-rules.md")))
+        assertThat(Files.readString(Checkout.file("docs/contributors/port-rules.md")))
                 .contains(list + "\n");
     }
 }

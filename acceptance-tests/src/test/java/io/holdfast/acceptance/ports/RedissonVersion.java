@@ -1,6 +1,7 @@
 package io.holdfast.acceptance.ports;
 
 import io.holdfast.acceptance.ports.PortAdapter.Login;
+import io.holdfast.support.Checkout;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -13,7 +14,7 @@ import java.util.stream.Stream;
 
 /** A client of one version of Redisson. It uses reflection, because an older version needs its own class loader. */
 final class RedissonVersion implements AutoCloseable {
-    static final Path OLDER_JARS = Path.of("../target/programs/older-redisson");
+    static final Path OLDER_JARS = Checkout.file("target/programs/older-redisson");
 
     private final ClassLoader loader;
     private final Object client;

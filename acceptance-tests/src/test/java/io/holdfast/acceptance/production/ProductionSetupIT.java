@@ -18,9 +18,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
+import io.holdfast.acceptance.languages.ClientBuilds;
 import io.holdfast.acceptance.production.ProductionSetup.Result;
 import io.holdfast.acceptance.production.ProductionSetup.Running;
 import io.holdfast.jepsen.process.JavaCommand;
+import io.holdfast.support.Checkout;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -64,7 +66,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(600)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ProductionSetupIT {
-    private static final Path CHECKOUT = Path.of(System.getProperty("holdfast.checkout", ".."))
+    private static final Path CHECKOUT = Path.of(System.getProperty("holdfast.checkout", Checkout.ROOT.toString()))
             .toAbsolutePath()
             .normalize();
 
@@ -165,9 +167,9 @@ class ProductionSetupIT {
     }
 
     @Test
-    void the_clients_for_python_and_node_use_the_variables_of_the_command_line() {
+    void the_clients_for_python_and_node_use_the_variables_of_the_command_line() throws Exception {
         Path integrations = CHECKOUT.resolve("integrations");
-        setup.run(SHOP, "npm run --silent --prefix " + integrations + "/node build");
+        ClientBuilds.node(integrations);
         String python = "env PYTHONPATH=" + integrations + "/python/src /usr/bin/python3 -B " + integrations
                 + "/python/tests/driver.py";
         String node = "node " + integrations + "/node/target/tests/test/driver.js";
@@ -715,8 +717,7 @@ class ProductionSetupIT {
         assertThat(exitCode).as(errors.toString(UTF_8)).isZero();
         return java
                 .withFirst(classes)
-                .with("-Dlogback.configurationFile="
-                        + Path.of("../build-tools/logback-test.xml").toAbsolutePath())
+                .with("-Dlogback.configurationFile=" + Checkout.file("build-tools/logback-test.xml"))
                 .running("shop." + mainClass)
                 .stream()
                 .map(it -> "'" + it + "'")

@@ -3,6 +3,7 @@ package io.holdfast.acceptance.production;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.acceptance.production.Recipes.NotRun;
+import io.holdfast.support.Checkout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 /** Keeps {@link ProductionSetupIT} complete when the manual changes. */
 class RecipesTest {
-    private static final Path ROOT = Path.of("..");
+    private static final Path ROOT = Checkout.ROOT;
 
     @Test
     void each_recipe_of_the_manual_is_run_or_listed_with_a_reason() throws IOException {

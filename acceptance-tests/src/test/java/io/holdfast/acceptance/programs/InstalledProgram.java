@@ -3,6 +3,7 @@ package io.holdfast.acceptance.programs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.jepsen.process.JavaCommand;
+import io.holdfast.support.Checkout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,7 +11,7 @@ import java.nio.file.Path;
 /** A program that {@code .ci/nightly programs} has installed. */
 record InstalledProgram(String name) {
     Path file(String path) {
-        Path folder = Path.of("../target/programs", name).toAbsolutePath().normalize();
+        Path folder = Checkout.file("target/programs").resolve(name);
         assertThat(folder)
                 .as("%s is not installed; run .ci/nightly --trial programs", name)
                 .isDirectory();

@@ -2,6 +2,7 @@ package io.holdfast.distribution.hosts;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.support.Checkout;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -40,7 +41,7 @@ enum Procedure {
     RENEW_CERTIFICATES("tls.md", "Replace certificates"),
     CHANGE_AUTHORITY("tls.md", "Change the authority");
 
-    private static final Path PAGES = Path.of("../docs/operators");
+    private static final Path PAGES = Checkout.file("docs/operators");
 
     private static final Pattern BLOCK = Pattern.compile("(?ms)^( *)```(\\w*)\n(.*?)^ *```$");
 

@@ -2,6 +2,7 @@ package io.holdfast.jepsen.process;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.holdfast.support.Checkout;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -9,8 +10,8 @@ import java.util.Optional;
 
 /** The release from which tests upgrade, as {@code build-tools/last-release} finds and builds it. */
 public final class LastRelease {
-    /** Tests run in the folder of their module. */
-    private static final String SCRIPT = "../build-tools/last-release";
+    private static final String SCRIPT =
+            Checkout.file("build-tools/last-release").toString();
 
     private static final int NOT_IN_HISTORY = 3;
 

@@ -14,6 +14,7 @@ import io.holdfast.jepsen.process.JavaCommand;
 import io.holdfast.jepsen.run.FaultRun;
 import io.holdfast.jepsen.run.RunSpec;
 import io.holdfast.jepsen.spec.TraceCheck;
+import io.holdfast.support.Checkout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -74,7 +75,7 @@ class ConvictionIT {
             List<Verdict> verdicts = new ArrayList<>(Rules.check(evidence));
             List<String> refused = List.of();
             if (!needsClocks) {
-                Verdict ofTraces = new TraceCheck(Path.of("..", "spec")).check(TraceCheck.traces(run));
+                Verdict ofTraces = new TraceCheck(Checkout.file("spec")).check(TraceCheck.traces(run));
                 verdicts.add(ofTraces);
                 refused = ofTraces.problems();
             }

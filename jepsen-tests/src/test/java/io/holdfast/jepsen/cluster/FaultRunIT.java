@@ -11,6 +11,7 @@ import io.holdfast.jepsen.process.JavaCommand;
 import io.holdfast.jepsen.run.FaultRun;
 import io.holdfast.jepsen.run.RunSpec;
 import io.holdfast.jepsen.spec.TraceCheck;
+import io.holdfast.support.Checkout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -115,7 +116,7 @@ class FaultRunIT {
                 .run(new ProxyNetwork());
         assertThat(spec.coverage().checkWithRules(evidence)).as("%s", folder).allMatch(Verdict::valid);
         if (isTraced) {
-            Verdict trace = new TraceCheck(Path.of("..", "spec")).check(TraceCheck.traces(folder));
+            Verdict trace = new TraceCheck(Checkout.file("spec")).check(TraceCheck.traces(folder));
             assertThat(trace.problems()).as("%s", folder).isEmpty();
         }
     }

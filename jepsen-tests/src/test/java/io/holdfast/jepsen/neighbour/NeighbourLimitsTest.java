@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.door.FrontDoor;
 import io.holdfast.server.config.Doors;
+import io.holdfast.support.Checkout;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Random;
@@ -56,7 +56,7 @@ class NeighbourLimitsTest {
 
     @Test
     void the_manual_has_the_amount_of_each_factor_at_each_port() throws IOException {
-        String page = Files.readString(Path.of("../docs/contributors/neighbours.md"));
+        String page = Files.readString(Checkout.file("docs/contributors/neighbours.md"));
 
         assertThat(page.replace(",", ""))
                 .contains(Arrays.stream(Factor.values())

@@ -2,9 +2,9 @@ package io.holdfast.jepsen.neighbour;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.support.Checkout;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
 /** Tests that a round notices what a node reports about its overload protection. */
@@ -37,7 +37,7 @@ class OverloadCountersTest {
     /** Another test checks that this page has each warning of a node. */
     @Test
     void the_node_still_has_the_log_line_of_its_memory_guard() throws IOException {
-        assertThat(Files.readString(Path.of("../docs/operators/errors.md")))
+        assertThat(Files.readString(Checkout.file("docs/operators/errors.md")))
                 .contains(OverloadCounters.MEMORY_GUARD_LINE);
     }
 }

@@ -1,0 +1,5 @@
+/** Finds the files of the checkout for tests. */
+@NullMarked
+package io.holdfast.support;
+
+import org.jspecify.annotations.NullMarked;
