@@ -40,8 +40,14 @@ class ClientCrowdIT {
     private static final Duration OLDER_TTL = Duration.ofSeconds(10);
     private static final Duration LONGEST_RUSH = Duration.ofMinutes(15);
 
-    /** How long a busy machine can keep the listener from creating its file. */
-    private static final Duration SCHEDULING = Duration.ofMillis(500);
+    /**
+     * A correct report is only about 200 ms ahead of the next grant, and a busy machine can keep the listener from
+     * creating its file for longer. Such a trial proves nothing, and is repeated. A client that is late fails each
+     * trial.
+     */
+    private static final int TRIALS = 3;
+
+    private static final Duration LONGEST_STALL = Duration.ofMillis(500);
 
     private static RealCluster cluster;
 
@@ -66,13 +72,19 @@ class ClientCrowdIT {
     @ParameterizedTest
     @MethodSource("kinds")
     void a_crowd_costs_no_lock_and_delays_no_report_of_a_loss(Kind kind, @TempDir Path folder) throws Exception {
-        try (CountingProxy proxy = CountingProxy.of(cluster.leader(), kind);
-                Driver driver = new Driver(kind, settings(proxy))) {
-            assertThat(driver.call("lock older* ttl=" + OLDER_TTL.toSeconds())).matches("\\d+");
+        Duration lead = Duration.ZERO;
+        for (int trial = 1; trial <= TRIALS && !lead.isPositive(); trial++) {
+            try (CountingProxy proxy = CountingProxy.of(cluster.leader(), kind);
+                    Driver driver = new Driver(kind, kind + "-" + trial, List.of(), settings(proxy))) {
+                assertThat(driver.call("lock older* ttl=" + OLDER_TTL.toSeconds()))
+                        .matches("\\d+");
 
-            no_lock_is_lost_beside_a_crowd(driver);
-            a_loss_is_reported_before_the_next_grant(driver, proxy, folder.resolve("lost"));
+                no_lock_is_lost_beside_a_crowd(driver);
+                lead = leadOfReportOverNextGrant(driver, proxy, folder.resolve("lost-" + trial));
+            }
+            assertThat(lead).as("in trial %d", trial).isGreaterThan(LONGEST_STALL.negated());
         }
+        assertThat(lead).as("from the report of the loss to the next grant").isPositive();
     }
 
     private static Map<String, String> settings(CountingProxy proxy) {
@@ -98,8 +110,7 @@ class ClientCrowdIT {
      * The client is cut off, so lease time runs. The listener of another lock hangs, and a second crowd waits for the
      * cluster.
      */
-    private static void a_loss_is_reported_before_the_next_grant(Driver driver, CountingProxy proxy, Path lost)
-            throws Exception {
+    private static Duration leadOfReportOverNextGrant(Driver driver, CountingProxy proxy, Path lost) throws Exception {
         assertThat(driver.call("lock hung* ttl=6")).matches("\\d+");
         assertThat(driver.call("hang-on-loss hung*")).isEqualTo("ok");
         assertThat(driver.call("on-loss older* " + lost)).isEqualTo("ok");
@@ -113,12 +124,12 @@ class ClientCrowdIT {
                         .timeout(Duration.ofMinutes(1))
                         .build();
                 HeldLock unused =
-                        next.locks().hold(LockRequest.of(driver.own("older")).withMaxWait(Duration.ofMinutes(1)))) {
+                        next.locks().hold(LockRequest.of("older-" + driver).withMaxWait(Duration.ofMinutes(1)))) {
             granted = Instant.now();
         }
         await().atMost(Duration.ofMinutes(1)).until(() -> Files.exists(lost));
         Duration lead = Duration.between(Files.getLastModifiedTime(lost).toInstant(), granted);
         System.out.printf("%s: the loss was reported %d ms before the next grant%n", driver, lead.toMillis());
-        assertThat(lead).as("from the report of the loss to the next grant").isGreaterThan(SCHEDULING.negated());
+        return lead;
     }
 }

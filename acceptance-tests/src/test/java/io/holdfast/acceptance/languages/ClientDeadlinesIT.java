@@ -49,6 +49,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 @OnSharedCluster
 class ClientDeadlinesIT {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+    /** How long a busy machine can delay an answer. */
+    private static final Duration LONGEST_DELAY = Duration.ofSeconds(2);
+
     private static final String HOLDER = "worker-7";
     private static final int SHORT_TIMEOUT_SECONDS = 2;
 
@@ -199,7 +203,9 @@ class ClientDeadlinesIT {
 
             // A call that waited until it has left the queue would take the TTL.
             driver.send("within deadlines/silent* 1000 ttl=60");
-            assertThat(driver.answer(Duration.ofSeconds(15))).startsWith("Deadline: ");
+            int secondsToLeave = kind == Kind.JAVA ? 2 : 1; // as docs/developers/deadlines.md promises
+            assertThat(driver.answer(LONGEST_DELAY.plusSeconds(1 + secondsToLeave)))
+                    .startsWith("Deadline: ");
             awaitAnswer(driver, "within deadlines/silent* 1000 ttl=60", "Deadline: .*" + proxy.address() + ".*");
         });
     }
@@ -298,7 +304,7 @@ class ClientDeadlinesIT {
         await(name + " is free", PATIENCE, () -> other.get(name, false).isEmpty());
     }
 
-    /** A frozen node would keep the caller for that time, and a grant to it unused. The proxy cannot read gRPC. */
+    /** A frozen node would keep the caller for that time, and a grant to it unused. */
     @Test
     void no_request_stays_open_long_after_the_end_of_its_wait() {
         withEachClient(kind -> {
@@ -308,7 +314,7 @@ class ClientDeadlinesIT {
 
             awaitAnswer(driver(kind, proxy), "within " + name + " 60000 ttl=600 wait=2", "NotAcquired.*");
 
-            assertThat(proxy.longestBlockMillis()).isBetween(kind == Kind.JAVA ? 0 : 1, 2_500);
+            assertThat(proxy.longestBlockMillis()).isBetween(1, 2_500);
         });
     }
 
@@ -321,12 +327,13 @@ class ClientDeadlinesIT {
             Driver driver = driver(kind, proxy);
             assertThat(driver.call("crowd deadlines/shards " + count)).isEqualTo("ok");
             await("all waiters", PATIENCE, () -> waiters("deadlines/shards/" + (count - 1)) == Kind.values().length);
+            await("all requests at the proxy", PATIENCE, () -> proxy.acquires() >= count);
 
             // A waiter renews its place every 5 s. One that polls sends a request each second.
             await("3 s with few requests", PATIENCE, () -> {
-                int before = proxy.httpAcquires();
+                int before = proxy.acquires();
                 Thread.sleep(3_000);
-                return proxy.httpAcquires() - before <= count;
+                return proxy.acquires() - before <= count;
             });
         });
     }

@@ -21,7 +21,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 
-/** A proxy for a port of a node that counts the connections, and the HTTP requests for its status and for locks. */
+/**
+ * A proxy for a port of a node that counts the connections, the requests for locks, and the HTTP requests for its
+ * status.
+ */
 final class CountingProxy implements AutoCloseable {
     private static final Pattern BLOCK = Pattern.compile("\"blockMs\": ?\"?(\\d+)");
 
@@ -80,10 +83,20 @@ final class CountingProxy implements AutoCloseable {
             to.setTcpNoDelay(true);
             InputStream in = from.getInputStream();
             byte[] bytes = new byte[16 << 10];
+            GrpcAcquires grpc = null;
             // A read that began before its socket was closed can still return bytes.
             for (int count = in.read(bytes); count > 0 && !isDown(); count = in.read(bytes)) {
                 String text = new String(bytes, 0, count, ISO_8859_1);
-                if (text.startsWith("GET /v1/node ")) {
+                byte[] received = Arrays.copyOf(bytes, count);
+                if (text.startsWith(GrpcAcquires.PREFACE)) {
+                    grpc = new GrpcAcquires(request -> {
+                        acquires.incrementAndGet();
+                        longestBlockMillis.accumulateAndGet(Math.toIntExact(request.getBlockMs()), Math::max);
+                    });
+                }
+                if (grpc != null) {
+                    grpc.read(received);
+                } else if (text.startsWith("GET /v1/node ")) {
                     statusRequests.incrementAndGet();
                 } else if (text.startsWith("POST /v1/lock/acquire ")) {
                     acquires.incrementAndGet();
@@ -91,7 +104,7 @@ final class CountingProxy implements AutoCloseable {
                 BLOCK.matcher(text)
                         .results()
                         .forEach(it -> longestBlockMillis.accumulateAndGet(Integer.parseInt(it.group(1)), Math::max));
-                send(to, Arrays.copyOf(bytes, count));
+                send(to, received);
             }
         } catch (IOException | RejectedExecutionException e) {
             // The other direction has closed the connection.
@@ -156,12 +169,12 @@ final class CountingProxy implements AutoCloseable {
         return statusRequests.get();
     }
 
-    /** {@return the longest time for which an HTTP request has allowed the node to keep it open} */
+    /** {@return the longest time for which a request has allowed the node to keep it open} */
     int longestBlockMillis() {
         return longestBlockMillis.get();
     }
 
-    int httpAcquires() {
+    int acquires() {
         return acquires.get();
     }
 
