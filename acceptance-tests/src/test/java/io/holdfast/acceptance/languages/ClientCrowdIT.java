@@ -54,7 +54,8 @@ class ClientCrowdIT {
     @BeforeAll
     static void start(@TempDir Path folder) throws Exception {
         Driver.build();
-        cluster = RealCluster.start(folder, 1, ClassArchive.quickJava(), RealCluster.WITH_HTTP_PORT);
+        cluster = RealCluster.start(
+                folder, 1, ClassArchive.quickJava(), RealCluster.WITH_HTTP_PORT, new ForwardedNetwork());
     }
 
     @AfterAll
@@ -120,7 +121,7 @@ class ClientCrowdIT {
 
         Instant granted;
         try (HoldfastClient next = HoldfastClient.builder()
-                        .endpoints(List.of(cluster.endpoints()))
+                        .endpoints(List.of(cluster.leader().listens().endpoint()))
                         .timeout(Duration.ofMinutes(1))
                         .build();
                 HeldLock unused =

@@ -68,7 +68,8 @@ class ClientDeadlinesIT {
     @BeforeAll
     static void start(@TempDir Path folder) throws Exception {
         Driver.build();
-        cluster = RealCluster.start(folder, 1, ClassArchive.quickJava(), RealCluster.WITH_HTTP_PORT);
+        cluster = RealCluster.start(
+                folder, 1, ClassArchive.quickJava(), RealCluster.WITH_HTTP_PORT, new ForwardedNetwork());
     }
 
     @AfterAll
@@ -79,7 +80,7 @@ class ClientDeadlinesIT {
     @BeforeEach
     void connect() {
         other = HoldfastClient.builder()
-                .endpoints(List.of(cluster.endpoints().split(",", -1)))
+                .endpoints(List.of(cluster.leader().listens().endpoint()))
                 .timeout(Duration.ofMinutes(1))
                 .build();
     }
@@ -103,7 +104,7 @@ class ClientDeadlinesIT {
     private Driver driver(Kind kind, List<NodeProcess> nodes, int timeoutSeconds) {
         return driver(
                 kind,
-                nodes.stream().map(it -> it.address().endpoint()).collect(Collectors.joining(",")),
+                nodes.stream().map(it -> it.listens().endpoint()).collect(Collectors.joining(",")),
                 nodes.stream().map(NodeProcess::httpAddress).collect(Collectors.joining(",")),
                 timeoutSeconds);
     }

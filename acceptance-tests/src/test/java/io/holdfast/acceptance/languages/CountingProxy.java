@@ -44,7 +44,7 @@ final class CountingProxy implements AutoCloseable {
     static CountingProxy of(NodeProcess node, Driver.Kind kind) throws IOException {
         return new CountingProxy(
                 kind == Driver.Kind.JAVA
-                        ? node.address().clientPort()
+                        ? node.listens().clientPort()
                         : URI.create("//" + node.httpAddress()).getPort());
     }
 

@@ -2,12 +2,11 @@ package io.holdfast.acceptance.ports;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.support.Checkout;
 import io.holdfast.door.FrontDoor;
 import io.holdfast.server.config.Doors;
+import io.holdfast.support.Checkout;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
 /** Checks that the contract covers every door, and that the manual agrees with the adapters. */
