@@ -92,8 +92,8 @@
             </goals>
             <configuration>
               <includeScope>runtime</includeScope>
-              <!-- Compiled into the module cli. -->
-              <excludeGroupIds>info.picocli</excludeGroupIds>
+              <!-- Picocli is compiled into the module cli. Bouncy Castle comes with the folder lib/certificates of cli. -->
+              <excludeGroupIds>info.picocli,org.bouncycastle</excludeGroupIds>
               <outputDirectory>${project.build.directory}/lib</outputDirectory>
               <overWriteSnapshots>true</overWriteSnapshots>
             </configuration>

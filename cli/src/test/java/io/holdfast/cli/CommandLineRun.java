@@ -96,7 +96,7 @@ public record CommandLineRun(int code, String out, String err) {
 
         static final Path LIB = Path.of("target/holdfast/lib").toAbsolutePath();
         static final String CLIENT = entries(SERVER.asPredicate().negate());
-        static final String ALL = entries(jar -> true);
+        static final String ALL = entries(jar -> true) + File.pathSeparator + LIB.resolve("certificates/*");
         static final Path CACHE = LIB.resolveSibling("command-" + System.getProperty("java.version") + "-"
                         + lines("build-id").getFirst().split(" ", 2)[0])
                 .resolve("main.aot");

@@ -218,9 +218,12 @@ record LocalNode(Path folder, String id, int clientPort, int raftPort, int httpP
                 .orElse(List.of());
         List<String> options = Arrays.asList(
                 System.getProperty(OPTIONS_PROPERTY, DEFAULT_OPTIONS).strip().split("\\s+", -1));
-        Process process = JavaProcess.builder(
-                        session, options, "io.holdfast.cli.Main", List.of("server", "--config", config().toString()))
-                .directory(folder.toFile())
+        ProcessBuilder node = JavaProcess.builder(
+                session, options, "io.holdfast.cli.Main", List.of("server", "--config", config().toString()));
+        // Netty would load Bouncy Castle, which the launcher has put last.
+        node.environment()
+                .computeIfPresent("CLASSPATH", (_, jars) -> jars.replaceAll(":[^:]*/lib/certificates/[^:/]*", ""));
+        Process process = node.directory(folder.toFile())
                 .redirectInput(new File("/dev/null"))
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(log().toFile()))
