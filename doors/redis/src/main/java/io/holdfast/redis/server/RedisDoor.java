@@ -1,5 +1,7 @@
 package io.holdfast.redis.server;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.holdfast.core.keyspace.KeyspaceType;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.door.DoorContext;
@@ -88,12 +90,18 @@ public final class RedisDoor implements FrontDoor {
                         .map(name -> new Sentinel(node.cluster(), name)));
     }
 
-    private static String password(Path file) throws IOException {
-        List<String> lines = Files.readAllLines(file);
-        if (lines.isEmpty() || lines.getFirst().isBlank()) {
-            throw new IOException(
-                    "redis.password-file: the first line of " + file + " is empty; it must be the password");
+    /** {@return the first line that is not empty, without the byte-order mark that some editors write} */
+    static String password(Path file) throws IOException {
+        String line = new String(Files.readAllBytes(file), UTF_8)
+                .replace("\uFEFF", "")
+                .strip()
+                .lines()
+                .findFirst()
+                .orElse("");
+        if (!line.matches("(?s)[^\\x00\\uFFFD]+")) {
+            throw new IOException("redis.password-file: " + file
+                    + " is empty, or is not saved as UTF-8; its first line must be the password");
         }
-        return lines.getFirst().strip();
+        return line.strip();
     }
 }

@@ -12,7 +12,10 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.io.EOFException;
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -27,6 +30,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class RedisDoorTest {
     private static final int MAX_REQUEST = 100_000;
@@ -315,6 +319,17 @@ class RedisDoorTest {
                 slices.add(task);
             }
         };
+    }
+
+    @Test
+    void a_password_file_can_have_a_byte_order_mark_but_must_be_utf_8(@TempDir Path folder) throws IOException {
+        Path file = Files.writeString(folder.resolve("password"), "\uFEFF sécret \r\n");
+        assertThat(RedisDoor.password(file)).isEqualTo("sécret");
+
+        for (String encoding : List.of("UTF-16", "UTF-16LE", "ISO-8859-1")) {
+            Files.writeString(file, "sécret\n", Charset.forName(encoding));
+            assertThatThrownBy(() -> RedisDoor.password(file)).hasMessageContaining("not saved as UTF-8");
+        }
     }
 
     @Test
