@@ -9,7 +9,7 @@ import io.holdfast.cli.output.Printer;
 import io.holdfast.cli.process.JobWatchdog;
 import io.holdfast.cli.process.StandbyRenewal;
 import io.holdfast.client.HoldfastException;
-import io.holdfast.protocol.Passwords;
+import io.holdfast.server.text.Passwords;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;

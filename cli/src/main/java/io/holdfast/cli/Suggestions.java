@@ -2,7 +2,7 @@ package io.holdfast.cli;
 
 import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.cli.output.ExitCode;
-import io.holdfast.protocol.Spelling;
+import io.holdfast.server.text.Spelling;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

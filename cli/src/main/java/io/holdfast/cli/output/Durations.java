@@ -1,8 +1,8 @@
 package io.holdfast.cli.output;
 
 import io.holdfast.client.LockRequest;
-import io.holdfast.protocol.DurationText;
 import io.holdfast.protocol.InvisibleCharacters;
+import io.holdfast.server.text.DurationText;
 import java.time.Duration;
 import java.util.Locale;
 import picocli.CommandLine.ITypeConverter;

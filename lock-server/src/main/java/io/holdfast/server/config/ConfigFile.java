@@ -6,7 +6,7 @@ import static io.holdfast.server.config.YamlFile.line;
 import static io.holdfast.server.config.YamlFile.text;
 
 import io.holdfast.door.FrontDoor;
-import io.holdfast.protocol.Spelling;
+import io.holdfast.server.text.Spelling;
 import io.holdfast.server.config.ConfigException.Problem;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.holdfast.server.config;
 
 import com.google.common.net.HostAndPort;
-import io.holdfast.protocol.Passwords;
+import io.holdfast.server.text.Passwords;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package io.holdfast.server.config;
 
-import io.holdfast.protocol.DurationText;
+import io.holdfast.server.text.DurationText;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;

@@ -1,7 +1,7 @@
 package io.holdfast.server.config;
 
 import io.holdfast.protocol.InvisibleCharacters;
-import io.holdfast.protocol.Passwords;
+import io.holdfast.server.text.Passwords;
 import io.holdfast.server.config.ConfigException.Problem;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.keyspace.Budget;
-import io.holdfast.protocol.DurationText;
 import io.holdfast.redis.script.LuaDialect;
 import io.holdfast.redis.script.LuaScript;
 import io.holdfast.redis.script.ScriptRefusedException;
@@ -14,6 +13,7 @@ import io.holdfast.server.config.ConfigException;
 import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.error.ApiException;
+import io.holdfast.server.text.DurationText;
 import io.holdfast.v1.AcquireRequest;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import java.nio.file.Files;

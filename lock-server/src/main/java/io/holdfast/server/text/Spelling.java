@@ -1,4 +1,4 @@
-package io.holdfast.protocol;
+package io.holdfast.server.text;
 
 import java.util.Collection;
 import java.util.Comparator;

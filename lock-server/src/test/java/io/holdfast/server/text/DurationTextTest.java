@@ -1,4 +1,4 @@
-package io.holdfast.protocol;
+package io.holdfast.server.text;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;

@@ -1,4 +1,4 @@
-package io.holdfast.protocol;
+package io.holdfast.server.text;
 
 /** Hides the passwords of addresses in messages. */
 public final class Passwords {

@@ -1,5 +1,6 @@
-package io.holdfast.protocol;
+package io.holdfast.server.text;
 
+import io.holdfast.protocol.InvisibleCharacters;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.time.DateTimeException;
