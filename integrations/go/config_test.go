@@ -91,11 +91,12 @@ func TestWrongSettingsAreRefusedWithoutShowingSecrets(t *testing.T) {
 }
 
 func TestAFileOfTokensIsReadAsANodeReadsIt(t *testing.T) {
-	for _, text := range []string{"a#b", "# old\n\n a#b # new\r\nc\n", "\ufeffa#b",
-		"\xff\xfea\x00#\x00b\x00", "\xfe\xff\x00a\x00#\x00b"} {
+	for _, text := range []string{"a#b", "# old\n\n a#b # new\r\nc\n", "\ufeffa#b"} {
 		token, _, _ := readToken(writeFile(t, text))
 		equal(t, token, "a#b")
 	}
+	_, _, err := readToken(writeFile(t, "\xff\xfea\x00#\x00b\x00"))
+	expect(t, asError(err), ErrInvalid, "saved as UTF-8")
 }
 
 // startNode serves a cluster in memory with TLS, and requires a client certificate. The file has the certificate and

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/binary"
 	"encoding/pem"
 	"os"
 	"regexp"
@@ -13,7 +12,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
-	"unicode/utf16"
 )
 
 // maxWriteTime is how long after its last change a file of tokens can be incomplete.
@@ -71,7 +69,7 @@ func readToken(file string) (token string, endsWithToken bool, _ *Error) {
 	}
 	line, _, _ := bytes.Cut(bytes.TrimSpace(comment.ReplaceAll(text, nil)), []byte("\n"))
 	if line = bytes.TrimSpace(line); !printableWord.Match(line) {
-		return "", false, invalid("the access token in %s must be one word of printable ASCII", file)
+		return "", false, invalid("the access token in %s must be one word of printable ASCII, saved as UTF-8", file)
 	}
 	return string(line), bytes.HasSuffix(text, line), nil
 }
@@ -167,20 +165,11 @@ func endsInBlock(text []byte) bool {
 	}
 }
 
-// readText also accepts the encodings in which programs for Windows write text.
+// readText leaves out the byte-order mark that programs for Windows put before UTF-8.
 func readText(setting, file string) ([]byte, *Error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return nil, invalid("cannot read %s: %v", setting, err)
-	}
-	for _, order := range []binary.ByteOrder{binary.LittleEndian, binary.BigEndian} {
-		if len(text) >= 2 && order.Uint16(text) == '\ufeff' {
-			units := make([]uint16, len(text)/2-1)
-			for i := range units {
-				units[i] = order.Uint16(text[2*i+2:])
-			}
-			return []byte(string(utf16.Decode(units))), nil
-		}
 	}
 	return bytes.TrimPrefix(text, []byte("\ufeff")), nil
 }
