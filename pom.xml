@@ -16,26 +16,26 @@
   </licenses>
 
   <modules>
-    <module>lock-protocol</module>
+    <module>protocols/api</module>
     <module>lock-core</module>
     <module>ratis-statemachine</module>
-    <module>doors/api</module>
-    <module>test-support</module>
-    <module>doors</module>
-    <module>doors/redis</module>
-    <module>doors/etcd</module>
-    <module>doors/zookeeper</module>
+    <module>protocols/port-api</module>
+    <module>tests/test-support</module>
+    <module>protocols</module>
+    <module>protocols/redis</module>
+    <module>protocols/etcd</module>
+    <module>protocols/zookeeper</module>
     <module>lock-server</module>
     <module>lock-client</module>
-    <module>lock-testing</module>
+    <module>integrations/lock-testing</module>
     <module>cli</module>
     <module>jepsen-tests</module>
-    <module>benchmarks</module>
+    <module>tests/benchmarks</module>
     <module>examples</module>
     <module>integrations/shedlock</module>
     <module>integrations/spring</module>
-    <module>acceptance-tests</module>
-    <module>bom</module>
+    <module>tests/acceptance-tests</module>
+    <module>build-tools/bom</module>
     <module>build-tools/architecture</module>
   </modules>
 
@@ -1192,7 +1192,7 @@
     <profile>
       <id>dist</id>
       <modules>
-        <module>distribution</module>
+        <module>build-tools/distribution</module>
       </modules>
     </profile>
     <!-- For build-tools/release-files. Maven Central requires sources and Javadoc for each module that is deployed. -->

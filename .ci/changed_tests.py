@@ -13,17 +13,19 @@ from fnmatch import fnmatchcase
 
 from modules import ROOT, Modules
 
+ACCEPTANCE = "tests/acceptance-tests"
+DISTRIBUTION = "build-tools/distribution"
+
 # The clients for other languages have no module. Their integration tests are in this one.
-TESTED_IN = {f"integrations/{it}/*": "acceptance-tests" for it in ("python", "node", "go")}
+TESTED_IN = {f"integrations/{it}/*": ACCEPTANCE for it in ("python", "node", "go")}
 
 # The modules whose integration tests read a file outside of all modules. Any other such file affects all modules.
 READ_BY: dict[str, list[str]] = {
     "docs/contributors/*": [],
-    "docs/*": ["acceptance-tests", "cli", "distribution", "examples", "lock-server"],
-    "README.md": ["acceptance-tests", "distribution"],
-    "config/*": ["acceptance-tests", "distribution", "lock-server"],
-    "spec/*": ["jepsen-tests"],
-    "holdfast": ["acceptance-tests", "cli", "distribution"],
+    "docs/*": [ACCEPTANCE, "cli", DISTRIBUTION, "examples", "lock-server"],
+    "README.md": [ACCEPTANCE, DISTRIBUTION],
+    "config/*": [ACCEPTANCE, DISTRIBUTION, "lock-server"],
+    "holdfast": [ACCEPTANCE, "cli", DISTRIBUTION],
     "install": ["cli"],
     "holdfast-*": [],
     ".github/*": [],

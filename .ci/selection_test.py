@@ -16,16 +16,16 @@ def inputs_of(part):
 
 class ChangedTests(unittest.TestCase):
     def test_main_code_affects_each_module_that_runs_it(self):
-        selection = select(["doors/redis/src/main/java/Door.java"], MODULES)
-        self.assertEqual({"doors/redis"}, selection.changed)
-        self.assertLessEqual({"doors/redis", "lock-server", "cli", "acceptance-tests"}, selection.affected)
-        self.assertFalse({"doors/etcd", "lock-client", "ratis-statemachine"} & selection.affected)
+        selection = select(["protocols/redis/src/main/java/Door.java"], MODULES)
+        self.assertEqual({"protocols/redis"}, selection.changed)
+        self.assertLessEqual({"protocols/redis", "lock-server", "cli", "tests/acceptance-tests"}, selection.affected)
+        self.assertFalse({"protocols/etcd", "lock-client", "ratis-statemachine"} & selection.affected)
 
     def test_a_test_affects_only_its_module(self):
         self.assertEqual({"lock-server"}, select(["lock-server/src/test/java/A.java"], MODULES).affected)
 
     def test_the_pom_of_the_doors_affects_each_door(self):
-        self.assertLessEqual({"doors/etcd", "doors/redis"}, select(["doors/pom.xml"], MODULES).affected)
+        self.assertLessEqual({"protocols/etcd", "protocols/redis"}, select(["protocols/pom.xml"], MODULES).affected)
 
     def test_a_client_without_a_module_has_the_acceptance_tests(self):
         changed = select(["integrations/python/src/holdfast/a.py"], MODULES).changed
@@ -36,7 +36,7 @@ class ChangedTests(unittest.TestCase):
 
     def test_a_page_affects_only_tests_that_can_read_it(self):
         self.assertEqual(set(), select(["CONTRIBUTING.md", "docs/contributors/testing.md"], MODULES).affected)
-        self.assertIn("acceptance-tests", select(["docs/operators/tls.md"], MODULES).affected)
+        self.assertIn("tests/acceptance-tests", select(["docs/operators/tls.md"], MODULES).affected)
 
 
 class NightlyInputs(unittest.TestCase):

@@ -20,7 +20,7 @@ updates:
         versions: ['[4,)']
 
   - package-ecosystem: npm
-    directories: [/integrations/node, /integrations/node/examples/prisma, /acceptance-tests/src/test/libraries]
+    directories: [/integrations/node, /integrations/node/examples/prisma, /tests/acceptance-tests/src/test/libraries]
     schedule:
       interval: monthly
     groups:

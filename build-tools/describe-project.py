@@ -83,7 +83,7 @@ def main(url: str, names: str) -> None:
     maintainers = [parse_maintainer(it) for it in names.split(",")]
 
     describe_pom("pom.xml", url, maintainers)
-    describe_pom("bom/pom.xml", url, maintainers)
+    describe_pom("build-tools/bom/pom.xml", url, maintainers)
     tables = ", ".join(f"{{ name = {quoted(it['name'])}, email = {quoted(it['email'])} }}" for it in maintainers)
     insert_after(
         "integrations/python/pyproject.toml",
@@ -102,7 +102,7 @@ def main(url: str, names: str) -> None:
     )
     # A Debian package has only one maintainer.
     replace(
-        "distribution/src/main/deb/DEBIAN/control",
+        "build-tools/distribution/src/main/deb/DEBIAN/control",
         "Maintainer: The Holdfast developers\n",
         f"Maintainer: {maintainers[0]['name']} <{maintainers[0]['email']}>\nHomepage: {url}\n",
     )

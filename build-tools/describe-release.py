@@ -45,7 +45,7 @@ def remove_builds_from_checkout(url: str) -> None:
     replace(START, r"the repositories `mavenLocal\(\)` and `mavenCentral\(\)`,", "the repository `mavenCentral()`")
     replace("docs/developers/spring.md", rf"^Unless you use a \[published release\].*{build}", "")
     replace("docs/developers/java-client.md", r" From a checkout, install it with `[^`]*`\.", "")
-    not_run = "acceptance-tests/src/test/resources/recipes-not-run.txt"
+    not_run = "tests/acceptance-tests/src/test/resources/recipes-not-run.txt"
     replace(not_run, r"^.*\| \./mvnw install \|.*\n", "")
 
     pip = f"`pip install {NAMES['PYPI_NAME']}==X`"

@@ -72,9 +72,9 @@ jobs:
             if [ "$EVENT" = push ]; then
               build-tools/release-files target/files
             else
-              distribution/src/test/release/make target/files "$VERSION"
+              build-tools/distribution/src/test/release/make target/files "$VERSION"
             fi
-            distribution/src/test/release/check target/files checksums central maven wheel sdist npm go archive debian image chart'
+            build-tools/distribution/src/test/release/check target/files checksums central maven wheel sdist npm go archive debian image chart'
           sudo chown -R "$USER" target/files
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:

@@ -54,7 +54,7 @@ class LauncherBuildIT {
         write("launcher", "set -eu\n" + LAUNCHER);
         write("builds", "");
         write("pom.xml", "1");
-        write("doors/pom.xml", "");
+        write("protocols/pom.xml", "");
         write("docs/openapi.json", "");
         write("config/systemd/holdfast.service", "");
         write("app/pom.xml", "");

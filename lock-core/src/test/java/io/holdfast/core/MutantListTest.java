@@ -26,7 +26,7 @@ class MutantListTest {
     @Test
     void the_lists_of_the_node_and_the_doors_fit_too() throws IOException {
         List<Mutant> all = new ArrayList<>();
-        try (Stream<Path> doors = Files.list(ROOT.resolve("doors"))) {
+        try (Stream<Path> doors = Files.list(ROOT.resolve("protocols"))) {
             for (Path module :
                     Stream.concat(doors, Stream.of(ROOT.resolve("lock-server"))).toList()) {
                 Path list = module.resolve("mutants.list");

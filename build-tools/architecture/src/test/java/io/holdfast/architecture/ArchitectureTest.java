@@ -77,8 +77,8 @@ class ArchitectureTest {
 
     private static final JavaClasses PRODUCT = ALL.that(resideOutsideOfPackages(FOR_TESTS));
 
-    private static final DescribedPredicate<JavaClass> IN_DOORS = inModule("doors/[a-z]+");
-    private static final DescribedPredicate<JavaClass> IN_A_DOOR = IN_DOORS.and(not(inModule("doors/api")));
+    private static final DescribedPredicate<JavaClass> IN_DOORS = inModule("protocols/(?!api/)[a-z-]+");
+    private static final DescribedPredicate<JavaClass> IN_A_DOOR = IN_DOORS.and(not(inModule("protocols/port-api")));
 
     private static List<Path> classFolders() {
         try {
@@ -120,7 +120,7 @@ class ArchitectureTest {
     @Test
     void the_lowest_modules_use_only_their_few_libraries() {
         usesOnlyPackages("lock-core");
-        usesOnlyPackages("lock-protocol", "com.google..", "io.grpc..");
+        usesOnlyPackages("protocols/api", "com.google..", "io.grpc..");
         usesOnlyPackages(
                 "ratis-statemachine",
                 CORE,

@@ -37,9 +37,9 @@ final class ModelCommand implements Callable<ExitCode> {
     @Option(
             names = "--spec",
             paramLabel = "DIR",
-            defaultValue = "spec",
+            defaultValue = "jepsen-tests/spec",
             description = "The folder with the specifications (default: ${DEFAULT-VALUE}).")
-    private Path folder = Path.of("spec");
+    private Path folder = Path.of("jepsen-tests/spec");
 
     @Option(
             names = "--print",

@@ -17,7 +17,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Translates the traces of all nodes of a cluster into steps of {@code spec/ReplicationTrace.tla}.
+ * Translates the traces of all nodes of a cluster into steps of {@code jepsen-tests/spec/ReplicationTrace.tla}.
  *
  * <p>The traces are merged by the monotonic clock, which all processes on a machine share. A trace contains only what a
  * node sends, confirms and applies. So this class adds the steps in between: the election of a leader before its first

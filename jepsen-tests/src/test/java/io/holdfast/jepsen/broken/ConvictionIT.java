@@ -75,7 +75,7 @@ class ConvictionIT {
             List<Verdict> verdicts = new ArrayList<>(Rules.check(evidence));
             List<String> refused = List.of();
             if (!needsClocks) {
-                Verdict ofTraces = new TraceCheck(Checkout.file("spec")).check(TraceCheck.traces(run));
+                Verdict ofTraces = new TraceCheck(Checkout.file("jepsen-tests/spec")).check(TraceCheck.traces(run));
                 verdicts.add(ofTraces);
                 refused = ofTraces.problems();
             }

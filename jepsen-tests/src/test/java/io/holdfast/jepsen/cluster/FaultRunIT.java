@@ -116,7 +116,7 @@ class FaultRunIT {
                 .run(new ProxyNetwork());
         assertThat(spec.coverage().checkWithRules(evidence)).as("%s", folder).allMatch(Verdict::valid);
         if (isTraced) {
-            Verdict trace = new TraceCheck(Checkout.file("spec")).check(TraceCheck.traces(folder));
+            Verdict trace = new TraceCheck(Checkout.file("jepsen-tests/spec")).check(TraceCheck.traces(folder));
             assertThat(trace.problems()).as("%s", folder).isEmpty();
         }
     }

@@ -23,14 +23,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 class TraceCheckIT {
     private static final Path TRACES = Path.of("src", "test", "resources", "traces");
 
-    private final TraceCheck check = new TraceCheck(Checkout.file("spec"));
+    private final TraceCheck check = new TraceCheck(Checkout.file("jepsen-tests/spec"));
 
     @Test
     @Tag("extended") // CI has the trace of FaultRunIT
     void a_cluster_whose_leader_is_killed_follows_the_specification() throws IOException, InterruptedException {
         // In two parts, like a long trace.
         Verdict verdict =
-                new TraceCheck(Checkout.file("spec"), 1_000).check(TraceCheck.traces(TRACES.resolve("leader-killed")));
+                new TraceCheck(Checkout.file("jepsen-tests/spec"), 1_000).check(TraceCheck.traces(TRACES.resolve("leader-killed")));
 
         assertThat(verdict.problems()).isEmpty();
         assertThat(verdict.operations()).isGreaterThan(1_000);

@@ -16,7 +16,7 @@ class OpenApiTest {
 
     @Test
     void the_committed_document_describes_the_present_api() throws Exception {
-        String made = OpenApiDocument.make(Path.of("../lock-protocol/target/holdfast.protobin"))
+        String made = OpenApiDocument.make(Path.of("../protocols/api/target/holdfast.protobin"))
                         .toPrettyString()
                 + "\n";
         Files.writeString(MADE, made);
@@ -28,7 +28,7 @@ class OpenApiTest {
 
     @Test
     void each_operation_has_a_summary_and_each_body_has_an_example_that_a_node_can_read() throws Exception {
-        JsonNode document = OpenApiDocument.make(Path.of("../lock-protocol/target/holdfast.protobin"));
+        JsonNode document = OpenApiDocument.make(Path.of("../protocols/api/target/holdfast.protobin"));
 
         for (JsonNode path : document.get("paths")) {
             assertThat(path.elements().next().path("summary").asText())

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Writes what this node sends, confirms, applies and grants to a file, one JSON object a line.
  * {@code docs/contributors/proof.md} describes how the traces of a cluster are compared with the specification in
- * {@code spec/}.
+ * {@code jepsen-tests/spec/}.
  *
  * <p>The system property {@code holdfast.trace} contains the name of the file. Without it, nothing is written. Each
  * line is written before the node answers, so it survives the end of the process. Thread safe. All nodes in one process

@@ -1,7 +1,0 @@
-module service
-
-go 1.25
-
-require holdfast v0.0.0
-
-replace holdfast => ../../integrations/go
