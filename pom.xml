@@ -974,8 +974,8 @@
                 <signature>java.lang.Object#hashCode()</signature>
               </signaturesWithSeveritySuppress>
               <includes>
-                <include>io/holdfast/door/GateValues*.class</include>
-                <include>io/holdfast/door/OwnerPseudonyms*.class</include>
+                <include>io/holdfast/port/GateValues*.class</include>
+                <include>io/holdfast/port/OwnerPseudonyms*.class</include>
                 <include>io/holdfast/*/keyspace/**/*.class</include>
                 <include>io/holdfast/redis/script/**/*.class</include>
                 <include>io/holdfast/redis/value/**/*.class</include>

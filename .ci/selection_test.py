@@ -16,7 +16,7 @@ def inputs_of(part):
 
 class ChangedTests(unittest.TestCase):
     def test_main_code_affects_each_module_that_runs_it(self):
-        selection = select(["protocols/redis/src/main/java/Door.java"], MODULES)
+        selection = select(["protocols/redis/src/main/java/Port.java"], MODULES)
         self.assertEqual({"protocols/redis"}, selection.changed)
         self.assertLessEqual({"protocols/redis", "lock-server", "cli", "tests/acceptance-tests"}, selection.affected)
         self.assertFalse({"protocols/etcd", "lock-client", "ratis-statemachine"} & selection.affected)
@@ -24,7 +24,7 @@ class ChangedTests(unittest.TestCase):
     def test_a_test_affects_only_its_module(self):
         self.assertEqual({"lock-server"}, select(["lock-server/src/test/java/A.java"], MODULES).affected)
 
-    def test_the_pom_of_the_doors_affects_each_door(self):
+    def test_the_pom_of_the_ports_affects_each_port(self):
         self.assertLessEqual({"protocols/etcd", "protocols/redis"}, select(["protocols/pom.xml"], MODULES).affected)
 
     def test_a_client_without_a_module_has_the_acceptance_tests(self):

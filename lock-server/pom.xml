@@ -9,7 +9,7 @@
   </parent>
   <artifactId>lock-server</artifactId>
   <name>Holdfast: lock-server</name>
-  <description>One node: bootstrap, proposer, ticker, front doors.</description>
+  <description>One node: bootstrap, proposer, ticker, ports.</description>
 
   <properties>
     <replicated.lint.phase>${lint.phase}</replicated.lint.phase>

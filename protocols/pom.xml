@@ -9,8 +9,8 @@
   </parent>
   <artifactId>doors</artifactId>
   <packaging>pom</packaging>
-  <name>Holdfast: doors</name>
-  <description>The parent of each door for another protocol: its dependencies, and the rules for its replicated code.</description>
+  <name>Holdfast: ports</name>
+  <description>The parent of each port for another protocol: its dependencies, and the rules for its replicated code.</description>
 
   <properties>
     <replicated.lint.phase>${lint.phase}</replicated.lint.phase>

@@ -9,8 +9,8 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>door-api</artifactId>
-  <name>Holdfast: door-api</name>
-  <description>What a node offers to a front door for another protocol, and what such a door implements.</description>
+  <name>Holdfast: API for ports</name>
+  <description>What a node offers to a port for another protocol, and what such a port implements.</description>
 
   <properties>
     <replicated.lint.phase>${lint.phase}</replicated.lint.phase>

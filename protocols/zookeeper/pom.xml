@@ -8,11 +8,11 @@
     <version>${revision}</version>
   </parent>
   <artifactId>zookeeper-door</artifactId>
-  <name>Holdfast: zookeeper-door</name>
+  <name>Holdfast: ZooKeeper port</name>
   <description>Lets ZooKeeper lock and election clients use Holdfast: a deterministic tree with sessions, and a server for the ZooKeeper protocol.</description>
 
   <dependencies>
-    <!-- The tests encode with ZooKeeper's own records, and compare the door with its server. -->
+    <!-- The tests encode with ZooKeeper's own records, and compare the port with its server. -->
     <dependency>
       <groupId>org.apache.zookeeper</groupId>
       <artifactId>zookeeper</artifactId>

@@ -5,11 +5,11 @@ import io.holdfast.cli.training.TrainingClient;
 import io.holdfast.client.Acquisition;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.LockRequest;
-import io.holdfast.door.FrontDoor;
+import io.holdfast.port.ProtocolPort;
 import io.holdfast.server.config.ConfigText;
-import io.holdfast.server.config.Doors;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.config.MemberConfig;
+import io.holdfast.server.config.ProtocolPorts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -42,7 +42,7 @@ final class NodeClassRecorder {
 
     /** The other ports of a node, by their names under {@code bind}. */
     private static final List<String> PROTOCOLS = Stream.concat(
-                    Stream.of("http"), Doors.ALL.stream().map(FrontDoor::name))
+                    Stream.of("http"), ProtocolPorts.ALL.stream().map(ProtocolPort::name))
             .toList();
 
     /** The callers at each of these ports on each node. */

@@ -216,7 +216,7 @@ class KeyspaceQueuesTest {
         @Override
         public void onLockChange(long leaseTimeNanos, LockChange change) {
             if (change instanceof LockChange.LeaderChanged) {
-                return; // the tests of the doors check what it is for
+                return; // the tests of the ports check what it is for
             }
             messages.add(new Bytes(
                     switch (change) {

@@ -24,11 +24,11 @@ class MutantListTest {
     }
 
     @Test
-    void the_lists_of_the_node_and_the_doors_fit_too() throws IOException {
+    void the_lists_of_the_node_and_the_ports_fit_too() throws IOException {
         List<Mutant> all = new ArrayList<>();
-        try (Stream<Path> doors = Files.list(ROOT.resolve("protocols"))) {
+        try (Stream<Path> ports = Files.list(ROOT.resolve("protocols"))) {
             for (Path module :
-                    Stream.concat(doors, Stream.of(ROOT.resolve("lock-server"))).toList()) {
+                    Stream.concat(ports, Stream.of(ROOT.resolve("lock-server"))).toList()) {
                 Path list = module.resolve("mutants.list");
                 if (Files.exists(list)) {
                     all.addAll(Mutant.all(module, list));

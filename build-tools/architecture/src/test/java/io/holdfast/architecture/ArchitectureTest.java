@@ -62,7 +62,7 @@ class ArchitectureTest {
 
     /** The packages of a node that handle requests of the public API, in the order of a request. */
     private static final String[] REQUEST_PATH = Stream.of(
-                    "net", "grpc", "http", "doors", "access", "api", "withdrawal", "routing", "error")
+                    "net", "grpc", "http", "ports", "access", "api", "withdrawal", "routing", "error")
             .map(name -> "io.holdfast.server." + name + "..")
             .toArray(String[]::new);
 
@@ -77,8 +77,8 @@ class ArchitectureTest {
 
     private static final JavaClasses PRODUCT = ALL.that(resideOutsideOfPackages(FOR_TESTS));
 
-    private static final DescribedPredicate<JavaClass> IN_DOORS = inModule("protocols/(?!api/)[a-z-]+");
-    private static final DescribedPredicate<JavaClass> IN_A_DOOR = IN_DOORS.and(not(inModule("protocols/port-api")));
+    private static final DescribedPredicate<JavaClass> IN_PORTS = inModule("protocols/(?!api/)[a-z-]+");
+    private static final DescribedPredicate<JavaClass> IN_A_PORT = IN_PORTS.and(not(inModule("protocols/port-api")));
 
     private static List<Path> classFolders() {
         try {
@@ -131,17 +131,17 @@ class ArchitectureTest {
     }
 
     @Test
-    void a_door_uses_only_the_interface_for_doors_and_the_core() {
+    void a_port_uses_only_the_interface_for_ports_and_the_core() {
         check(noClasses()
-                .that(IN_DOORS)
+                .that(IN_PORTS)
                 .should()
                 .dependOnClassesThat(
-                        resideInAPackage("io.holdfast..").and(not(IN_DOORS)).and(not(resideInAPackage(CORE)))));
+                        resideInAPackage("io.holdfast..").and(not(IN_PORTS)).and(not(resideInAPackage(CORE)))));
         slices().matching("io.holdfast.(*)..")
                 .should()
                 .notDependOnEachOther()
-                .ignoreDependency(DescribedPredicate.alwaysTrue(), not(IN_A_DOOR))
-                .check(ALL.that(IN_A_DOOR));
+                .ignoreDependency(DescribedPredicate.alwaysTrue(), not(IN_A_PORT))
+                .check(ALL.that(IN_A_PORT));
     }
 
     @Test
@@ -155,12 +155,12 @@ class ArchitectureTest {
     }
 
     @Test
-    void the_node_names_a_door_in_one_class_only() {
+    void the_node_names_a_port_in_one_class_only() {
         check(noClasses()
-                .that(not(IN_A_DOOR).and(not(belongTo(name("io.holdfast.server.config.Doors")))))
+                .that(not(IN_A_PORT).and(not(belongTo(name("io.holdfast.server.config.ProtocolPorts")))))
                 .should()
-                .dependOnClassesThat(IN_A_DOOR)
-                .because("a door is one module and one line in the node"));
+                .dependOnClassesThat(IN_A_PORT)
+                .because("a port is one module and one line in the node"));
     }
 
     @Test
@@ -183,7 +183,7 @@ class ArchitectureTest {
     void no_port_depends_on_another_one() {
         check(slices().matching("io.holdfast.server.(*)..")
                 .that(DescribedPredicate.describe(
-                        "are ports", slice -> List.of("grpc", "http", "doors").contains(slice.getNamePart(1))))
+                        "are ports", slice -> List.of("grpc", "http", "ports").contains(slice.getNamePart(1))))
                 .should()
                 .notDependOnEachOther()
                 .because("the node gives each of them the same way to the leader"));
@@ -227,9 +227,9 @@ class ArchitectureTest {
     }
 
     @Test
-    void only_the_codecs_and_the_front_doors_use_protobuf() {
+    void only_the_codecs_and_the_front_ports_use_protobuf() {
         check(noClasses()
-                .that(not(IN_A_DOOR))
+                .that(not(IN_A_PORT))
                 .and()
                 .resideOutsideOfPackages(REQUEST_PATH)
                 .and()
@@ -287,9 +287,9 @@ class ArchitectureTest {
     }
 
     @Test
-    void only_the_grpc_door_the_bootstrap_and_the_client_use_grpc() {
+    void only_the_grpc_port_the_bootstrap_and_the_client_use_grpc() {
         check(noClasses()
-                .that(not(IN_A_DOOR))
+                .that(not(IN_A_PORT))
                 .and()
                 .resideOutsideOfPackages(REQUEST_PATH)
                 .and()
@@ -297,13 +297,13 @@ class ArchitectureTest {
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage("io.grpc..")
-                .because("a front door translates; what stands behind it does not know which door was used"));
+                .because("a port translates; what stands behind it does not know which port was used"));
     }
 
     @Test
     void layers_depend_on_each_other_in_one_direction_only() {
         check(noClasses()
-                .that(not(IN_DOORS))
+                .that(not(IN_PORTS))
                 .and()
                 .resideOutsideOfPackages(CORE, "io.holdfast.statemachine..", SERVER)
                 .should()
@@ -323,7 +323,7 @@ class ArchitectureTest {
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage(REQUEST_PATH)
-                .because("the proposer serves every front door alike"));
+                .because("the proposer serves every port alike"));
         check(noClasses()
                 .that()
                 .resideInAPackage(CLIENT)

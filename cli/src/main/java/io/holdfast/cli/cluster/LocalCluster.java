@@ -6,7 +6,7 @@ import io.holdfast.cli.output.ExitCode;
 import io.holdfast.client.ClientBuilder;
 import io.holdfast.client.ClusterStatus;
 import io.holdfast.client.HoldfastClient;
-import io.holdfast.server.config.Doors;
+import io.holdfast.server.config.ProtocolPorts;
 import io.holdfast.server.node.PortChecks;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -23,7 +23,7 @@ import java.util.stream.IntStream;
 
 /**
  * A cluster of real node processes on this machine. Node i has port + i for clients, port + 10 + i for Raft, port + 30
- * + i for browsers and HTTP clients, and a port for each front door.
+ * + i for browsers and HTTP clients, and one for each other protocol.
  */
 public final class LocalCluster {
     private static final Shape DEFAULT = new Shape(3, 7400, false);
@@ -136,7 +136,7 @@ public final class LocalCluster {
 
     private static Map<String, List<String>> ports(List<LocalNode> nodes) {
         List<String> names = new ArrayList<>(List.of("http"));
-        Doors.ALL.forEach(door -> names.add(door.name()));
+        ProtocolPorts.ALL.forEach(protocolPort -> names.add(protocolPort.name()));
         names.add("metrics");
         Map<String, List<String>> ports = new LinkedHashMap<>();
         for (String name : names) {

@@ -5,11 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.holdfast.cli.options.ClientOptions;
 import io.holdfast.cli.process.Executables;
 import io.holdfast.cli.process.JavaProcess;
-import io.holdfast.door.FrontDoor;
+import io.holdfast.port.ProtocolPort;
 import io.holdfast.server.config.ConfigText;
-import io.holdfast.server.config.Doors;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.config.MemberConfig;
+import io.holdfast.server.config.ProtocolPorts;
 import io.holdfast.statemachine.port.Ports;
 import java.io.File;
 import java.io.IOException;
@@ -126,7 +126,7 @@ record LocalNode(Path folder, String id, int clientPort, int raftPort, int httpP
 
     /** {@return a port of this node that another program uses} */
     Optional<Integer> portInUse() {
-        // Earlier versions made nodes without ports for HTTP clients and front doors.
+        // Earlier versions made nodes without ports for HTTP and the other protocols.
         Stream<Integer> ports = Files.exists(config())
                 ? Stream.of(clientPort, raftPort)
                 : Stream.concat(Stream.of(clientPort, raftPort), otherPorts().values().stream());
@@ -136,9 +136,9 @@ record LocalNode(Path folder, String id, int clientPort, int raftPort, int httpP
     /** {@return the other ports that a new node needs, by their name under {@code bind}} */
     private Map<String, Integer> otherPorts() {
         Map<String, Integer> ports = new LinkedHashMap<>(Map.of("http", httpPort));
-        Doors.ALL.stream()
-                .filter(door -> !isOptional(door))
-                .forEach(door -> ports.put(door.name(), clientPort + door.portOffset()));
+        ProtocolPorts.ALL.stream()
+                .filter(protocolPort -> !isOptional(protocolPort))
+                .forEach(protocolPort -> ports.put(protocolPort.name(), clientPort + protocolPort.portOffset()));
         if (isSecure) {
             ports.put("metrics", clientPort + METRICS_OFFSET);
         }
@@ -146,8 +146,8 @@ record LocalNode(Path folder, String id, int clientPort, int raftPort, int httpP
     }
 
     /** The ports above those for metrics were not always reserved, so other programs and clusters can use them. */
-    private static boolean isOptional(FrontDoor door) {
-        return door.portOffset() > METRICS_OFFSET;
+    private static boolean isOptional(ProtocolPort protocolPort) {
+        return protocolPort.portOffset() > METRICS_OFFSET;
     }
 
     private static boolean isFree(int port) {
@@ -155,28 +155,29 @@ record LocalNode(Path folder, String id, int clientPort, int raftPort, int httpP
     }
 
     /**
-     * Writes the configuration if there is none. Switches each optional door off if its port is taken, and on again if
-     * it is free.
+     * Writes the configuration if there is none. Switches each optional port off if its number is taken, and on again
+     * if it is free.
      *
-     * @param messages gets a message for each door that is off
+     * @param messages gets a message for each port that is off
      */
     void configure(List<LocalNode> all, Consumer<String> messages) throws IOException {
         Files.createDirectories(folder);
         String before = Files.exists(config()) ? Files.readString(config()) : "";
         String text = before.isEmpty() ? newConfiguration(all) : before;
-        for (FrontDoor door : Doors.ALL) {
-            int port = clientPort + door.portOffset();
-            String on = "\n  " + bindLine(door.name(), port);
-            String off = "\n  # " + bindLine(door.name(), port);
-            if (!isOptional(door) || !(text.contains(on) || text.contains(off))) {
+        for (ProtocolPort protocolPort : ProtocolPorts.ALL) {
+            int port = clientPort + protocolPort.portOffset();
+            String on = "\n  " + bindLine(protocolPort.name(), port);
+            String off = "\n  # " + bindLine(protocolPort.name(), port);
+            if (!isOptional(protocolPort) || !(text.contains(on) || text.contains(off))) {
                 continue;
             }
             if (isFree(port)) {
                 text = text.replace(off, on);
             } else {
                 text = text.replace(on, off);
-                messages.accept(id + " starts without its port for " + door.protocol() + " clients, because port "
-                        + port + (port > HIGHEST_PORT ? " does not exist" : " is in use by another program"));
+                messages.accept(
+                        id + " starts without its port for " + protocolPort.protocol() + " clients, because port "
+                                + port + (port > HIGHEST_PORT ? " does not exist" : " is in use by another program"));
             }
         }
         if (!text.equals(before)) {
@@ -190,7 +191,8 @@ record LocalNode(Path folder, String id, int clientPort, int raftPort, int httpP
                 .map(it -> new MemberConfig(it.id, new HostPort(HOST, it.clientPort), new HostPort(HOST, it.raftPort)))
                 .toList();
         Map<String, Integer> ports = otherPorts();
-        Doors.ALL.forEach(door -> ports.put(door.name(), clientPort + door.portOffset()));
+        ProtocolPorts.ALL.forEach(
+                protocolPort -> ports.put(protocolPort.name(), clientPort + protocolPort.portOffset()));
         StringBuilder text =
                 new StringBuilder(ConfigText.of(ClientOptions.LOCAL_CLUSTER, id, Path.of("data"), members) + "bind:\n");
         ports.forEach((name, port) -> text.append("  " + bindLine(name, port)));

@@ -53,7 +53,7 @@ public final class ServiceCheck {
                 .noneMatch(word -> word.equals(config.file().toString()) || word.equals("--config=" + config.file()))) {
             return Optional.empty();
         }
-        for (ConfigKey<?> key : ConfigKeys.all(config.doors())) {
+        for (ConfigKey<?> key : ConfigKeys.all(config.protocolPorts())) {
             Object value = config.values().get(key.name());
             if ((value instanceof Optional<?> optional ? optional.orElse(null) : value) instanceof Path path) {
                 check.checkPath(key, path);

@@ -6,11 +6,11 @@ import java.util.Optional;
 /**
  * The options of a new cluster. An empty one was not given.
  *
- * @param doors the ports for other protocols, by their key below {@code bind}
+ * @param protocolPorts the ports for other protocols, by their key below {@code bind}
  */
 record ClusterOptions(
         Optional<String> cluster,
-        List<String> doors,
+        List<String> protocolPorts,
         boolean isDistant,
         Optional<Integer> clientPort,
         Optional<String> data,

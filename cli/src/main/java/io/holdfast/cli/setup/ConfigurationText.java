@@ -67,7 +67,7 @@ final class ConfigurationText {
                 "bind:",
                 "  client: " + scalar(new HostPort(listen, client.port())),
                 "  raft: " + scalar(new HostPort(listen, client.port() + RAFT_OFFSET))));
-        Stream.concat(Stream.of("http"), options.doors().stream())
+        Stream.concat(Stream.of("http"), options.protocolPorts().stream())
                 .forEach(key -> lines.add("  " + key + ": "
                         + scalar(new HostPort(listen, client.port() + Objects.requireNonNull(OFFSETS.get(key))))));
         lines.addAll(List.of(

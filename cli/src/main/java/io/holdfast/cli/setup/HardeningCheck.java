@@ -32,7 +32,7 @@ final class HardeningCheck {
             values.put(key.name(), config.get(key).map(it -> Files.exists(it) ? it : tls.resolve(it.getFileName())));
         }
         return new RunningMembers(
-                new ServerConfig(config.file(), config.members(), config.doors(), values, config.warnings()));
+                new ServerConfig(config.file(), config.members(), config.protocolPorts(), values, config.warnings()));
     }
 
     /** Below this level, an old node would keep accepting the withdrawn tokens, and could install no later file. */

@@ -166,7 +166,7 @@ final class HostSetup {
                 ConfigKeys.BACKUP_FOLDER.name(),
                 draft.get(ConfigKeys.BACKUP_FOLDER)
                         .map(it -> it.startsWith(drafts) ? folder.resolve(drafts.relativize(it)) : it));
-        return new ServerConfig(configuration(), draft.members(), draft.doors(), values, draft.warnings());
+        return new ServerConfig(configuration(), draft.members(), draft.protocolPorts(), values, draft.warnings());
     }
 
     private void requireSameNode(ServerConfig before, ServerConfig after, String title) throws IOException {

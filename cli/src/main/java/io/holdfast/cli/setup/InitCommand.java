@@ -101,12 +101,12 @@ public final class InitCommand implements Callable<ExitCode> {
 
     @Override
     public ExitCode call() throws InterruptedException {
-        List<String> doors = Stream.of(hasRedis ? "redis" : "", hasEtcd ? "etcd" : "", hasZooKeeper ? "zookeeper" : "")
+        List<String> ports = Stream.of(hasRedis ? "redis" : "", hasEtcd ? "etcd" : "", hasZooKeeper ? "zookeeper" : "")
                 .filter(it -> !it.isEmpty())
                 .toList();
         ClusterOptions options = new ClusterOptions(
                 Optional.ofNullable(cluster),
-                doors,
+                ports,
                 isDistant,
                 Optional.ofNullable(clientPort),
                 Optional.ofNullable(data),

@@ -98,7 +98,8 @@ final class MemberConfigurations {
                 && options.clientPort()
                         .map(it -> it == config.self().client().port())
                         .orElse(true)
-                && options.doors().stream().allMatch(it -> config.listening().containsKey("bind." + it))
+                && options.protocolPorts().stream()
+                        .allMatch(it -> config.listening().containsKey("bind." + it))
                 && !(options.isDistant()
                         && config.get(ConfigKeys.ELECTION_TIMEOUT_MIN).toSeconds() < 2);
         if (!isSame) {

@@ -20,7 +20,7 @@ class LocalNodeTest {
     private final List<String> messages = new ArrayList<>();
 
     @Test
-    void a_node_starts_without_a_door_while_its_port_is_taken() throws IOException {
+    void a_node_starts_without_a_port_while_its_port_is_taken() throws IOException {
         int port = FreePort.next().port();
         LocalNode node = new LocalNode(folder, "n1", port - 50, 1, 2, false);
         String line = "\n  etcd: '127.0.0.1:" + port + "'\n";
@@ -36,7 +36,7 @@ class LocalNodeTest {
     }
 
     @Test
-    void a_node_starts_without_a_door_whose_port_does_not_exist() throws IOException {
+    void a_node_starts_without_a_port_whose_port_does_not_exist() throws IOException {
         assertThat(configure(new LocalNode(folder, "n1", 65_497, 1, 2, false))).doesNotContain("\n  etcd: ");
         assertThat(messages).contains("n1 starts without its port for etcd clients, because port 65547 does not exist");
     }

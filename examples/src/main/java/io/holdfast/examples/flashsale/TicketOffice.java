@@ -116,9 +116,9 @@ public final class TicketOffice {
         try (HoldfastClient client = Surroundings.holdfast();
                 HikariDataSource database = Surroundings.database();
                 ExecutorService counters = Executors.newCachedThreadPool();
-                BufferedReader door = new BufferedReader(new InputStreamReader(System.in, UTF_8))) {
+                BufferedReader port = new BufferedReader(new InputStreamReader(System.in, UTF_8))) {
             TicketOffice office = new TicketOffice(client.locks(), database, Surroundings.lease());
-            door.lines().mapToInt(Integer::parseInt).forEach(user -> counters.execute(() -> office.serve(user)));
+            port.lines().mapToInt(Integer::parseInt).forEach(user -> counters.execute(() -> office.serve(user)));
         }
     }
 }

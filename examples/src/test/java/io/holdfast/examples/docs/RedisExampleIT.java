@@ -20,7 +20,7 @@ class RedisExampleIT {
     void a_redis_client_gets_a_fencing_token() {
         try (RealCluster cluster = RealCluster.start(folder.resolve("cluster"), 1, JavaCommand.likeThisJvm())) {
             RedisClient client = RedisClient.create(
-                    "redis://" + cluster.doorAddresses("redis").getFirst());
+                    "redis://" + cluster.portAddresses("redis").getFirst());
             RedisCommands<String, String> redis = client.connect().sync();
             assertThat(lock(redis, "worker-1")).isPositive();
             assertThat(lock(redis, "worker-2")).isNull();

@@ -4,7 +4,7 @@ import io.holdfast.core.LockTable;
 import io.holdfast.core.image.Image;
 import io.holdfast.core.image.StoreImage;
 import io.holdfast.core.model.Limits;
-import io.holdfast.server.doors.NodeKeyspaces;
+import io.holdfast.server.ports.NodeKeyspaces;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -5,7 +5,7 @@ import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.spi.ClientPorts;
 import io.holdfast.core.LockTable;
 import io.holdfast.core.model.Limits;
-import io.holdfast.server.doors.NodeKeyspaces;
+import io.holdfast.server.ports.NodeKeyspaces;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;

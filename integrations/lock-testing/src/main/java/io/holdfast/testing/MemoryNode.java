@@ -7,7 +7,7 @@ import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.holdfast.core.LockTable;
 import io.holdfast.server.api.convert.WatchEncoder;
-import io.holdfast.server.grpc.InMemoryDoor;
+import io.holdfast.server.grpc.InMemoryPort;
 import io.holdfast.server.proposer.MemoryStore;
 import io.holdfast.server.watch.WatchConfig;
 import io.holdfast.server.watch.WatchHub;
@@ -47,7 +47,7 @@ final class MemoryNode implements AutoCloseable {
         try {
             server = InProcessServerBuilder.forName(id)
                     .directExecutor()
-                    .addServices(InMemoryDoor.services(ENDPOINT, id, restoredIndex, store, watchers))
+                    .addServices(InMemoryPort.services(ENDPOINT, id, restoredIndex, store, watchers))
                     .build()
                     .start();
         } catch (IOException e) {

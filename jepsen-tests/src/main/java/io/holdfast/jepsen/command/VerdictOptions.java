@@ -77,7 +77,9 @@ final class VerdictOptions {
     /** {@return whether the specification allows the traces in a folder; empty if it contains none} */
     static Optional<Verdict> ofTraces(Path folder) throws IOException, InterruptedException {
         Map<String, Path> traces = Files.isDirectory(folder) ? TraceCheck.traces(folder) : Map.of();
-        return traces.isEmpty() ? Optional.empty() : Optional.of(new TraceCheck(Path.of("jepsen-tests/spec")).check(traces));
+        return traces.isEmpty()
+                ? Optional.empty()
+                : Optional.of(new TraceCheck(Path.of("jepsen-tests/spec")).check(traces));
     }
 
     private static void printLongGaps(Evidence evidence) {

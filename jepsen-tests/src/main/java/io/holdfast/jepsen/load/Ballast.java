@@ -49,7 +49,7 @@ public final class Ballast {
                 .ignoreExceptionsInstanceOf(IOException.class)
                 .until(() -> {
                     try (RespClient redis =
-                            new RespClient(cluster.leader().listens().doorAddress("redis"))) {
+                            new RespClient(cluster.leader().listens().portAddress("redis"))) {
                         var unused = redis.call(List.of("AUTH", HarnessToken.VALUE));
                         while (System.nanoTime() - deadline < 0) {
                             redis.write(RespClient.encode(script).repeat(SCRIPTS_AT_ONCE));
@@ -78,7 +78,7 @@ public final class Ballast {
                 .ignoreExceptionsInstanceOf(IOException.class)
                 .until(() -> {
                     try (RespClient redis =
-                            new RespClient(cluster.leader().listens().doorAddress("redis"))) {
+                            new RespClient(cluster.leader().listens().portAddress("redis"))) {
                         var unused = redis.call(List.of("AUTH", HarnessToken.VALUE)); // an open cluster refuses it
                         while (done[0] < values
                                 && !redis.call(commands.apply(done[0])).line().startsWith("-")) {

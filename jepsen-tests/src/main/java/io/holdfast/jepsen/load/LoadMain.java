@@ -50,7 +50,7 @@ public final class LoadMain {
      * @param hasSeparateConnections whether each gRPC client has its own connections
      * @param thinkMillis the mean pause of a client before each lock that it uses
      * @param endpoints of the nodes; empty if the clients use the locks of a real Redis
-     * @param doors the addresses for the clients of each other protocol, by the name of its door
+     * @param protocolPorts the addresses for the clients of each other protocol, by the name of its port
      * @param originNanos when the history started, in terms of {@link System#nanoTime()}, which all processes of a
      *     machine share
      * @param journal the file for the history; the events are written to a file beside it
@@ -64,15 +64,15 @@ public final class LoadMain {
             boolean hasSeparateConnections,
             long thinkMillis,
             List<String> endpoints,
-            Map<String, List<String>> doors,
+            Map<String, List<String>> protocolPorts,
             long originNanos,
             String journal) {
         boolean has(Workload workload) {
             return tasks.stream().anyMatch(task -> task.workload() == workload);
         }
 
-        List<String> door(String name) {
-            return Objects.requireNonNull(doors.get(name), name);
+        List<String> protocolPort(String name) {
+            return Objects.requireNonNull(protocolPorts.get(name), name);
         }
 
         /** {@return the argument of the process} */
@@ -105,8 +105,8 @@ public final class LoadMain {
         if (order.endpoints().isEmpty()) {
             run(
                     order,
-                    recorder ->
-                            clients(order, (workload, i) -> RedisCaller.ofRedis(redis, order.door("redis")), recorder));
+                    recorder -> clients(
+                            order, (workload, i) -> RedisCaller.ofRedis(redis, order.protocolPort("redis")), recorder));
         } else {
             runOnHoldfast(order, redis);
         }
@@ -130,7 +130,7 @@ public final class LoadMain {
                     return new ClientCaller(library);
                 }
                 return switch (workload) {
-                    case REDIS_MIXED -> RedisCaller.ofHoldfast(redis, order.door("redis"), i);
+                    case REDIS_MIXED -> RedisCaller.ofHoldfast(redis, order.protocolPort("redis"), i);
                     case ALL_PROTOCOLS -> ofOtherProtocols(order, i, library, redis);
                     default ->
                         new WireCaller(
@@ -184,12 +184,14 @@ public final class LoadMain {
 
     /** {@return a caller that chooses one of the other protocols for each acquire} */
     private static LockCaller ofOtherProtocols(Order order, int i, HoldfastClient library, RedisClient redis) {
-        List<LockCaller> callers = new ArrayList<>(List.of(RedisCaller.ofHoldfast(redis, order.door("redis"), i)));
+        List<LockCaller> callers =
+                new ArrayList<>(List.of(RedisCaller.ofHoldfast(redis, order.protocolPort("redis"), i)));
         for (EtcdCaller.Recipe recipe : EtcdCaller.Recipe.values()) {
-            callers.add(new EtcdCaller(recipe, order.door("etcd"), i + callers.size(), new ClientCaller(library)));
+            callers.add(
+                    new EtcdCaller(recipe, order.protocolPort("etcd"), i + callers.size(), new ClientCaller(library)));
         }
         for (int first = i; first < i + 2; first++) { // about as often as the recipes of etcd
-            callers.add(new ZooKeeperCaller(order.door("zookeeper"), first, new ClientCaller(library)));
+            callers.add(new ZooKeeperCaller(order.protocolPort("zookeeper"), first, new ClientCaller(library)));
         }
         return new AlternatingCaller(callers, new Random(order.seed() + i));
     }

@@ -240,6 +240,6 @@ public final class StoreFiller {
 
     private String redis(String... words) {
         return RespClient.lastReply(
-                leader.listens().doorAddress("redis"), List.of(List.of("AUTH", HarnessToken.VALUE), List.of(words)));
+                leader.listens().portAddress("redis"), List.of(List.of("AUTH", HarnessToken.VALUE), List.of(words)));
     }
 }

@@ -13,14 +13,14 @@ public enum ClientPort {
     GRPC,
     /** The HTTP API. */
     HTTP,
-    /** The door for Redis clients. */
+    /** The port for Redis clients. */
     REDIS,
-    /** The door for etcd clients, over gRPC. */
+    /** The port for etcd clients, over gRPC. */
     ETCD,
-    /** The door for ZooKeeper clients. */
+    /** The port for ZooKeeper clients. */
     ZOOKEEPER;
 
-    /** {@return the name on the command line, which is also that of a door} */
+    /** {@return the name on the command line, which is also that of a port} */
     public String title() {
         return name().toLowerCase(Locale.ROOT);
     }
@@ -58,7 +58,7 @@ public enum ClientPort {
         return switch (this) {
             case GRPC -> node.listens().endpoint();
             case HTTP -> node.httpAddress();
-            case REDIS, ETCD, ZOOKEEPER -> node.listens().doorAddress(title());
+            case REDIS, ETCD, ZOOKEEPER -> node.listens().portAddress(title());
         };
     }
 }

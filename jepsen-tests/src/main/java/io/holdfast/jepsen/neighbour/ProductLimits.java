@@ -6,7 +6,7 @@ import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.Limit;
 import io.holdfast.server.config.ConfigKey;
 import io.holdfast.server.config.ConfigKeys;
-import io.holdfast.server.config.Doors;
+import io.holdfast.server.config.ProtocolPorts;
 import java.lang.reflect.Field;
 import java.util.Collections;
 import java.util.List;
@@ -39,7 +39,7 @@ final class ProductLimits {
         for (Limit limit : Limit.values()) {
             all.put(limit.name().toLowerCase(Locale.ROOT).replace('_', '-'), (long) limit.usual());
         }
-        for (ConfigKey<?> key : ConfigKeys.all(Doors.ALL)) {
+        for (ConfigKey<?> key : ConfigKeys.all(ProtocolPorts.ALL)) {
             if (key.parser().apply(key.defaultText()).orElse(null) instanceof Number number) {
                 all.put(key.name(), number.longValue());
             }

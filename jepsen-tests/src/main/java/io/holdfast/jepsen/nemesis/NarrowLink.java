@@ -88,7 +88,7 @@ final class NarrowLink {
                 .status()
                 .map(GetNodeStatusResponse::getAppliedIndex)
                 .orElse(0L);
-        NodeAddress nowhere = NodeAddress.of("nowhere", "127.0.0.1", Ports.free(), Ports.free(), door -> Ports.free());
+        NodeAddress nowhere = NodeAddress.of("nowhere", "127.0.0.1", Ports.free(), Ports.free(), port -> Ports.free());
         for (NetworkPath path : paths) {
             targets.network().cross(path, Optional.of(nowhere));
             targets.network().set(path, PathConditions.throttled(megabits * 125_000L));

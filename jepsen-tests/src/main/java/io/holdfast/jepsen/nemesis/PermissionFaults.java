@@ -154,7 +154,7 @@ final class PermissionFaults {
             List<List<String>> commands = Stream.concat(
                             token.stream().map(it -> List.of("AUTH", it)), Stream.of(List.of("EXISTS", "intruder")))
                     .toList();
-            if (RespClient.lastReply(node.listens().doorAddress("redis"), commands)
+            if (RespClient.lastReply(node.listens().portAddress("redis"), commands)
                     .startsWith(":")) {
                 wasServed("a Redis command");
             }

@@ -51,7 +51,7 @@ public final class NamespaceNetwork implements Network {
     public Site site(String node) {
         NetworkHost host = host(node);
         NodeAddress address =
-                NodeAddress.of(node, address(node), CLIENT_PORT, RAFT_PORT, door -> CLIENT_PORT + door.portOffset());
+                NodeAddress.of(node, address(node), CLIENT_PORT, RAFT_PORT, port -> CLIENT_PORT + port.portOffset());
         return new Site(host, address, address);
     }
 

@@ -1,7 +1,7 @@
 package io.holdfast.jepsen.network;
 
-import io.holdfast.door.FrontDoor;
-import io.holdfast.server.config.Doors;
+import io.holdfast.port.ProtocolPort;
+import io.holdfast.server.config.ProtocolPorts;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.ToIntFunction;
@@ -14,17 +14,19 @@ import java.util.stream.Collectors;
  * @param host its IP address
  * @param clientPort for gRPC
  * @param raftPort for the other nodes
- * @param doorPorts for the clients of each front door, by its name
+ * @param otherPorts for the clients of each port, by its name
  */
-public record NodeAddress(String id, String host, int clientPort, int raftPort, Map<String, Integer> doorPorts) {
-    /** {@return an address with a port for each door of a node} */
-    public static NodeAddress of(String id, String host, int clientPort, int raftPort, ToIntFunction<FrontDoor> ports) {
+public record NodeAddress(String id, String host, int clientPort, int raftPort, Map<String, Integer> otherPorts) {
+    /** {@return an address with a number for each port of a node} */
+    public static NodeAddress of(
+            String id, String host, int clientPort, int raftPort, ToIntFunction<ProtocolPort> ports) {
         return new NodeAddress(
                 id,
                 host,
                 clientPort,
                 raftPort,
-                Doors.ALL.stream().collect(Collectors.toUnmodifiableMap(FrontDoor::name, ports::applyAsInt)));
+                ProtocolPorts.ALL.stream()
+                        .collect(Collectors.toUnmodifiableMap(ProtocolPort::name, ports::applyAsInt)));
     }
 
     /** {@return host:port for clients} */
@@ -37,8 +39,8 @@ public record NodeAddress(String id, String host, int clientPort, int raftPort, 
         return host + ":" + raftPort;
     }
 
-    /** {@return host:port for the clients of a front door} */
-    public String doorAddress(String door) {
-        return host + ":" + Objects.requireNonNull(doorPorts.get(door), door);
+    /** {@return host:port for the clients of a port} */
+    public String portAddress(String port) {
+        return host + ":" + Objects.requireNonNull(otherPorts.get(port), port);
     }
 }

@@ -18,7 +18,7 @@ public final class OpenNetwork implements Network {
 
     @Override
     public Site site(String node) {
-        return Site.plain(NodeAddress.of(node, host, Ports.free(), Ports.free(), door -> Ports.free()));
+        return Site.plain(NodeAddress.of(node, host, Ports.free(), Ports.free(), port -> Ports.free()));
     }
 
     @Override

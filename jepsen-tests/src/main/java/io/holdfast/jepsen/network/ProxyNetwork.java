@@ -34,14 +34,16 @@ public final class ProxyNetwork implements Network {
 
     @Override
     public Site site(String node) {
-        NodeAddress listens = NodeAddress.of(node, "127.0.0.1", Ports.free(), Ports.free(), door -> Ports.free());
-        NodeAddress reached = NodeAddress.of(node, "127.0.0.1", Ports.free(), Ports.free(), door -> Ports.free());
+        NodeAddress listens =
+                NodeAddress.of(node, "127.0.0.1", Ports.free(), Ports.free(), protocolPort -> Ports.free());
+        NodeAddress reached =
+                NodeAddress.of(node, "127.0.0.1", Ports.free(), Ports.free(), protocolPort -> Ports.free());
         List<Proxy> all = new ArrayList<>();
         all.add(proxy(node, reached.clientPort(), listens.clientPort(), new ClientProtocol()));
         all.add(proxy(node, reached.raftPort(), listens.raftPort(), new RaftProtocol()));
-        reached.doorPorts()
-                .forEach((door, port) -> all.add(proxy(
-                        node, port, Objects.requireNonNull(listens.doorPorts().get(door)), Connection::new)));
+        reached.otherPorts()
+                .forEach((protocolPort, port) -> all.add(proxy(
+                        node, port, Objects.requireNonNull(listens.otherPorts().get(protocolPort)), Connection::new)));
         List<Proxy> before = proxies.put(node, all);
         if (before != null) {
             before.forEach(Proxy::close);

@@ -3,14 +3,14 @@ package io.holdfast.jepsen.process;
 import io.grpc.ChannelCredentials;
 import io.grpc.InsecureChannelCredentials;
 import io.holdfast.client.internal.shared.EndpointList;
-import io.holdfast.door.FrontDoor;
 import io.holdfast.jepsen.network.Network;
 import io.holdfast.jepsen.network.NodeAddress;
 import io.holdfast.jepsen.network.OpenNetwork;
 import io.holdfast.jepsen.network.Site;
+import io.holdfast.port.ProtocolPort;
 import io.holdfast.server.config.ConfigException;
 import io.holdfast.server.config.ConfigFile;
-import io.holdfast.server.config.Doors;
+import io.holdfast.server.config.ProtocolPorts;
 import io.holdfast.server.node.DataFolder;
 import io.holdfast.server.node.StartException;
 import io.holdfast.statemachine.disk.Folders;
@@ -182,10 +182,10 @@ public final class RealCluster implements AutoCloseable {
         config.append("bind:\n  client: " + yaml(site.listens().endpoint()) + "\n  raft: "
                 + yaml(site.listens().raftAddress()) + "\n");
         site.listens()
-                .doorPorts()
+                .otherPorts()
                 .keySet()
-                .forEach(door ->
-                        config.append("  " + door + ": " + yaml(site.listens().doorAddress(door)) + "\n"));
+                .forEach(port ->
+                        config.append("  " + port + ": " + yaml(site.listens().portAddress(port)) + "\n"));
         Optional<String> http = freeAddress(site, nodeSettings.contains(WITH_HTTP_PORT));
         http.ifPresent(address -> config.append("  http: " + yaml(address) + "\n"));
         Optional<String> metrics = freeAddress(site, nodeSettings.contains(WITH_METRICS_PORT));
@@ -306,14 +306,15 @@ public final class RealCluster implements AutoCloseable {
         return nodes.stream().map(node -> node.address().endpoint()).collect(Collectors.joining(","));
     }
 
-    /** {@return the addresses for the clients of a front door} */
-    public List<String> doorAddresses(String door) {
-        return nodes.stream().map(node -> node.address().doorAddress(door)).toList();
+    /** {@return the addresses for the clients of a port} */
+    public List<String> portAddresses(String port) {
+        return nodes.stream().map(node -> node.address().portAddress(port)).toList();
     }
 
-    /** {@return the addresses of all nodes for the clients of each door, by its name} */
-    public Map<String, List<String>> doorAddresses() {
-        return Doors.ALL.stream().collect(Collectors.toMap(FrontDoor::name, door -> doorAddresses(door.name())));
+    /** {@return the addresses of all nodes for the clients of each port, by its name} */
+    public Map<String, List<String>> portAddresses() {
+        return ProtocolPorts.ALL.stream()
+                .collect(Collectors.toMap(ProtocolPort::name, port -> portAddresses(port.name())));
     }
 
     /** {@return the leader; waits until there is one that is ready} */

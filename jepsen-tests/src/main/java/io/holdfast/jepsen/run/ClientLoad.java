@@ -35,7 +35,7 @@ final class ClientLoad implements AutoCloseable {
      *
      * @param hosts one for each process
      * @param endpoints of the nodes; empty if the clients use the locks of a real Redis
-     * @param doors the addresses for the clients of each other protocol, by the name of its door
+     * @param ports the addresses for the clients of each other protocol, by the name of its port
      * @param resources the address of what the locks of a workload protect; empty if there is nothing
      * @param originNanos when the history began, in terms of {@link System#nanoTime()}
      */
@@ -45,7 +45,7 @@ final class ClientLoad implements AutoCloseable {
             JavaCommand java,
             List<NetworkHost> hosts,
             List<String> endpoints,
-            Map<String, List<String>> doors,
+            Map<String, List<String>> ports,
             Function<Workload, String> resources,
             long originNanos) {
         this.folder = folder;
@@ -70,7 +70,7 @@ final class ClientLoad implements AutoCloseable {
                         spec.hasSeparateConnections(),
                         spec.thinkMillis(),
                         endpoints,
-                        doors,
+                        ports,
                         originNanos,
                         journal);
                 return java.running(LoadMain.class.getName(), order.argument());

@@ -219,7 +219,7 @@ public final class FaultRun {
                             clientJava,
                             hosts,
                             endpoints(cluster),
-                            cluster.doorAddresses(),
+                            cluster.portAddresses(),
                             resources::address,
                             origin);
                     ServiceProbe probe = new ServiceProbe("probe", new ClientCaller(operator), PROBE_PAUSE)) {

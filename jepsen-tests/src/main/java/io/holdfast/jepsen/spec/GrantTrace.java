@@ -13,9 +13,9 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Follows the grants and ends of holds in the traces of all nodes, as {@code jepsen-tests/spec/Lease.tla} describes them: every node
- * does the same with a log entry, also when it applies the entry again after a restart. Lease time never runs
- * backwards, tokens grow, and only a present hold can end.
+ * Follows the grants and ends of holds in the traces of all nodes, as {@code jepsen-tests/spec/Lease.tla} describes
+ * them: every node does the same with a log entry, also when it applies the entry again after a restart. Lease time
+ * never runs backwards, tokens grow, and only a present hold can end.
  */
 final class GrantTrace {
     private static final ObjectMapper JSON = new ObjectMapper();

@@ -119,9 +119,9 @@ class NarrowLinkIT {
                     .isInstanceOf(StatusRuntimeException.class)
                     .hasMessageContaining("does not know the permissions");
         }
-        for (String door : far.listens().doorPorts().keySet()) {
-            assertThat(replyToOneByte(door))
-                    .as("the port for %s closes the connection", door)
+        for (String port : far.listens().otherPorts().keySet()) {
+            assertThat(replyToOneByte(port))
+                    .as("the port for %s closes the connection", port)
                     .isNegative();
         }
         assertThatThrownBy(() -> operator.admin().removeMember(near.id())).hasMessageContaining(far.id() + " ");
@@ -139,7 +139,7 @@ class NarrowLinkIT {
     @Tag("extended") // CI has KnownPermissionsTest and CatchUpTest
     void a_client_that_waits_at_a_node_that_lags_after_an_outage_is_sent_on() throws Exception {
         try (Socket redis =
-                new Socket(far.listens().host(), far.listens().doorPorts().get("redis"))) {
+                new Socket(far.listens().host(), far.listens().otherPorts().get("redis"))) {
             redis.setSoTimeout((int) PATIENCE.toMillis());
             BufferedReader replies = new BufferedReader(new InputStreamReader(redis.getInputStream(), UTF_8));
             redis.getOutputStream().write(("AUTH " + HarnessToken.VALUE + "\r\nBLPOP jobs 0\r\n").getBytes(UTF_8));
@@ -297,10 +297,10 @@ class NarrowLinkIT {
                 .takeSnapshot(TakeSnapshotRequest.getDefaultInstance());
     }
 
-    private int replyToOneByte(String door) throws IOException {
+    private int replyToOneByte(String port) throws IOException {
         try (Socket socket =
-                new Socket(far.listens().host(), far.listens().doorPorts().get(door))) {
-            socket.setSoTimeout(8_000); // before a door would close a silent connection
+                new Socket(far.listens().host(), far.listens().otherPorts().get(port))) {
+            socket.setSoTimeout(8_000); // before a port would close a silent connection
             socket.getOutputStream().write('P');
             return socket.getInputStream().read();
         }

@@ -2,8 +2,8 @@ package io.holdfast.jepsen.neighbour;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.door.FrontDoor;
-import io.holdfast.server.config.Doors;
+import io.holdfast.port.ProtocolPort;
+import io.holdfast.server.config.ProtocolPorts;
 import io.holdfast.support.Checkout;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -37,9 +37,9 @@ class NeighbourLimitsTest {
     }
 
     @Test
-    void each_door_has_a_driver() {
+    void each_port_has_a_driver() {
         assertThat(Arrays.stream(ClientPort.values()).map(ClientPort::title))
-                .containsAll(Doors.ALL.stream().map(FrontDoor::name).toList());
+                .containsAll(ProtocolPorts.ALL.stream().map(ProtocolPort::name).toList());
     }
 
     @Test

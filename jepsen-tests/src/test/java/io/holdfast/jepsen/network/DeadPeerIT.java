@@ -43,7 +43,7 @@ class DeadPeerIT {
                         ClassArchive.quickJava(),
                         "network: {dead-peer-timeout: 10s}\n",
                         network);
-                RespClient living = new RespClient(cluster.leader().listens().doorAddress("redis"))) {
+                RespClient living = new RespClient(cluster.leader().listens().portAddress("redis"))) {
             NodeProcess node = cluster.leader();
             NodeAddress at = node.listens();
             List<String> command = List.of(
@@ -51,9 +51,9 @@ class DeadPeerIT {
                     "-c",
                     CLIENT,
                     at.host(),
-                    String.valueOf(at.doorPorts().get("redis")),
-                    String.valueOf(at.doorPorts().get("etcd")),
-                    String.valueOf(at.doorPorts().get("zookeeper")),
+                    String.valueOf(at.otherPorts().get("redis")),
+                    String.valueOf(at.otherPorts().get("etcd")),
+                    String.valueOf(at.otherPorts().get("zookeeper")),
                     String.valueOf(at.clientPort()));
             Process client = new ProcessBuilder(network.host("c1").inside().apply(command)).start();
             try {

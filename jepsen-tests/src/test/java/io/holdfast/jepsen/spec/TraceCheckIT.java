@@ -29,8 +29,8 @@ class TraceCheckIT {
     @Tag("extended") // CI has the trace of FaultRunIT
     void a_cluster_whose_leader_is_killed_follows_the_specification() throws IOException, InterruptedException {
         // In two parts, like a long trace.
-        Verdict verdict =
-                new TraceCheck(Checkout.file("jepsen-tests/spec"), 1_000).check(TraceCheck.traces(TRACES.resolve("leader-killed")));
+        Verdict verdict = new TraceCheck(Checkout.file("jepsen-tests/spec"), 1_000)
+                .check(TraceCheck.traces(TRACES.resolve("leader-killed")));
 
         assertThat(verdict.problems()).isEmpty();
         assertThat(verdict.operations()).isGreaterThan(1_000);

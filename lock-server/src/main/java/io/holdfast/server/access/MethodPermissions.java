@@ -8,7 +8,7 @@ import static io.holdfast.v1.AccessRule.Permission.REVOKE;
 import static io.holdfast.v1.AccessRule.Permission.WATCH;
 
 import io.grpc.MethodDescriptor;
-import io.holdfast.door.RequestClass;
+import io.holdfast.port.RequestClass;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.v1.AccessRule.Permission;
 import io.holdfast.v1.AccessServiceGrpc;

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
-import io.holdfast.door.OwnerPseudonyms;
+import io.holdfast.port.OwnerPseudonyms;
 import io.holdfast.v1.Owner;
 import io.holdfast.v1.WatchResponse;
 import java.util.ArrayList;

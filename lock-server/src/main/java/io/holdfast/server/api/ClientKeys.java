@@ -17,7 +17,7 @@ final class ClientKeys {
     /** The names that Holdfast's own clients give themselves. They contain host and process id. */
     private static final Pattern PROCESS = Pattern.compile("(Java|Python|Node\\.js) process .+");
 
-    /** The owner ids of doors that contain a session or lease, which stays when its client moves to another node. */
+    /** The owner ids of ports that contain a session or lease, which stays when its client moves to another node. */
     private static final Pattern LEASE =
             Pattern.compile("zookeeper:0x(?<session>\\p{XDigit}+)-\\d+|etcd(-key)?:(?<lease>-?\\p{XDigit}+)");
 

@@ -4,7 +4,7 @@ import io.holdfast.core.model.ClientOrigin;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.view.LockView;
-import io.holdfast.door.ListedClient;
+import io.holdfast.port.ListedClient;
 import io.holdfast.server.api.convert.RequestValidator;
 import io.holdfast.server.api.convert.ViewMapper;
 import io.holdfast.server.error.ApiException;

@@ -12,7 +12,7 @@ import io.holdfast.core.model.LockName;
 import io.holdfast.core.view.HoldView;
 import io.holdfast.core.view.LockView;
 import io.holdfast.core.view.TokenStatus;
-import io.holdfast.door.NodeMemory.Ceiling;
+import io.holdfast.port.NodeMemory.Ceiling;
 import io.holdfast.server.access.RequestProperties;
 import io.holdfast.server.api.convert.CommandMapper;
 import io.holdfast.server.api.convert.RequestValidator;

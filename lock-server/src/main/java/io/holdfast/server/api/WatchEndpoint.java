@@ -13,7 +13,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.LockName;
-import io.holdfast.door.NodeMemory.Counted;
+import io.holdfast.port.NodeMemory.Counted;
 import io.holdfast.server.access.CallProperties;
 import io.holdfast.server.access.EncodedEvents;
 import io.holdfast.server.api.convert.RequestValidator;

@@ -5,9 +5,9 @@ import static io.holdfast.server.config.YamlFile.kind;
 import static io.holdfast.server.config.YamlFile.line;
 import static io.holdfast.server.config.YamlFile.text;
 
-import io.holdfast.door.FrontDoor;
-import io.holdfast.server.text.Spelling;
+import io.holdfast.port.ProtocolPort;
 import io.holdfast.server.config.ConfigException.Problem;
+import io.holdfast.server.text.Spelling;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -39,7 +39,7 @@ public final class ConfigFile {
     private static final String NO_EXPANSION = "Holdfast does not expand ~ or variables; write the full path";
 
     private final Path file;
-    private final List<FrontDoor> doors;
+    private final List<ProtocolPort> protocolPorts;
     private final List<ConfigKey<?>> keys;
     private final Section top;
     private final boolean needsFiles;
@@ -47,11 +47,11 @@ public final class ConfigFile {
     private final List<String> warnings = new ArrayList<>();
     private final Map<String, Object> values = new HashMap<>();
 
-    private ConfigFile(Path file, List<FrontDoor> doors, MappingNode root, boolean needsFiles) {
+    private ConfigFile(Path file, List<ProtocolPort> protocolPorts, MappingNode root, boolean needsFiles) {
         this.needsFiles = needsFiles;
         this.file = file;
-        this.doors = doors;
-        this.keys = ConfigKeys.all(doors);
+        this.protocolPorts = protocolPorts;
+        this.keys = ConfigKeys.all(protocolPorts);
         this.top = new Section(root, "");
     }
 
@@ -63,12 +63,12 @@ public final class ConfigFile {
      * @throws ConfigException if the file is not valid
      */
     public static ServerConfig load(Path file) throws ConfigException {
-        return load(file, Doors.ALL);
+        return load(file, ProtocolPorts.ALL);
     }
 
-    /** Reads and checks a file like {@link #load(Path)}, for a node with other doors than the usual ones. */
-    public static ServerConfig load(Path file, List<FrontDoor> doors) throws ConfigException {
-        return load(file, doors, true, ConfigFile::refuseOpenPorts);
+    /** Reads and checks a file like {@link #load(Path)}, for a node with other ports than the usual ones. */
+    public static ServerConfig load(Path file, List<ProtocolPort> protocolPorts) throws ConfigException {
+        return load(file, protocolPorts, true, ConfigFile::refuseOpenPorts);
     }
 
     /**
@@ -80,7 +80,7 @@ public final class ConfigFile {
      * @throws ConfigException if the file is not valid
      */
     public static ServerConfig loadWithoutNode(Path file) throws ConfigException {
-        return load(file, Doors.ALL, true, config -> {});
+        return load(file, ProtocolPorts.ALL, true, config -> {});
     }
 
     /**
@@ -91,15 +91,15 @@ public final class ConfigFile {
      * @throws ConfigException if the file is not valid
      */
     public static ServerConfig loadWithoutFiles(Path file) throws ConfigException {
-        return load(file, Doors.ALL, false, config -> {});
+        return load(file, ProtocolPorts.ALL, false, config -> {});
     }
 
     private static ServerConfig load(
-            Path file, List<FrontDoor> doors, boolean needsFiles, Consumer<ConfigFile> lastCheck)
+            Path file, List<ProtocolPort> protocolPorts, boolean needsFiles, Consumer<ConfigFile> lastCheck)
             throws ConfigException {
         Path absolute = file.toAbsolutePath().normalize();
         YamlFile yaml = YamlFile.read(absolute);
-        ConfigFile config = new ConfigFile(absolute, doors, yaml.parse(), needsFiles);
+        ConfigFile config = new ConfigFile(absolute, protocolPorts, yaml.parse(), needsFiles);
         List<MemberConfig> members = config.read();
         lastCheck.accept(config);
         if (!config.problems.isEmpty()) {
@@ -108,7 +108,7 @@ public final class ConfigFile {
                     .map(yaml::explain)
                     .toList());
         }
-        return new ServerConfig(absolute, members, doors, config.values, config.warnings);
+        return new ServerConfig(absolute, members, protocolPorts, config.values, config.warnings);
     }
 
     private List<MemberConfig> read() {
@@ -236,7 +236,7 @@ public final class ConfigFile {
     }
 
     private <T> T value(ConfigKey<T> key) {
-        return new ServerConfig(file, List.of(), doors, values, List.of()).get(key);
+        return new ServerConfig(file, List.of(), protocolPorts, values, List.of()).get(key);
     }
 
     private void checkCombinations() {
@@ -254,12 +254,14 @@ public final class ConfigFile {
                 "at least tick.max-interval, which is " + interval.toMillis() + "ms",
                 ConfigKeys.TICK_MAX_INTERVAL);
         Map<HostPort, String> used = new HashMap<>();
-        new ServerConfig(file, List.of(), doors, values, List.of()).listening().forEach((key, address) -> {
-            String other = used.putIfAbsent(address, key);
-            if (other != null) {
-                refuse(key, "different from " + other, other);
-            }
-        });
+        new ServerConfig(file, List.of(), protocolPorts, values, List.of())
+                .listening()
+                .forEach((key, address) -> {
+                    String other = used.putIfAbsent(address, key);
+                    if (other != null) {
+                        refuse(key, "different from " + other, other);
+                    }
+                });
         boolean hasCertificate = value(ConfigKeys.TLS_CERTIFICATE).isPresent();
         boolean hasKey = value(ConfigKeys.TLS_KEY).isPresent();
         boolean hasAuthority = value(ConfigKeys.TLS_CA).isPresent()
@@ -297,35 +299,38 @@ public final class ConfigFile {
      * not switch protection off. Any other blank key has its default.
      */
     private void refuseBlankProtection() {
-        new ServerConfig(file, List.of(), doors, values, List.of()).listening().forEach((bind, port) -> {
-            if (port.isLoopback()
-                    || bind.equals(ConfigKeys.BIND_RAFT.name())
-                    || bind.equals(ConfigKeys.BIND_METRICS.name())) {
-                return;
-            }
-            ConfigKey<?> tls = value(ConfigKeys.TLS_CERTIFICATE).isPresent()
-                    ? ConfigKeys.TLS_CLIENT_CA
-                    : ConfigKeys.TLS_CERTIFICATE;
-            String password = bind.substring("bind.".length()) + ".password-file";
-            for (String key : List.of(tls.name(), ConfigKeys.ACCESS_TOKENS.name(), password)) {
-                if (top.find(key).orElse(null) instanceof ScalarNode it
-                        && isNull(it)
-                        && it.getValue().isEmpty()
-                        && problems.stream().noneMatch(problem -> problem.key().equals(key))) {
-                    top.report(
-                            top.lineOf(key),
-                            key,
-                            "is blank, so it does not protect the port " + port
-                                    + "; it must be a file, or none if that is intended");
-                }
-            }
-        });
+        new ServerConfig(file, List.of(), protocolPorts, values, List.of())
+                .listening()
+                .forEach((bind, port) -> {
+                    if (port.isLoopback()
+                            || bind.equals(ConfigKeys.BIND_RAFT.name())
+                            || bind.equals(ConfigKeys.BIND_METRICS.name())) {
+                        return;
+                    }
+                    ConfigKey<?> tls = value(ConfigKeys.TLS_CERTIFICATE).isPresent()
+                            ? ConfigKeys.TLS_CLIENT_CA
+                            : ConfigKeys.TLS_CERTIFICATE;
+                    String password = bind.substring("bind.".length()) + ".password-file";
+                    for (String key : List.of(tls.name(), ConfigKeys.ACCESS_TOKENS.name(), password)) {
+                        if (top.find(key).orElse(null) instanceof ScalarNode it
+                                && isNull(it)
+                                && it.getValue().isEmpty()
+                                && problems.stream()
+                                        .noneMatch(problem -> problem.key().equals(key))) {
+                            top.report(
+                                    top.lineOf(key),
+                                    key,
+                                    "is blank, so it does not protect the port " + port
+                                            + "; it must be a file, or none if that is intended");
+                        }
+                    }
+                });
     }
 
     /** Refuses each port that would serve other machines without credentials, unless the file opens it. */
     private void refuseOpenPorts() {
         if (problems.isEmpty()) {
-            PortProtection.problems(new ServerConfig(file, List.of(), doors, values, List.of()))
+            PortProtection.problems(new ServerConfig(file, List.of(), protocolPorts, values, List.of()))
                     .forEach((key, what) -> top.report(top.lineOf(key), key, what));
         }
     }

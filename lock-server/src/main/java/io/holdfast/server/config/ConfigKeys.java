@@ -1,8 +1,8 @@
 package io.holdfast.server.config;
 
 import io.holdfast.core.model.FeatureLevel;
-import io.holdfast.door.DoorSetting;
-import io.holdfast.door.FrontDoor;
+import io.holdfast.port.PortSetting;
+import io.holdfast.port.ProtocolPort;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -224,7 +224,7 @@ public final class ConfigKeys {
     public static final ConfigKey<Optional<Path>> TLS_CLIENT_CA = add(optionalFile("tls.client-ca", "a PEM file", """
             If it is set, clients must show a certificate that this authority signed. Members are accepted by tls.ca too."""));
 
-    /** Whether a client certificate names a principal at the ports of the doors too. */
+    /** Whether a client certificate names a principal at the ports of other protocols too. */
     public static final ConfigKey<Boolean> CERTIFICATES_AT_ALL_PORTS = add(key(
             "tls.principals",
             "grpc-and-http",
@@ -310,82 +310,82 @@ public final class ConfigKeys {
 
     private ConfigKeys() {}
 
-    /** {@return all keys of a node with these doors, except {@code members}, which is a list} */
-    public static List<ConfigKey<?>> all(List<FrontDoor> doors) {
+    /** {@return all keys of a node with these ports, except {@code members}, which is a list} */
+    public static List<ConfigKey<?>> all(List<ProtocolPort> ports) {
         List<ConfigKey<?>> all = new ArrayList<>(DECLARED);
-        for (FrontDoor door : doors) {
-            all.add(all.indexOf(BIND_HTTP), bind(door));
-            if (door.announcesNodes()) {
-                all.add(advertise(door));
+        for (ProtocolPort port : ports) {
+            all.add(all.indexOf(BIND_HTTP), bind(port));
+            if (port.announcesNodes()) {
+                all.add(advertise(port));
             }
-            all.add(maxConnections(door));
-            all.add(maxBufferBytes(door));
-            door.settings().forEach(setting -> all.add(of(door, setting)));
+            all.add(maxConnections(port));
+            all.add(maxBufferBytes(port));
+            port.settings().forEach(setting -> all.add(of(port, setting)));
         }
         return all;
     }
 
-    /** {@return the key with the address of a door} */
-    public static ConfigKey<Optional<HostPort>> bind(FrontDoor door) {
+    /** {@return the key with the address of a port} */
+    public static ConfigKey<Optional<HostPort>> bind(ProtocolPort port) {
         return optionalHostPort(
-                "bind." + door.name(),
-                "For programs that use " + door.protocol()
-                        + " for locks. Has the same encryption as the client port. See docs/developers/" + door.name()
+                "bind." + port.name(),
+                "For programs that use " + port.protocol()
+                        + " for locks. Has the same encryption as the client port. See docs/developers/" + port.name()
                         + ".md.");
     }
 
-    /** {@return the key with the address that the clients of a door are told} */
-    public static ConfigKey<Optional<HostPort>> advertise(FrontDoor door) {
+    /** {@return the key with the address that the clients of a port are told} */
+    public static ConfigKey<Optional<HostPort>> advertise(ProtocolPort port) {
         return new ConfigKey<>(
-                door.name() + ".advertise",
+                port.name() + ".advertise",
                 "auto",
                 HostPort.LIMIT + ", or auto",
-                "The address of this node that " + door.protocol() + " clients get when they ask for the nodes of the"
-                        + " cluster. auto is bind." + door.name() + ", with the host of this member's client address in"
+                "The address of this node that " + port.protocol() + " clients get when they ask for the nodes of the"
+                        + " cluster. auto is bind." + port.name() + ", with the host of this member's client address in"
                         + " place of 0.0.0.0.",
                 text -> optional(text, "auto", HostPort::parse),
                 HostPort::hint);
     }
 
-    /** {@return the key that limits the connections of a door} */
-    public static ConfigKey<Integer> maxConnections(FrontDoor door) {
+    /** {@return the key that limits the connections of a port} */
+    public static ConfigKey<Integer> maxConnections(ProtocolPort port) {
         return count(
-                door.name() + ".max-connections",
+                port.name() + ".max-connections",
                 "10000",
                 1,
                 1_000_000,
-                "Maximum number of connections of " + door.protocol() + " clients; more are closed at once.");
+                "Maximum number of connections of " + port.protocol() + " clients; more are closed at once.");
     }
 
-    /** {@return the key that limits the memory of all connections of a door} */
-    public static ConfigKey<Long> maxBufferBytes(FrontDoor door) {
+    /** {@return the key that limits the memory of all connections of a port} */
+    public static ConfigKey<Long> maxBufferBytes(ProtocolPort port) {
         return size(
-                door.name() + ".max-buffer-bytes",
+                port.name() + ".max-buffer-bytes",
                 "32MiB",
                 "32MiB",
                 "4GiB",
-                "Maximum memory for the requests and replies of all " + door.protocol()
+                "Maximum memory for the requests and replies of all " + port.protocol()
                         + " clients; above it, the connection that holds most is closed. Their waiting requests and"
                         + " watches can use as much again; more are refused. If you raise it, raise the heap by as"
                         + " much.");
     }
 
-    /** {@return the key for a setting of a door} */
+    /** {@return the key for a setting of a port} */
     @SuppressWarnings("unchecked") // each kind of setting declares the type of its key
-    public static <T> ConfigKey<T> of(FrontDoor door, DoorSetting<T> setting) {
-        String name = door.name() + "." + setting.name();
-        DoorSetting<?> any = setting;
+    public static <T> ConfigKey<T> of(ProtocolPort port, PortSetting<T> setting) {
+        String name = port.name() + "." + setting.name();
+        PortSetting<?> any = setting;
         ConfigKey<?> key = switch (any) {
-            case DoorSetting.Size it -> size(name, it.defaultText(), it.min(), it.max(), it.explanation());
-            case DoorSetting.Time it -> duration(name, it.defaultText(), it.min(), it.max(), it.explanation());
-            case DoorSetting.Word it ->
+            case PortSetting.Size it -> size(name, it.defaultText(), it.min(), it.max(), it.explanation());
+            case PortSetting.Time it -> duration(name, it.defaultText(), it.min(), it.max(), it.explanation());
+            case PortSetting.Word it ->
                 key(
                         name,
                         it.defaultText(),
                         it.limit(),
                         it.explanation(),
                         text -> Optional.of(text).filter(word -> word.matches(it.pattern())));
-            case DoorSetting.OptionalFile it -> optionalFile(name, "a file", it.explanation());
+            case PortSetting.OptionalFile it -> optionalFile(name, "a file", it.explanation());
         };
         return (ConfigKey<T>) key;
     }

@@ -1,6 +1,6 @@
 package io.holdfast.server.config;
 
-import io.holdfast.door.FrontDoor;
+import io.holdfast.port.ProtocolPort;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -14,20 +14,20 @@ import java.util.stream.Stream;
  *
  * @param file the file that contained it
  * @param members the members of the cluster
- * @param doors the front doors of the node, also those without an address
+ * @param protocolPorts the ports of the node, also those without an address
  * @param values the value of each key in {@link ConfigKeys} by its name, including defaults
  * @param warnings a sentence for each value that probably does not mean what its author intended
  */
 public record ServerConfig(
         Path file,
         List<MemberConfig> members,
-        List<FrontDoor> doors,
+        List<ProtocolPort> protocolPorts,
         Map<String, Object> values,
         List<String> warnings) {
     /** Copies the collections. */
     public ServerConfig {
         members = List.copyOf(members);
-        doors = List.copyOf(doors);
+        protocolPorts = List.copyOf(protocolPorts);
         values = Map.copyOf(values);
         warnings = List.copyOf(warnings);
     }
@@ -47,7 +47,7 @@ public record ServerConfig(
     /** {@return the addresses on which the node listens, by the name of their key} */
     public Map<String, HostPort> listening() {
         Map<String, HostPort> addresses = new LinkedHashMap<>();
-        for (ConfigKey<?> key : ConfigKeys.all(doors)) {
+        for (ConfigKey<?> key : ConfigKeys.all(protocolPorts)) {
             Object value = values.get(key.name());
             if (key.name().startsWith("bind.")
                     && (value instanceof Optional<?> optional ? optional.orElse(null) : value)

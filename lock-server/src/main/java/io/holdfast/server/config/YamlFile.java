@@ -1,8 +1,8 @@
 package io.holdfast.server.config;
 
 import io.holdfast.protocol.InvisibleCharacters;
-import io.holdfast.server.text.Passwords;
 import io.holdfast.server.config.ConfigException.Problem;
+import io.holdfast.server.text.Passwords;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;

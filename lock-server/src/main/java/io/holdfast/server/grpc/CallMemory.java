@@ -14,10 +14,10 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.holdfast.door.NodeMemory;
-import io.holdfast.door.NodeMemory.Counted;
-import io.holdfast.door.RequestClass;
-import io.holdfast.internal.v1.DoorCommands;
+import io.holdfast.internal.v1.PortCommands;
+import io.holdfast.port.NodeMemory;
+import io.holdfast.port.NodeMemory.Counted;
+import io.holdfast.port.RequestClass;
 import io.holdfast.server.access.AccessControl;
 import io.holdfast.server.access.CallProperties;
 import io.holdfast.server.access.EncodedEvents;
@@ -285,7 +285,7 @@ final class CallMemory implements ServerInterceptor {
         /** {@return whether the request may be handled} */
         synchronized boolean received(Message request) {
             long bytes = memoryOf(request);
-            if (request instanceof DoorCommands commands) {
+            if (request instanceof PortCommands commands) {
                 setForwardedClient(commands.getClient()); // the calls on a stream share its headers
             }
             setIncompleteBytes(0);

@@ -15,7 +15,7 @@ import io.grpc.protobuf.StatusProto;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
-import io.holdfast.door.NodeMemory.Counted;
+import io.holdfast.port.NodeMemory.Counted;
 import io.holdfast.server.api.LocalCall;
 import io.holdfast.server.net.ConnectionMemory;
 import io.holdfast.v1.CallAnswers;

@@ -3,7 +3,7 @@ package io.holdfast.server.grpc;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.ServerTransportFilter;
-import io.holdfast.door.NodeMemory;
+import io.holdfast.port.NodeMemory;
 import io.holdfast.server.net.ClientChannel;
 import io.holdfast.server.net.ClientEntry;
 import io.holdfast.server.net.ConnectionMemory;

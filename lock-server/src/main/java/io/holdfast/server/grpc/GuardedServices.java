@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  */
 public final class GuardedServices {
     /**
-     * Maximum size of the commands that another node forwards for a door. One command can exceed the limit for clients.
+     * Maximum size of the commands that another node forwards for a port. One command can exceed the limit for clients.
      */
     private static final int MAX_FORWARDED_BYTES = 4 << 20;
 

@@ -55,7 +55,7 @@ public record Trouble(Kind kind, String message) {
         LINK_SLOW,
         /** The members in the configuration file are not those of the cluster. */
         MEMBERS_DIFFER,
-        /** A front door for another protocol has failed to execute a command or to notify its clients. */
+        /** A port for another protocol has failed to execute a command or to notify its clients. */
         DOOR_FAILED,
         /** A backup is due, and the node cannot make it. */
         BACKUP_OLD,

@@ -6,7 +6,7 @@ import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
-import io.holdfast.door.NodeMemory.Counted;
+import io.holdfast.port.NodeMemory.Counted;
 import io.holdfast.server.api.LocalCall;
 import io.holdfast.server.net.ClientEntry;
 import io.holdfast.server.net.ConnectionMemory;

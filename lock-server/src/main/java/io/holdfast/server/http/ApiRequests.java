@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.grpc.ServerMethodDefinition;
-import io.holdfast.door.NodeMemory.Counted;
+import io.holdfast.port.NodeMemory.Counted;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.http.ApiExchange.CallOrigin;
 import io.holdfast.server.net.ClientEntry;

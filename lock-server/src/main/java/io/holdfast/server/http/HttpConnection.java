@@ -7,8 +7,8 @@ import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
-import io.holdfast.door.NodeMemory;
-import io.holdfast.door.UnlessStopped;
+import io.holdfast.port.NodeMemory;
+import io.holdfast.port.UnlessStopped;
 import io.holdfast.server.error.StatusMapper;
 import io.holdfast.server.net.ClientChannel;
 import io.holdfast.server.net.ClientEntry;
@@ -149,7 +149,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         partBytes += bytes;
         hold(bytes);
         // The requests that need no certificate have no body. Such a client must not use up the memory for bodies.
-        if (partBytes > HttpDoor.MAX_LINE_BYTES + HttpDoor.MAX_HEADER_BYTES && checks.lacksCertificate()) {
+        if (partBytes > HttpPort.MAX_LINE_BYTES + HttpPort.MAX_HEADER_BYTES && checks.lacksCertificate()) {
             refuseAndClose(ClientChecks.NO_CERTIFICATE);
         }
         startTimeout();
@@ -291,12 +291,12 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
                 ProblemDetails.refusal(
                         HttpResponseStatus.REQUEST_URI_TOO_LONG,
                         "REQUEST_TOO_LARGE",
-                        "the first line of the request must have at most " + HttpDoor.MAX_LINE_BYTES + " bytes");
+                        "the first line of the request must have at most " + HttpPort.MAX_LINE_BYTES + " bytes");
             case TooLongHttpHeaderException it ->
                 ProblemDetails.refusal(
                         HttpResponseStatus.REQUEST_HEADER_FIELDS_TOO_LARGE,
                         "REQUEST_TOO_LARGE",
-                        "the headers must have at most " + HttpDoor.MAX_HEADER_BYTES + " bytes");
+                        "the headers must have at most " + HttpPort.MAX_HEADER_BYTES + " bytes");
             case Throwable it ->
                 ProblemDetails.refusal(
                         HttpResponseStatus.BAD_REQUEST,

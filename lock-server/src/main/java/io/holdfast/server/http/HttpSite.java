@@ -2,9 +2,9 @@ package io.holdfast.server.http;
 
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
-import io.holdfast.door.RequestClass;
-import io.holdfast.server.access.DoorSecurity;
+import io.holdfast.port.RequestClass;
 import io.holdfast.server.access.MethodPermissions;
+import io.holdfast.server.access.PortSecurity;
 import io.holdfast.server.metrics.StatusPages;
 import io.holdfast.server.overload.FairExecutor;
 import java.util.List;
@@ -29,7 +29,7 @@ record HttpSite(
         Map<String, ServerMethodDefinition<?, ?>> methods,
         StaticFiles files,
         StatusPages statusPages,
-        DoorSecurity security,
+        PortSecurity security,
         Executor workers,
         FairExecutor largeBodies,
         FairExecutor largeRenewals,

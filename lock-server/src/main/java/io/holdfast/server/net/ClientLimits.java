@@ -1,7 +1,7 @@
 package io.holdfast.server.net;
 
-import io.holdfast.door.FrontDoor;
-import io.holdfast.door.NodeMemory;
+import io.holdfast.port.NodeMemory;
+import io.holdfast.port.ProtocolPort;
 import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.error.ApiException;
@@ -26,7 +26,7 @@ import java.util.function.Supplier;
  * together. Thread safe.
  */
 public final class ClientLimits {
-    /** The default and the minimum of the key {@code max-buffer-bytes} of a door. */
+    /** The default and the minimum of the key {@code max-buffer-bytes} of a port. */
     private static final long USUAL_PORT_BYTES = 32L << 20;
 
     /** No limits. */
@@ -70,9 +70,10 @@ public final class ClientLimits {
             return equals(CLIENT) ? "grpc" : name;
         }
 
-        /** {@return the port of a door} */
-        public static Port of(FrontDoor door) {
-            return new Port(door.name(), ConfigKeys.maxConnections(door).name());
+        /** {@return the number of a port} */
+        public static Port of(ProtocolPort protocolPort) {
+            return new Port(
+                    protocolPort.name(), ConfigKeys.maxConnections(protocolPort).name());
         }
     }
 
@@ -129,8 +130,8 @@ public final class ClientLimits {
 
     /** {@return the limits in a configuration} */
     public static ClientLimits of(ServerConfig config) {
-        long raisedBytes = config.doors().stream()
-                .mapToLong(door -> config.get(ConfigKeys.maxBufferBytes(door)) - USUAL_PORT_BYTES)
+        long raisedBytes = config.protocolPorts().stream()
+                .mapToLong(protocolPort -> config.get(ConfigKeys.maxBufferBytes(protocolPort)) - USUAL_PORT_BYTES)
                 .sum();
         return new ClientLimits(
                 config.get(ConfigKeys.MAX_CONNECTIONS_PER_ADDRESS),
@@ -143,7 +144,7 @@ public final class ClientLimits {
     /**
      * {@return the size of the {@link NodeMemory}: a fifth of the heap}
      *
-     * @param raisedBytes by how much the configuration has raised the limits of doors, and with them the heap
+     * @param raisedBytes by how much the configuration has raised the limits of ports, and with them the heap
      */
     static long memoryFor(long heapBytes, long raisedBytes) {
         long raised = Math.min(raisedBytes, heapBytes / 2);

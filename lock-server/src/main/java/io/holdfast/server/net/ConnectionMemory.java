@@ -1,7 +1,7 @@
 package io.holdfast.server.net;
 
 import io.grpc.Attributes;
-import io.holdfast.door.NodeMemory;
+import io.holdfast.port.NodeMemory;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;

@@ -1,6 +1,6 @@
 package io.holdfast.server.net;
 
-import io.holdfast.door.UnlessStopped;
+import io.holdfast.port.UnlessStopped;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;

@@ -1,6 +1,6 @@
 package io.holdfast.server.net;
 
-import io.holdfast.door.NodeMemory;
+import io.holdfast.port.NodeMemory;
 import io.netty.channel.Channel;
 import java.util.concurrent.atomic.LongAdder;
 

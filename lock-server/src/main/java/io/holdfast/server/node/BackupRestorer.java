@@ -11,7 +11,7 @@ import io.holdfast.server.backup.UnusableBackupException;
 import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.MemberConfig;
 import io.holdfast.server.config.ServerConfig;
-import io.holdfast.server.doors.NodeKeyspaces;
+import io.holdfast.server.ports.NodeKeyspaces;
 import io.holdfast.server.tls.NodeCertificates;
 import io.holdfast.server.withdrawal.RestoredAccess;
 import io.holdfast.server.withdrawal.RestoredAccess.UndecidedException;

@@ -1,14 +1,14 @@
 package io.holdfast.server.node;
 
-import io.holdfast.server.access.DoorSecurity;
+import io.holdfast.server.access.PortSecurity;
 import io.holdfast.server.backup.BackupSchedule;
 import io.holdfast.server.config.ServerConfig;
-import io.holdfast.server.doors.DoorPort;
 import io.holdfast.server.health.Health;
 import io.holdfast.server.health.MemberPorts;
 import io.holdfast.server.health.RequestProbe;
 import io.holdfast.server.health.StalledPorts;
 import io.holdfast.server.health.Trouble;
+import io.holdfast.server.ports.PortListener;
 import io.holdfast.server.routing.Cluster;
 import io.holdfast.server.routing.NodeRequests;
 import io.holdfast.server.tls.NodeCertificates;
@@ -39,8 +39,8 @@ final class HealthMonitor {
     private final ServerConfig config;
     private final RaftNode raft;
     private final RaftConnector cluster;
-    private final DoorSecurity security;
-    private final List<DoorPort> doorPorts;
+    private final PortSecurity security;
+    private final List<PortListener> otherPorts;
     private final FeatureLevelRaiser levels;
     private final Optional<BackupSchedule> backups;
     private final BooleanSupplier isStopping;
@@ -60,15 +60,15 @@ final class HealthMonitor {
     /**
      * Creates it for a node whose Raft has started.
      *
-     * @param doorPorts the open doors; the node adds them later
+     * @param otherPorts the open ports; the node adds them later
      * @param path the way of a request to the leader
      */
     HealthMonitor(
             ServerConfig config,
             RaftNode raft,
             RaftConnector cluster,
-            DoorSecurity security,
-            List<DoorPort> doorPorts,
+            PortSecurity security,
+            List<PortListener> otherPorts,
             NodeRequests path,
             FeatureLevelRaiser levels,
             Optional<BackupSchedule> backups,
@@ -77,7 +77,7 @@ final class HealthMonitor {
         this.raft = raft;
         this.cluster = cluster;
         this.security = security;
-        this.doorPorts = doorPorts;
+        this.otherPorts = otherPorts;
         this.levels = levels;
         this.backups = backups;
         this.isStopping = isStopping;
@@ -143,7 +143,7 @@ final class HealthMonitor {
                                         expiringTokens().stream(),
                                         cluster.keyspaceFailures().troubles().stream(),
                                         peerTroubles.list(raft.wrongPeers(), view).stream(),
-                                        doorPorts.stream().flatMap(it -> it.notifier().trouble().stream()),
+                                        otherPorts.stream().flatMap(it -> it.notifier().trouble().stream()),
                                         backups.flatMap(BackupSchedule::trouble).stream(),
                                         security.access().audit().trouble().stream(),
                                         ProcessOutput.installed().flatMap(ProcessOutput::trouble).stream())
@@ -178,7 +178,7 @@ final class HealthMonitor {
      * {@return whether the ports of other protocols tell their clients that this node serves} Clients give up on such
      * an answer, so it turns false only if their commands really fail.
      */
-    boolean canServeDoors() {
+    boolean canServePorts() {
         return !isStopping.getAsBoolean() && isUpToDate() && isOpenToClients() && !probe.isFailing();
     }
 

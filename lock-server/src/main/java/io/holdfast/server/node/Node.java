@@ -1,8 +1,8 @@
 package io.holdfast.server.node;
 
 import io.grpc.BindableService;
-import io.holdfast.door.UnlessStopped;
-import io.holdfast.server.access.DoorSecurity;
+import io.holdfast.port.UnlessStopped;
+import io.holdfast.server.access.PortSecurity;
 import io.holdfast.server.api.ApiServices;
 import io.holdfast.server.api.GrpcConfig;
 import io.holdfast.server.api.Identity;
@@ -12,13 +12,10 @@ import io.holdfast.server.backup.BackupSchedule;
 import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.config.ServerConfig;
-import io.holdfast.server.doors.DoorEndpoint;
-import io.holdfast.server.doors.DoorMembers;
-import io.holdfast.server.doors.DoorPort;
-import io.holdfast.server.grpc.GrpcDoor;
+import io.holdfast.server.grpc.GrpcPort;
 import io.holdfast.server.grpc.GuardedServices;
 import io.holdfast.server.health.Health;
-import io.holdfast.server.http.HttpDoor;
+import io.holdfast.server.http.HttpPort;
 import io.holdfast.server.leadership.LeaderReturn;
 import io.holdfast.server.leadership.Successors;
 import io.holdfast.server.metrics.MetricsPort;
@@ -26,6 +23,9 @@ import io.holdfast.server.metrics.NodeMetrics;
 import io.holdfast.server.metrics.StatusPages;
 import io.holdfast.server.net.ClientLimits;
 import io.holdfast.server.net.HolderDeparture;
+import io.holdfast.server.ports.PortEndpoint;
+import io.holdfast.server.ports.PortListener;
+import io.holdfast.server.ports.PortMembers;
 import io.holdfast.server.proposer.Proposer;
 import io.holdfast.server.proposer.ProposerConfig;
 import io.holdfast.server.routing.Cluster;
@@ -81,14 +81,14 @@ public final class Node implements AutoCloseable {
     private static final long MAX_CHOICE_MILLIS = 2_200;
     private static final long MIN_TRANSFER_MILLIS = 1_200;
     private static final long MAX_TRANSFER_MILLIS = 2_000;
-    private static final Duration DOOR_TIMEOUT = Duration.ofMillis(400);
+    private static final Duration PORT_TIMEOUT = Duration.ofMillis(400);
 
     private static final Duration HTTP_REQUEST_TIMEOUT = Duration.ofSeconds(10);
     private static final long MAINTENANCE_MILLIS = 250;
 
     private final ServerConfig config;
     private final DataFolder folder;
-    private final DoorSecurity security;
+    private final PortSecurity security;
 
     /** Drops answers after the node has stopped, because it has closed the connections of their clients. */
     private final ExecutorService answerThread = new ThreadPoolExecutor(
@@ -104,18 +104,18 @@ public final class Node implements AutoCloseable {
             new ScheduledThreadPoolExecutor(1, new DefaultThreadFactory("holdfast-timer", true));
     private final NodeMetrics metrics = new NodeMetrics();
     private final WatchHub watchers;
-    private final List<DoorPort> doorPorts = new CopyOnWriteArrayList<>();
+    private final List<PortListener> otherPorts = new CopyOnWriteArrayList<>();
     private final RaftConnector cluster;
     private final Proposer proposer;
     private final NodeOperations operations;
     private final ClientLimits limits;
     private final LeaderPath path;
     private final ApiServices api;
-    private final List<DoorEndpoint> doorEndpoints;
-    private final DoorMembers doorMembers;
+    private final List<PortEndpoint> portEndpoints;
+    private final PortMembers portMembers;
     private final SuccessorQuestions questions;
     private final GuardedServices services;
-    private final GrpcDoor grpc;
+    private final GrpcPort grpc;
     private final FeatureLevelRaiser levels;
     private final AccessReporter accessReporter;
     private final Optional<BackupSchedule> backups;
@@ -124,7 +124,7 @@ public final class Node implements AutoCloseable {
     private @Nullable RaftNode raft;
     private volatile @Nullable LeaderReturn leaderReturn;
     private @Nullable MetricsPort metricsPort;
-    private @Nullable HttpDoor http;
+    private @Nullable HttpPort http;
 
     private final AtomicBoolean isStopping = new AtomicBoolean();
     private final CountDownLatch stopped = new CountDownLatch(1);
@@ -135,7 +135,7 @@ public final class Node implements AutoCloseable {
     private Node(
             ServerConfig config,
             DataFolder folder,
-            DoorSecurity security,
+            PortSecurity security,
             AccessMemory remembered,
             FatalListener fatal) {
         this.config = config;
@@ -149,7 +149,7 @@ public final class Node implements AutoCloseable {
                         config.get(ConfigKeys.WATCH_BUFFER_EVENTS)),
                 new WatchEncoder(),
                 System::nanoTime);
-        cluster = new RaftConnector(config, metrics, watchers, doorPorts, security.access(), fatal);
+        cluster = new RaftConnector(config, metrics, watchers, otherPorts, security.access(), fatal);
         proposer = new Proposer(
                 new ProposerConfig(
                         config.get(ConfigKeys.TICK_MAX_INTERVAL),
@@ -199,23 +199,23 @@ public final class Node implements AutoCloseable {
                 operations,
                 watchers,
                 limits);
-        doorEndpoints = config.doors().stream()
-                .map(door -> new DoorEndpoint(door, proposer, path.router(), timer))
+        portEndpoints = config.protocolPorts().stream()
+                .map(protocolPort -> new PortEndpoint(protocolPort, proposer, path.router(), timer))
                 .toList();
-        doorMembers = new DoorMembers(config.node(), cluster, proposer, path.router());
-        operations.useHttpPorts(doorMembers::httpPortOf);
+        portMembers = new PortMembers(config.node(), cluster, proposer, path.router());
+        operations.useHttpPorts(portMembers::httpPortOf);
         questions = new SuccessorQuestions(
                 config.node(), cluster, path, () -> operations.health().isServing(), operations::tryRaftPorts);
         AccessReports accessReports = new AccessReports(cluster, proposer, path.router());
         accessReporter = new AccessReporter(config.node(), remembered, security.access(), cluster, accessReports);
         services = new GuardedServices(
                 api.definitions(),
-                Stream.<BindableService>concat(doorEndpoints.stream(), Stream.of(doorMembers, questions, accessReports))
+                Stream.<BindableService>concat(portEndpoints.stream(), Stream.of(portMembers, questions, accessReports))
                         .toList(),
                 security.access(),
                 limits,
                 new MetricCollectingServerInterceptor(metrics.registry()));
-        grpc = new GrpcDoor(
+        grpc = new GrpcPort(
                 config.get(ConfigKeys.BIND_CLIENT),
                 grpcConfig,
                 services,
@@ -242,7 +242,7 @@ public final class Node implements AutoCloseable {
      * @throws StartException if the node cannot start for a reason that an operator can repair
      */
     public static Node start(ServerConfig config, FatalListener fatal) throws StartException {
-        DoorSecurity security = StartCheck.security(config);
+        PortSecurity security = StartCheck.security(config);
         DataFolder folder = DataFolder.open(config);
         // Checked first, because a later attempt to listen has a less helpful error.
         // In this order: a name that appears between the two checks must not look like another problem.
@@ -278,7 +278,7 @@ public final class Node implements AutoCloseable {
         NodeRequests requests = new NodeRequests(
                 path.router(), cluster, () -> operations.commits().count());
         HealthMonitor health = new HealthMonitor(
-                config, started, cluster, security, doorPorts, requests, levels, backups, isStopping::get);
+                config, started, cluster, security, otherPorts, requests, levels, backups, isStopping::get);
         updateKnownHosts();
         started.usePriorities(health::priorityOf);
         leaderReturn = new LeaderReturn(
@@ -312,9 +312,9 @@ public final class Node implements AutoCloseable {
                 Stream.of(grpc.threads(), path.threads())
                         .flatMap(it -> StreamSupport.stream(it.spliterator(), false))
                         .toList());
-        doorMembers.start(config, health::canServeDoors);
-        for (DoorEndpoint endpoint : doorEndpoints) {
-            openDoor(endpoint, health);
+        portMembers.start(config, health::canServePorts);
+        for (PortEndpoint endpoint : portEndpoints) {
+            openPort(endpoint, health);
         }
         addMetrics(started, health);
         StatusPages statusPages = new StatusPages(metrics, health::health, cluster::clusterId);
@@ -342,11 +342,11 @@ public final class Node implements AutoCloseable {
     private void addMetrics(RaftNode started, HealthMonitor health) {
         metrics.watchHealth(health::health);
         NodeMeters meters = new NodeMeters(metrics);
-        meters.watchLocks(proposer, config.doors());
+        meters.watchLocks(proposer, config.protocolPorts());
         meters.watchStore(cluster);
         meters.watchOperation(config.data(), started, operations, backups);
         meters.watchSecurity(security);
-        meters.watchLimits(limits, watchers, config.doors(), started.portCounts());
+        meters.watchLimits(limits, watchers, config.protocolPorts(), started.portCounts());
     }
 
     private RaftNode startRaft() throws StartException {
@@ -365,20 +365,20 @@ public final class Node implements AutoCloseable {
         }
     }
 
-    private void openDoor(DoorEndpoint endpoint, HealthMonitor health) throws StartException {
-        Optional<HostPort> listen = config.get(ConfigKeys.bind(endpoint.door()));
+    private void openPort(PortEndpoint endpoint, HealthMonitor health) throws StartException {
+        Optional<HostPort> listen = config.get(ConfigKeys.bind(endpoint.protocolPort()));
         if (listen.isEmpty()) {
             return;
         }
         try {
-            DoorPort port = new DoorPort(endpoint, config, doorMembers, security);
-            doorPorts.add(port);
+            PortListener port = new PortListener(endpoint, config, portMembers, security);
+            otherPorts.add(port);
             port.listen(listen.get());
-            health.watch(endpoint.door().name(), port.threads());
+            health.watch(endpoint.protocolPort().name(), port.threads());
         } catch (IOException e) {
             close();
             throw new StartException(
-                    config.file() + ": cannot serve " + endpoint.door().protocol() + " clients: " + root(e));
+                    config.file() + ": cannot serve " + endpoint.protocolPort().protocol() + " clients: " + root(e));
         }
     }
 
@@ -402,8 +402,8 @@ public final class Node implements AutoCloseable {
             return;
         }
         try {
-            http = HttpDoor.start(
-                    new HttpDoor.Options(
+            http = HttpPort.start(
+                    new HttpPort.Options(
                             listen.get(),
                             config.get(ConfigKeys.HTTP_MAX_CONNECTIONS),
                             config.get(ConfigKeys.MAX_REQUEST_BYTES).intValue(),
@@ -446,8 +446,8 @@ public final class Node implements AutoCloseable {
         limits.deadPeers().poll();
         watchers.outOfTouch(
                 health.isUpToDate() ? Optional.empty() : Optional.of("this node has lost contact with the cluster"));
-        if (!doorPorts.isEmpty() || config.get(ConfigKeys.BIND_HTTP).isPresent()) {
-            doorMembers.poll();
+        if (!otherPorts.isEmpty() || config.get(ConfigKeys.BIND_HTTP).isPresent()) {
+            portMembers.poll();
         }
         Cluster.View view = cluster.view();
         path.peers().keepConnections(view.members());
@@ -496,15 +496,15 @@ public final class Node implements AutoCloseable {
         accessReporter.close();
         backupThread.shutdownNow();
         grpc.setServing(false);
-        doorPorts.forEach(port -> port.drain(DOOR_TIMEOUT));
+        otherPorts.forEach(port -> port.drain(PORT_TIMEOUT));
         try {
             transferLeadership();
             // Before the server closes, so that waiting clients learn that they should ask another node.
             proposer.close();
             watchers.close();
-            doorPorts.forEach(DoorPort::close);
+            otherPorts.forEach(PortListener::close);
             api.close();
-            grpc.close(DOOR_TIMEOUT);
+            grpc.close(PORT_TIMEOUT);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             proposer.close();

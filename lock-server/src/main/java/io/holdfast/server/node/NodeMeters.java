@@ -2,10 +2,10 @@ package io.holdfast.server.node;
 
 import io.holdfast.core.LockTable;
 import io.holdfast.core.model.Limit;
-import io.holdfast.door.FrontDoor;
-import io.holdfast.door.NodeMemory;
+import io.holdfast.port.NodeMemory;
+import io.holdfast.port.ProtocolPort;
 import io.holdfast.server.access.AuditLog;
-import io.holdfast.server.access.DoorSecurity;
+import io.holdfast.server.access.PortSecurity;
 import io.holdfast.server.backup.BackupSchedule;
 import io.holdfast.server.metrics.JobMeters;
 import io.holdfast.server.metrics.NodeMetrics;
@@ -30,7 +30,7 @@ final class NodeMeters {
         this.metrics = metrics;
     }
 
-    void watchLocks(Proposer proposer, List<FrontDoor> doors) {
+    void watchLocks(Proposer proposer, List<ProtocolPort> protocolPorts) {
         metrics.watchWaits(
                 "holdfast",
                 () -> proposer.readStale(table -> table.longestWaitNanos("")).value());
@@ -38,7 +38,7 @@ final class NodeMeters {
                 (after, most, visitor) -> proposer.readStale(table -> table.visitHoldAges(after, most, visitor))
                         .value());
         metrics.watchHolds("holdfast", "", holds);
-        for (FrontDoor protocol : doors) {
+        for (ProtocolPort protocol : protocolPorts) {
             String keyspace = protocol.keyspace().id();
             metrics.watchHolds(protocol.name(), keyspace, holds);
             metrics.watchWaits(
@@ -113,7 +113,7 @@ final class NodeMeters {
                 it -> it.disk().isBad() ? 1 : 0);
     }
 
-    void watchSecurity(DoorSecurity security) {
+    void watchSecurity(PortSecurity security) {
         metrics.counter(
                 "holdfast.audit.lines.lost",
                 "Lines that could not be written to the audit log",
@@ -132,7 +132,8 @@ final class NodeMeters {
                 it -> it.nearTokenEnds().size());
     }
 
-    void watchLimits(ClientLimits limits, WatchHub watchers, List<FrontDoor> doors, RaftPortCounts raftPort) {
+    void watchLimits(
+            ClientLimits limits, WatchHub watchers, List<ProtocolPort> protocolPorts, RaftPortCounts raftPort) {
         metrics.gauge(
                 "holdfast.calls.bytes",
                 "Memory of the requests and responses under way",
@@ -156,7 +157,7 @@ final class NodeMeters {
                 ClientLimits::refusedRequests);
         List<ClientLimits.Port> ports = Stream.concat(
                         Stream.of(ClientLimits.Port.CLIENT, ClientLimits.Port.HTTP),
-                        doors.stream().map(ClientLimits.Port::of))
+                        protocolPorts.stream().map(ClientLimits.Port::of))
                 .toList();
         for (ClientLimits.Port port : ports) {
             metrics.watchTraffic(port.name(), limits.registry().of(port));

@@ -7,10 +7,10 @@ import io.holdfast.server.access.AccessControl;
 import io.holdfast.server.access.AccessKeyspace;
 import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.ServerConfig;
-import io.holdfast.server.doors.DoorPort;
-import io.holdfast.server.doors.KeyspaceFailures;
-import io.holdfast.server.doors.NodeKeyspaces;
 import io.holdfast.server.metrics.NodeMetrics;
+import io.holdfast.server.ports.KeyspaceFailures;
+import io.holdfast.server.ports.NodeKeyspaces;
+import io.holdfast.server.ports.PortListener;
 import io.holdfast.server.proposer.EntryLog;
 import io.holdfast.server.proposer.EntryLog.Fate;
 import io.holdfast.server.proposer.Proposer;
@@ -49,7 +49,7 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
     private final List<Member> configuredMembers;
     private final NodeMetrics metrics;
     private final WatchHub watchers;
-    private final List<DoorPort> doors;
+    private final List<PortListener> protocolPorts;
     private final AccessControl access;
     private final FatalListener fatal;
     private final LockStateMachine stateMachine = new LockStateMachine(this, this);
@@ -64,20 +64,20 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
      * Creates a connector.
      *
      * @param config names the members until Raft knows them
-     * @param doors the open doors; the node adds them later
+     * @param protocolPorts the open ports; the node adds them later
      * @param fatal is told if the node stops for good without being asked to
      */
     RaftConnector(
             ServerConfig config,
             NodeMetrics metrics,
             WatchHub watchers,
-            List<DoorPort> doors,
+            List<PortListener> protocolPorts,
             AccessControl access,
             FatalListener fatal) {
         this.configuredMembers = PeerTroubles.members(config);
         this.metrics = metrics;
         this.watchers = watchers;
-        this.doors = doors;
+        this.protocolPorts = protocolPorts;
         this.access = access;
         this.fatal = fatal;
     }
@@ -111,7 +111,7 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
                         config.get(ConfigKeys.SNAPSHOT_CHANGES),
                         config.get(ConfigKeys.SNAPSHOT_INTERVAL),
                         config.get(ConfigKeys.SNAPSHOT_KEEP)),
-                NodeKeyspaces.of(config.doors()),
+                NodeKeyspaces.of(config.protocolPorts()),
                 tls,
                 config.get(ConfigKeys.DEAD_PEER_TIMEOUT),
                 !config.hasOnlyLoopbackAddresses());
@@ -250,7 +250,7 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
         Objects.requireNonNull(proposer).onApplied(entry, applied, table);
         watchers.onApplied(applied);
         keyspaceFailures.onApplied(table.appliedIndex(), entry.commands(), applied.outcomes());
-        doors.forEach(door -> door.onApplied(table.appliedIndex(), entry.commands(), applied));
+        protocolPorts.forEach(port -> port.onApplied(table.appliedIndex(), entry.commands(), applied));
         if (entry.commands().stream().anyMatch(AccessKeyspace::isChange)) {
             access.update(table);
         }
@@ -259,7 +259,7 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
 
     @Override
     public boolean awaitsCommits() {
-        return watchers.watcherCount() > 0 || doors.stream().anyMatch(DoorPort::awaitsCommits);
+        return watchers.watcherCount() > 0 || protocolPorts.stream().anyMatch(PortListener::awaitsCommits);
     }
 
     @Override
@@ -267,7 +267,7 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
         Objects.requireNonNull(proposer).onReplaced(table);
         metrics.replica().update(table);
         watchers.onReplaced(table);
-        doors.forEach(door -> door.onReplaced(table.appliedIndex()));
+        protocolPorts.forEach(port -> port.onReplaced(table.appliedIndex()));
         access.update(table);
     }
 

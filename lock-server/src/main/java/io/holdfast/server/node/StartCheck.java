@@ -1,6 +1,6 @@
 package io.holdfast.server.node;
 
-import io.holdfast.server.access.DoorSecurity;
+import io.holdfast.server.access.PortSecurity;
 import io.holdfast.server.config.ConfigException;
 import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.ServerConfig;
@@ -26,13 +26,13 @@ public final class StartCheck {
      */
     public static ServerConfig configuration(Path file) throws ConfigException, StartException {
         ServerConfig config = ConfigFile.load(file);
-        DoorSecurity unused = security(config);
+        PortSecurity unused = security(config);
         return config;
     }
 
-    static DoorSecurity security(ServerConfig config) throws StartException {
+    static PortSecurity security(ServerConfig config) throws StartException {
         try {
-            return DoorSecurity.of(config);
+            return PortSecurity.of(config);
         } catch (IOException e) {
             throw new StartException(config.file() + ": " + e.getMessage());
         }

@@ -1,6 +1,6 @@
 package io.holdfast.server.overload;
 
-import io.holdfast.door.UnlessStopped;
+import io.holdfast.port.UnlessStopped;
 import io.holdfast.server.overload.FairWorkQueue.Taken;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;

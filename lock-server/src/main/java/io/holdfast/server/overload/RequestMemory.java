@@ -1,7 +1,7 @@
 package io.holdfast.server.overload;
 
-import io.holdfast.door.NodeMemory;
-import io.holdfast.door.NodeMemory.Ceiling;
+import io.holdfast.port.NodeMemory;
+import io.holdfast.port.NodeMemory.Ceiling;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package io.holdfast.server.overload;
 
-import io.holdfast.door.NodeMemory.Ceiling;
+import io.holdfast.port.NodeMemory.Ceiling;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 

@@ -4,8 +4,8 @@ import io.grpc.Channel;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
-import io.holdfast.door.UnlessStopped;
-import io.holdfast.server.access.DoorSecurity;
+import io.holdfast.port.UnlessStopped;
+import io.holdfast.server.access.PortSecurity;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.v1.ErrorReason;
 import io.netty.channel.ChannelOption;
@@ -42,7 +42,7 @@ public final class ForwardConnections {
 
     private final String endpoint;
     private final EventLoop thread;
-    private final DoorSecurity security;
+    private final PortSecurity security;
     private final int maxCalls;
     private final Duration pingTimeout;
     private final List<Connection> connections = new CopyOnWriteArrayList<>();
@@ -53,7 +53,7 @@ public final class ForwardConnections {
      * @param maxCallsPerConnection the limit of this node, which the other one is expected to have too
      */
     ForwardConnections(
-            String endpoint, ForwardRoute route, EventLoop thread, DoorSecurity security, int maxCallsPerConnection) {
+            String endpoint, ForwardRoute route, EventLoop thread, PortSecurity security, int maxCallsPerConnection) {
         // A ping waits behind up to 1 MiB of large requests.
         this.pingTimeout = Duration.ofSeconds(route == ForwardRoute.BULK ? 10 : 3);
         this.endpoint = endpoint;

@@ -1,6 +1,6 @@
 package io.holdfast.server.routing;
 
-import io.holdfast.door.UnlessStopped;
+import io.holdfast.port.UnlessStopped;
 import io.holdfast.server.overload.FairWorkQueue;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;

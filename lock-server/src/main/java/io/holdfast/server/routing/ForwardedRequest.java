@@ -31,7 +31,7 @@ public record ForwardedRequest<Q, A>(
 
     ForwardRoute route() {
         Classification classification = properties.classification();
-        // The window limits other renewals, but not the long pipelines of doors.
+        // The window limits other renewals, but not the long pipelines of ports.
         if (classification.isRenewal()
                 && (isSparse() || !isOnStream || classification.equals(Classification.NODE_RENEWAL))) {
             return ForwardRoute.RENEWALS;

@@ -1,6 +1,6 @@
 package io.holdfast.server.routing;
 
-import io.holdfast.server.access.DoorSecurity;
+import io.holdfast.server.access.PortSecurity;
 import io.holdfast.server.net.EventLoops;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.netty.channel.EventLoopGroup;
@@ -63,7 +63,7 @@ public final class LeaderPath implements AutoCloseable {
             Cluster cluster,
             ReplicatedStore store,
             ScheduledExecutorService timer,
-            DoorSecurity security) {
+            PortSecurity security) {
         CHANNEL_LOG.setLevel(Level.SEVERE);
         peers = new PeerForwarder(
                 nodeId, cluster, settings.forwardTimeout, settings.maxCallsPerConnection, forwardThreads, security);

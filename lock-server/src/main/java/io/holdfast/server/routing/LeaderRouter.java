@@ -12,7 +12,7 @@ import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.FeatureLevel;
-import io.holdfast.door.UnlessStopped;
+import io.holdfast.port.UnlessStopped;
 import io.holdfast.server.access.AccessControl;
 import io.holdfast.server.access.CallProperties;
 import io.holdfast.server.access.RequestProperties;
@@ -192,7 +192,7 @@ public final class LeaderRouter {
     }
 
     /**
-     * Asks the leader for its applied index, on behalf of this node or of the client of a door. It writes no entry.
+     * Asks the leader for its applied index, on behalf of this node or of the client of a port. It writes no entry.
      *
      * @param request asks another node for the same
      * @param toResponse makes the response if this node leads

@@ -51,7 +51,7 @@ public final class NodeRequests implements RequestProbe.Path {
         this.commits = commits;
     }
 
-    /** The router does not count the commands of doors, but each of them needs a commit. */
+    /** The router does not count the commands of ports, but each of them needs a commit. */
     @Override
     public boolean takeSuccess() {
         long before = lastCommits;

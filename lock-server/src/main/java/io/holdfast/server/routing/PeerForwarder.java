@@ -22,7 +22,7 @@ import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.server.access.AccessControl;
 import io.holdfast.server.access.CallProperties;
-import io.holdfast.server.access.DoorSecurity;
+import io.holdfast.server.access.PortSecurity;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.error.StatusMapper;
 import io.holdfast.server.net.CallClassification;
@@ -76,7 +76,7 @@ public final class PeerForwarder implements AutoCloseable {
     private final Duration timeout;
     private final int maxCallsPerConnection;
     private final Map<ForwardRoute, EventLoop> threads = new EnumMap<>(ForwardRoute.class);
-    private final DoorSecurity security;
+    private final PortSecurity security;
     private final String nodeId;
     private final Cluster cluster;
 
@@ -103,7 +103,7 @@ public final class PeerForwarder implements AutoCloseable {
             Duration timeout,
             int maxCallsPerConnection,
             EventLoopGroup ioThreads,
-            DoorSecurity security) {
+            PortSecurity security) {
         this.maxCallsPerConnection = maxCallsPerConnection;
         this.timeout = timeout;
         for (ForwardRoute route : ForwardRoute.values()) {

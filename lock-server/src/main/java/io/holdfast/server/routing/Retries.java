@@ -36,7 +36,7 @@ public final class Retries {
         READ,
 
         /**
-         * After an unknown outcome for {@link #PERSISTENCE}, because the client of a door would lose its connection.
+         * After an unknown outcome for {@link #PERSISTENCE}, because the client of a port would lose its connection.
          * The request must have a request id, or change nothing.
          */
         PERSISTENT
@@ -143,7 +143,7 @@ public final class Retries {
             return now - persistsSinceNanos < PERSISTENCE.plus(extension).toNanos();
         }
 
-        /** Requests that persist need no limit, because a connection of a door has few of them. */
+        /** Requests that persist need no limit, because a connection of a port has few of them. */
         private boolean hasRoom() {
             return waiting.get() < MAX_WAITING;
         }

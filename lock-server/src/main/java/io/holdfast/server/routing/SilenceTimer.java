@@ -1,6 +1,6 @@
 package io.holdfast.server.routing;
 
-import io.holdfast.door.UnlessStopped;
+import io.holdfast.port.UnlessStopped;
 import java.time.Duration;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.LongSupplier;

@@ -14,7 +14,7 @@ import io.holdfast.core.model.Position;
 import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.internal.v1.AccessReport;
 import io.holdfast.internal.v1.TimedName;
-import io.holdfast.server.doors.NodeKeyspaces;
+import io.holdfast.server.ports.NodeKeyspaces;
 import io.holdfast.v1.AccessRule;
 import io.holdfast.v1.AccessRule.Permission;
 import io.holdfast.v1.ChangeAccessRequest;

@@ -13,7 +13,7 @@ import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.server.grpc.Replies;
 import io.holdfast.server.grpc.Requests;
-import io.holdfast.server.grpc.TestDoor;
+import io.holdfast.server.grpc.TestPort;
 import io.holdfast.v1.CallAnswers;
 import io.holdfast.v1.CallServiceGrpc;
 import io.holdfast.v1.Calls;
@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A door that asks for access tokens. */
+/** A port that asks for access tokens. */
 class AccessTokensTest {
     private static final String TOKEN = "a-token-0123456789";
 
@@ -43,21 +43,21 @@ class AccessTokensTest {
     Path folder;
 
     private Path file;
-    private TestDoor door;
+    private TestPort port;
     private Channel channel;
 
     @BeforeEach
     void open() throws IOException {
         file = Files.writeString(folder.resolve("tokens"), TOKEN + "\n");
-        door = TestDoor.leading(
-                DoorSecurity.plain(new AccessControl(Optional.of(AccessTokens.in(file)), AuditLog.NONE)));
+        port = TestPort.leading(
+                PortSecurity.plain(new AccessControl(Optional.of(AccessTokens.in(file)), AuditLog.NONE)));
         channel = ClientInterceptors.intercept(
-                door.channel, MetadataUtils.newAttachHeadersInterceptor(AccessControl.headers(TOKEN)));
+                port.channel, MetadataUtils.newAttachHeadersInterceptor(AccessControl.headers(TOKEN)));
     }
 
     @AfterEach
     void close() {
-        door.close();
+        port.close();
     }
 
     @Test
@@ -80,7 +80,7 @@ class AccessTokensTest {
         calls.onNext(nodeStatus(2));
         var refusal = StatusProto.toStatusRuntimeException(
                 com.google.rpc.Status.parseFrom(answered.next().getAnswers(0).getError()));
-        assertThat(TestDoor.infoOf(refusal).getReason()).isEqualTo("ACCESS_DENIED");
+        assertThat(TestPort.infoOf(refusal).getReason()).isEqualTo("ACCESS_DENIED");
     }
 
     @ParameterizedTest
@@ -116,7 +116,7 @@ class AccessTokensTest {
                 StatusRuntimeException.class,
                 () -> ClusterServiceGrpc.newBlockingStub(channel)
                         .getNodeStatus(GetNodeStatusRequest.getDefaultInstance()));
-        return failure != null && TestDoor.infoOf(failure).getReason().equals("ACCESS_DENIED");
+        return failure != null && TestPort.infoOf(failure).getReason().equals("ACCESS_DENIED");
     }
 
     private static KeepAliveRequest renewal(long number) {

@@ -11,7 +11,7 @@ import io.grpc.Status;
 import io.grpc.stub.MetadataUtils;
 import io.holdfast.server.error.StatusMapper;
 import io.holdfast.server.grpc.Requests;
-import io.holdfast.server.grpc.TestDoor;
+import io.holdfast.server.grpc.TestPort;
 import io.holdfast.v1.AccessRule.Permission;
 import io.holdfast.v1.AcquireResponse;
 import io.holdfast.v1.ChangeAccessRequest;
@@ -47,8 +47,8 @@ class OutdatedPermissionsTest {
 
     private final AccessControl ofLeader = new AccessControl(Optional.empty(), AuditLog.NONE);
     private final AccessControl ofFollower = new AccessControl(Optional.empty(), AuditLog.NONE);
-    private final TestDoor leader = TestDoor.leading(DoorSecurity.plain(ofLeader));
-    private final TestDoor follower = TestDoor.following(leader, DoorSecurity.plain(ofFollower));
+    private final TestPort leader = TestPort.leading(PortSecurity.plain(ofLeader));
+    private final TestPort follower = TestPort.following(leader, PortSecurity.plain(ofFollower));
 
     @BeforeEach
     void createPrincipalsWithoutRequiringThem() {
@@ -66,7 +66,7 @@ class OutdatedPermissionsTest {
         leader.close();
     }
 
-    private static Future<AcquireResponse> acquire(TestDoor node, Metadata headers) {
+    private static Future<AcquireResponse> acquire(TestPort node, Metadata headers) {
         return LockServiceGrpc.newFutureStub(node.channel)
                 .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
                 .acquire(Requests.acquire("orders/1", "A").build());

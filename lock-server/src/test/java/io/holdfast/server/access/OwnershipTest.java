@@ -7,7 +7,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.stub.MetadataUtils;
-import io.holdfast.server.grpc.TestDoor;
+import io.holdfast.server.grpc.TestPort;
 import io.holdfast.v1.AccessRule;
 import io.holdfast.v1.AccessRule.Permission;
 import io.holdfast.v1.AcquireRequest;
@@ -46,7 +46,7 @@ class OwnershipTest {
     private static final long TTL_MILLIS = 600_000;
 
     private final AccessControl access = new AccessControl(Optional.empty(), AuditLog.NONE);
-    private final TestDoor door = TestDoor.leading(DoorSecurity.plain(access));
+    private final TestPort port = TestPort.leading(PortSecurity.plain(access));
     private final Channel holder = as(Permission.ACQUIRE, "orders/");
     private final Channel colleague = as(Permission.ACQUIRE, "");
     private final Channel stranger = as(Permission.ACQUIRE, "stock/");
@@ -54,14 +54,14 @@ class OwnershipTest {
 
     private Channel as(Permission permission, String prefix) {
         return ClientInterceptors.intercept(
-                door.channel,
+                port.channel,
                 MetadataUtils.newAttachHeadersInterceptor(
                         AccessControl.headers(PermissionCases.tokenOf(permission, prefix))));
     }
 
     @BeforeEach
     void takeLocks() {
-        PermissionCases.create(door, access);
+        PermissionCases.create(port, access);
         open(holder);
         acquire(holder, SESSION, "orders/1");
         acquire(holder, ONE_SHOT, "orders/2");
@@ -69,7 +69,7 @@ class OwnershipTest {
 
     @AfterEach
     void close() {
-        door.close();
+        port.close();
     }
 
     @Test
@@ -99,7 +99,7 @@ class OwnershipTest {
     @Test
     void unbound_ids_still_need_the_permission_for_each_lock_of_a_session() {
         PermissionCases.change(
-                door,
+                port,
                 access,
                 ChangeAccessRequest.newBuilder().setAreIdsBound(false).build());
 
@@ -177,7 +177,7 @@ class OwnershipTest {
                     AccessRule.newBuilder().setPermission(Permission.ACQUIRE).setPrefix(prefix));
         }
         PermissionCases.change(
-                door,
+                port,
                 access,
                 ChangeAccessRequest.newBuilder().setSetPermissions(rules).build());
     }

@@ -9,7 +9,7 @@ import com.google.protobuf.Message;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.FeatureLevel;
-import io.holdfast.server.grpc.TestDoor;
+import io.holdfast.server.grpc.TestPort;
 import io.holdfast.v1.AccessRule;
 import io.holdfast.v1.AccessRule.Permission;
 import io.holdfast.v1.ChangeAccessRequest;
@@ -93,8 +93,8 @@ public final class PermissionCases {
     }
 
     /** Creates a principal for each permission and for several prefixes, and requires credentials from then on. */
-    public static void create(TestDoor door, AccessControl access) {
-        var unused = door.store.submit(new Command.RaiseFeatureLevel(FeatureLevel.NEWEST));
+    public static void create(TestPort port, AccessControl access) {
+        var unused = port.store.submit(new Command.RaiseFeatureLevel(FeatureLevel.NEWEST));
         for (Permission permission : List.of(Permission.values()).subList(0, BACKUP.getNumber() + 1)) {
             for (String prefix : List.of("", "orders/", "stock/")) {
                 String name = "p" + permission.getNumber() + "-" + prefix.replace("/", "");
@@ -105,13 +105,13 @@ public final class PermissionCases {
                             AccessRule.newBuilder().setPermission(permission).setPrefix(prefix));
                 }
                 change(
-                        door,
+                        port,
                         access,
                         ChangeAccessRequest.newBuilder()
                                 .setSetPermissions(rules)
                                 .build());
                 change(
-                        door,
+                        port,
                         access,
                         ChangeAccessRequest.newBuilder()
                                 .setAddToken(token(name, tokenOf(permission, prefix)))
@@ -119,7 +119,7 @@ public final class PermissionCases {
             }
         }
         change(
-                door,
+                port,
                 access,
                 ChangeAccessRequest.newBuilder().setIsRequired(true).build());
     }
@@ -132,8 +132,8 @@ public final class PermissionCases {
     }
 
     /** Changes the permissions as a node does after a log entry. */
-    static void change(TestDoor door, AccessControl access, ChangeAccessRequest change) {
-        Outcome outcome = door.store
+    static void change(TestPort port, AccessControl access, ChangeAccessRequest change) {
+        Outcome outcome = port.store
                 .submit(new Command.OnKeyspace(AccessKeyspace.TYPE.id(), AccessKeyspace.encode(change, 1, "5ec2e7")))
                 .toCompletableFuture()
                 .join()
@@ -141,7 +141,7 @@ public final class PermissionCases {
         if (!(outcome instanceof Outcome.KeyspaceReply reply) || reply.reply().length() > 0) {
             throw new AssertionError(outcome.toString());
         }
-        var unused = door.store.readStale(table -> {
+        var unused = port.store.readStale(table -> {
             access.update(table);
             return true;
         });

@@ -25,7 +25,7 @@ import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.Position;
 import io.holdfast.server.grpc.Replies;
 import io.holdfast.server.grpc.Requests;
-import io.holdfast.server.grpc.TestDoor;
+import io.holdfast.server.grpc.TestPort;
 import io.holdfast.v1.AccessProto;
 import io.holdfast.v1.AccessRule;
 import io.holdfast.v1.AccessRule.Permission;
@@ -61,11 +61,11 @@ import org.junit.jupiter.api.Test;
 /** Permissions at the client port. {@code HttpPermissionsTest} has the same table for HTTP. */
 class PermissionsTest {
     private final AccessControl access = new AccessControl(Optional.empty(), AuditLog.NONE);
-    private final TestDoor door = TestDoor.leading(DoorSecurity.plain(access));
+    private final TestPort port = TestPort.leading(PortSecurity.plain(access));
 
     @AfterEach
     void close() {
-        door.close();
+        port.close();
     }
 
     @Test
@@ -90,7 +90,7 @@ class PermissionsTest {
 
     @Test
     void each_method_needs_valid_credentials_and_its_permission() throws Exception {
-        PermissionCases.create(door, access);
+        PermissionCases.create(port, access);
         Map<String, PermissionCases.Row> manual = PermissionCases.manual();
         List<ServiceDescriptor> services = List.of(
                 LockServiceGrpc.getServiceDescriptor(),
@@ -125,7 +125,7 @@ class PermissionsTest {
 
     @Test
     void the_permission_for_backups_reads_no_lock_and_gets_no_secret_that_proves_membership() throws Exception {
-        PermissionCases.create(door, access);
+        PermissionCases.create(port, access);
         Optional<String> token = Optional.of(PermissionCases.tokenOf(Permission.BACKUP, ""));
 
         assertThat(call(LockServiceGrpc.getGetLockMethod(), token)).isEqualTo("PERMISSION_DENIED");
@@ -138,7 +138,7 @@ class PermissionsTest {
         @SuppressWarnings("unchecked")
         Q request = (Q) PermissionCases.request((Message) Objects.requireNonNull(marshaller.getMessagePrototype()));
         CompletableFuture<String> result = new CompletableFuture<>();
-        ClientCall<Q, A> call = door.channel.newCall(method, CallOptions.DEFAULT);
+        ClientCall<Q, A> call = port.channel.newCall(method, CallOptions.DEFAULT);
         call.start(
                 new ClientCall.Listener<>() {
                     @Override
@@ -168,13 +168,13 @@ class PermissionsTest {
     }
 
     private AccessServiceGrpc.AccessServiceBlockingStub as(String token) {
-        return AccessServiceGrpc.newBlockingStub(door.channel)
+        return AccessServiceGrpc.newBlockingStub(port.channel)
                 .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(AccessControl.headers(token)));
     }
 
     @Test
     void without_principals_everybody_can_do_everything() {
-        assertThat(AccessServiceGrpc.newBlockingStub(door.channel)
+        assertThat(AccessServiceGrpc.newBlockingStub(port.channel)
                         .getCaller(GetCallerRequest.getDefaultInstance())
                         .getPermissions(0)
                         .getPermission())
@@ -183,7 +183,7 @@ class PermissionsTest {
 
     @Test
     void a_stream_gets_no_event_from_after_the_removal_of_its_token() throws Exception {
-        PermissionCases.create(door, access);
+        PermissionCases.create(port, access);
         String token = new PermissionCases.Row(Permission.WATCH, false).token();
         List<Object> sent = new ArrayList<>();
         CheckedCall<WatchRequest, WatchResponse> call = new CheckedCall<>(
@@ -196,7 +196,7 @@ class PermissionsTest {
         call.sendMessage(WatchResponse.getDefaultInstance());
 
         PermissionCases.change(
-                door,
+                port,
                 access,
                 ChangeAccessRequest.newBuilder()
                         .setRemoveToken(PermissionCases.token("p2-orders", token))
@@ -209,11 +209,11 @@ class PermissionsTest {
 
     @Test
     void an_expired_token_ends_streams_and_requests_whose_headers_came_earlier() {
-        PermissionCases.create(door, access);
+        PermissionCases.create(port, access);
         AtomicLong now = new AtomicLong(1_999);
         access.useClock(now::get);
         String token = "token-with-an-end-0123456789";
-        PermissionCases.change(door, access, expiring(token, 2_000));
+        PermissionCases.change(port, access, expiring(token, 2_000));
         WatchRequest request = WatchRequest.newBuilder().setPrefix("orders/").build();
         List<Object> sent = new ArrayList<>();
         List<CheckedCall<WatchRequest, WatchResponse>> calls = Stream.generate(() -> new CheckedCall<>(
@@ -240,7 +240,7 @@ class PermissionsTest {
 
     @Test
     void the_end_of_a_token_must_be_in_the_future() {
-        PermissionCases.create(door, access);
+        PermissionCases.create(port, access);
         String admin = new PermissionCases.Row(Permission.ADMIN, true).token();
 
         // The third one is a time in seconds.
@@ -296,10 +296,10 @@ class PermissionsTest {
 
     @Test
     void a_removed_token_ends_requests_and_open_streams() throws Exception {
-        PermissionCases.create(door, access);
+        PermissionCases.create(port, access);
         String token = new PermissionCases.Row(Permission.WATCH, false).token();
         Replies<WatchResponse> events = new Replies<>();
-        WatchServiceGrpc.newStub(door.channel)
+        WatchServiceGrpc.newStub(port.channel)
                 .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(AccessControl.headers(token)))
                 .watch(
                         WatchRequest.newBuilder()
@@ -312,7 +312,7 @@ class PermissionsTest {
                 .isEqualTo("p2-orders");
 
         PermissionCases.change(
-                door,
+                port,
                 access,
                 ChangeAccessRequest.newBuilder()
                         .setRemoveToken(PermissionCases.token("p2-orders", token))
@@ -327,7 +327,7 @@ class PermissionsTest {
 
     @Test
     void only_administrators_see_the_ids_of_other_owners() {
-        PermissionCases.create(door, access);
+        PermissionCases.create(port, access);
         var owner = stub(new PermissionCases.Row(Permission.ACQUIRE, false).token());
         var reader = stub(new PermissionCases.Row(Permission.READ, false).token());
         var admin = stub(new PermissionCases.Row(Permission.ADMIN, true).token());
@@ -354,11 +354,11 @@ class PermissionsTest {
 
     @Test
     void only_watchers_that_are_administrators_now_see_the_ids_in_events() throws Exception {
-        PermissionCases.create(door, access);
+        PermissionCases.create(port, access);
         String formerToken = "token-of-a-former-administrator";
         allow("former", Permission.ADMIN);
         PermissionCases.change(
-                door,
+                port,
                 access,
                 ChangeAccessRequest.newBuilder()
                         .setAddToken(PermissionCases.token("former", formerToken))
@@ -375,7 +375,7 @@ class PermissionsTest {
                 "",
                 new FencingToken(1),
                 EndReason.RELEASED);
-        door.hub.onApplied(new Applied(new Position(1_000, 0), List.of(), List.of(released)));
+        port.hub.onApplied(new Applied(new Position(1_000, 0), List.of(), List.of(released)));
 
         assertThat(firstOwner(admin)).isEqualTo("secret-id");
         assertThat(firstOwner(watcher)).startsWith("hidden-").isEqualTo(firstOwner(former));
@@ -383,7 +383,7 @@ class PermissionsTest {
 
     private void allow(String principal, Permission permission) {
         PermissionCases.change(
-                door,
+                port,
                 access,
                 ChangeAccessRequest.newBuilder()
                         .setSetPermissions(ChangeAccessRequest.SetPermissions.newBuilder()
@@ -394,7 +394,7 @@ class PermissionsTest {
 
     private Replies<WatchResponse> watch(String token) throws Exception {
         Replies<WatchResponse> events = new Replies<>();
-        WatchServiceGrpc.newStub(door.channel)
+        WatchServiceGrpc.newStub(port.channel)
                 .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(AccessControl.headers(token)))
                 .watch(WatchRequest.newBuilder().setPrefix("orders/").build(), (StreamObserver<WatchResponse>) events);
         WatchResponse unused = events.next();
@@ -409,7 +409,7 @@ class PermissionsTest {
     }
 
     private LockServiceGrpc.LockServiceBlockingStub stub(String token) {
-        return LockServiceGrpc.newBlockingStub(door.channel)
+        return LockServiceGrpc.newBlockingStub(port.channel)
                 .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(AccessControl.headers(token)));
     }
 }

@@ -9,7 +9,7 @@ import io.grpc.StatusRuntimeException;
 import io.holdfast.server.backup.BackupManifest;
 import io.holdfast.server.backup.BackupReader;
 import io.holdfast.server.backup.Sha256;
-import io.holdfast.server.grpc.TestDoor;
+import io.holdfast.server.grpc.TestPort;
 import io.holdfast.v1.BackupFacts;
 import io.holdfast.v1.BackupRequest;
 import io.holdfast.v1.BackupResponse;
@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 class BackupSenderTest {
     private static final int FILE_BYTES = 5 << 20;
 
-    private final TestDoor door = TestDoor.leading();
+    private final TestPort port = TestPort.leading();
     private BackupManifest manifest;
 
     @TempDir
@@ -49,12 +49,12 @@ class BackupSenderTest {
                 new BackupManifest.Facts("test", 3, 42, 7_000, 65_536 * 41, 1, "00000000000000ff"),
                 Instant.EPOCH,
                 files);
-        door.operations.holds(manifest, files);
+        port.operations.holds(manifest, files);
     }
 
     @AfterEach
     void close() {
-        door.close();
+        port.close();
     }
 
     @Test
@@ -80,7 +80,7 @@ class BackupSenderTest {
                 .isEqualTo(Sha256.start().digest(data));
         assertThat(BackupReader.verify(Files.write(folder.resolve("backup.zip"), data)))
                 .isEqualTo(manifest);
-        await().until(() -> door.operations.pinned.get() == 0);
+        await().until(() -> port.operations.pinned.get() == 0);
     }
 
     @Test
@@ -91,35 +91,35 @@ class BackupSenderTest {
         assertThat(second.next().hasFacts()).isTrue();
 
         StatusRuntimeException failure = catchThrowableOfType(StatusRuntimeException.class, () -> backup().next());
-        assertThat(TestDoor.infoOf(failure).getReason()).isEqualTo("LIMIT_REACHED");
+        assertThat(TestPort.infoOf(failure).getReason()).isEqualTo("LIMIT_REACHED");
         assertThat(failure.getStatus().getDescription()).contains("at most 2 backups at a time");
-        assertThat(door.operations.pinned).as("both wait for their clients").hasValue(2);
+        assertThat(port.operations.pinned).as("both wait for their clients").hasValue(2);
 
-        door.channel.shutdownNow();
+        port.channel.shutdownNow();
 
-        await().until(() -> door.operations.pinned.get() == 0);
+        await().until(() -> port.operations.pinned.get() == 0);
     }
 
     @Test
-    void a_backup_ends_when_the_door_closes() throws InterruptedException {
+    void a_backup_ends_when_the_port_closes() throws InterruptedException {
         Iterator<BackupResponse> backup = backup();
         assertThat(backup.next().hasFacts()).isTrue();
 
-        door.door.close(java.time.Duration.ZERO);
+        port.server.close(java.time.Duration.ZERO);
 
         StatusRuntimeException failure =
                 catchThrowableOfType(StatusRuntimeException.class, () -> backup.forEachRemaining(it -> {}));
         assertThat(failure).isNotNull();
-        await().until(() -> door.operations.pinned.get() == 0);
+        await().until(() -> port.operations.pinned.get() == 0);
     }
 
     @Test
     void a_disk_failure_is_reported() {
-        door.operations.backupFailure = new IOException("cannot link /data/000012.sst: no space left");
+        port.operations.backupFailure = new IOException("cannot link /data/000012.sst: no space left");
 
         StatusRuntimeException failure = catchThrowableOfType(StatusRuntimeException.class, () -> backup().next());
 
-        assertThat(TestDoor.infoOf(failure).getReason()).isEqualTo("DISK_UNUSABLE");
+        assertThat(TestPort.infoOf(failure).getReason()).isEqualTo("DISK_UNUSABLE");
         assertThat(failure.getStatus().getDescription())
                 .isEqualTo("node n1 cannot make a backup: cannot link /data/000012.sst: no space left");
     }
@@ -132,13 +132,13 @@ class BackupSenderTest {
         StatusRuntimeException failure =
                 catchThrowableOfType(StatusRuntimeException.class, () -> backup().forEachRemaining(parts::add));
 
-        assertThat(TestDoor.infoOf(failure).getReason()).isEqualTo("DISK_UNUSABLE");
+        assertThat(TestPort.infoOf(failure).getReason()).isEqualTo("DISK_UNUSABLE");
         assertThat(parts).noneMatch(BackupResponse::hasEnd);
-        await().until(() -> door.operations.pinned.get() == 0);
+        await().until(() -> port.operations.pinned.get() == 0);
     }
 
     private Iterator<BackupResponse> backup() {
-        return door.status().backup(BackupRequest.getDefaultInstance());
+        return port.status().backup(BackupRequest.getDefaultInstance());
     }
 
     private static byte[] dataOf(List<BackupResponse> parts) {

@@ -10,9 +10,9 @@ import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.server.access.AccessControl;
 import io.holdfast.server.access.AuditLog;
-import io.holdfast.server.access.DoorSecurity;
+import io.holdfast.server.access.PortSecurity;
 import io.holdfast.server.grpc.Requests;
-import io.holdfast.server.grpc.TestDoor;
+import io.holdfast.server.grpc.TestPort;
 import io.holdfast.server.net.ClientLimits;
 import io.holdfast.server.routing.Cluster;
 import io.holdfast.v1.ChangeJobResponse;
@@ -32,13 +32,13 @@ class JobEndpointTest {
         Server leader = NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
                 .build()
                 .start();
-        try (TestDoor follower = new TestDoor("n2")) {
+        try (TestPort follower = new TestPort("n2")) {
             follower.cluster.add(new Cluster.Member("n1", "127.0.0.1:" + leader.getPort(), "127.0.0.1:1"));
             follower.cluster.isLedBy("n1");
 
             StatusRuntimeException failure = catchThrowableOfType(StatusRuntimeException.class, () -> report(follower));
 
-            assertThat(TestDoor.infoOf(failure).getReason()).isEqualTo("FEATURE_LEVEL_TOO_LOW");
+            assertThat(TestPort.infoOf(failure).getReason()).isEqualTo("FEATURE_LEVEL_TOO_LOW");
             assertThat(failure.getStatus().getDescription()).contains("the leader n1", "upgrade all nodes");
         } finally {
             leader.shutdownNow();
@@ -48,18 +48,18 @@ class JobEndpointTest {
     @Test
     void a_client_at_its_limit_of_requests_can_report_the_end_of_its_job() {
         ClientLimits oneRequest = new ClientLimits(Optional.empty(), Optional.of(1), 64 << 20, () -> 0);
-        try (TestDoor door =
-                TestDoor.leading(DoorSecurity.plain(new AccessControl(Optional.empty(), AuditLog.NONE), oneRequest))) {
-            var unused = door.locks().acquire(Requests.acquire("backup", "A").build());
-            door.store.answerNext(new Outcome.KeyspaceReply(new Bytes("")));
+        try (TestPort port =
+                TestPort.leading(PortSecurity.plain(new AccessControl(Optional.empty(), AuditLog.NONE), oneRequest))) {
+            var unused = port.locks().acquire(Requests.acquire("backup", "A").build());
+            port.store.answerNext(new Outcome.KeyspaceReply(new Bytes("")));
 
-            assertThat(report(door).getIsUnchanged()).isFalse();
+            assertThat(report(port).getIsUnchanged()).isFalse();
             assertThat(oneRequest.refusedRequests()).isZero();
         }
     }
 
-    private static ChangeJobResponse report(TestDoor door) {
-        return JobServiceGrpc.newBlockingStub(door.channel)
+    private static ChangeJobResponse report(TestPort port) {
+        return JobServiceGrpc.newBlockingStub(port.channel)
                 .reportJob(ReportJobRequest.newBuilder()
                         .setName("backup")
                         .setOwnerId("A")

@@ -51,7 +51,7 @@ class ConfigFileTest {
         assertThat(config.get(ConfigKeys.BIND_METRICS)).isEmpty();
         assertThat(config.get(ConfigKeys.TICK_MAX_STEP)).isEqualTo(Duration.ofSeconds(2));
         assertThat(config.get(ConfigKeys.MAX_ENTRY_BYTES)).isEqualTo(256 * 1024);
-        assertThat(config.values()).hasSize(ConfigKeys.all(Doors.ALL).size());
+        assertThat(config.values()).hasSize(ConfigKeys.all(ProtocolPorts.ALL).size());
     }
 
     @ParameterizedTest

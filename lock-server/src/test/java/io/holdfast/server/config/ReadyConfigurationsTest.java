@@ -116,7 +116,7 @@ class ReadyConfigurationsTest {
     private static String reference() {
         StringBuilder text = new StringBuilder(HEAD);
         String group = "";
-        for (ConfigKey<?> key : ConfigKeys.all(Doors.ALL)) {
+        for (ConfigKey<?> key : ConfigKeys.all(ProtocolPorts.ALL)) {
             int dot = key.name().indexOf('.');
             if (dot < 0) {
                 text.append('\n').append(comment("", explained(key)));
@@ -143,9 +143,9 @@ class ReadyConfigurationsTest {
     }
 
     private static String explanation(String group) {
-        return Doors.ALL.stream()
-                .filter(door -> door.name().equals(group))
-                .map(door -> "Settings of the port for " + door.protocol() + " clients (bind." + group + ").")
+        return ProtocolPorts.ALL.stream()
+                .filter(port -> port.name().equals(group))
+                .map(port -> "Settings of the port for " + port.protocol() + " clients (bind." + group + ").")
                 .findFirst()
                 .orElse(GROUPS.getOrDefault(group, ""));
     }

@@ -49,7 +49,7 @@ class ApplyFuzzIT {
     @Test
     @SuppressWarnings("SystemOut")
     @Tag("extended") // CI has KeyspaceSnapshotTest and CommandBudgetTest
-    void random_commands_of_all_doors_need_little_time_and_memory() throws Exception {
+    void random_commands_of_all_ports_need_little_time_and_memory() throws Exception {
         String result = fuzz(
                 Long.getLong("holdfast.seed", 1),
                 Integer.getInteger("holdfast.entries", 100),

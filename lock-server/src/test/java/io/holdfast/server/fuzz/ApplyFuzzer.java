@@ -10,7 +10,7 @@ import io.holdfast.core.model.Position;
 import io.holdfast.core.model.RequestId;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
-import io.holdfast.server.doors.NodeKeyspaces;
+import io.holdfast.server.ports.NodeKeyspaces;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.time.Duration;

@@ -15,7 +15,7 @@ import java.util.Random;
 import java.util.function.IntFunction;
 
 /** Generates etcd commands for many keys, leases and waiters. */
-final class EtcdLoad implements PriceInput.DoorLoad {
+final class EtcdLoad implements PriceInput.PortLoad {
     private static final ByteString LOCK = bytes(PriceInput.LOCK);
     private static final ByteString ALL = bytes("\0");
     private static final int OPERATIONS = 128;

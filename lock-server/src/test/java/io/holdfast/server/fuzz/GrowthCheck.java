@@ -35,7 +35,7 @@ final class GrowthCheck {
             new Subject("nodes of one ZooKeeper session", "zookeeper", 10_000, "nodes=ephemeral; zookeeper=get"));
 
     /** Elements that are created and then expire, in an entry that also has one command. */
-    private record Subject(String name, String door, int limit, String decisions) {}
+    private record Subject(String name, String protocolPort, int limit, String decisions) {}
 
     private record Figures(int count, long createNanos, long endNanos, long allocated, long heap) {
         Figures least(Figures other) {
@@ -101,14 +101,14 @@ final class GrowthCheck {
         return (int) (0.99 * sample * ((long) table.table.storeMib() << 20) / table.table.bytes());
     }
 
-    private static PriceInput.DoorLoad load(Subject subject, MeteredTable table) {
-        return PriceInput.load(subject.door, new Choices(COMMON + subject.decisions, new Random(0)), table);
+    private static PriceInput.PortLoad load(Subject subject, MeteredTable table) {
+        return PriceInput.load(subject.protocolPort, new Choices(COMMON + subject.decisions, new Random(0)), table);
     }
 
     private static Figures measure(Subject subject, int count) {
         long heapBefore = usedHeap();
         MeteredTable table = new MeteredTable(cost -> false);
-        PriceInput.DoorLoad load = load(subject, table);
+        PriceInput.PortLoad load = load(subject, table);
         load.prepare(count);
         long heap = usedHeap() - heapBefore;
         int held = elements(table);

@@ -8,7 +8,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** Generates scripts for Lua's parser, for each function of its library with any arguments, and random ones. */
-final class LuaLoad implements PriceInput.DoorLoad {
+final class LuaLoad implements PriceInput.PortLoad {
     private static final List<String> FUNCTIONS = List.of("""
             assert error ipairs next pairs pcall rawequal rawget rawset select tonumber tostring type unpack xpcall
             bit.band bit.tohex cjson.decode cjson.encode math.floor math.fmod math.frexp math.ldexp math.exp math.log

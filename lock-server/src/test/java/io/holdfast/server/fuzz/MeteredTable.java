@@ -13,7 +13,7 @@ import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.Position;
 import io.holdfast.server.api.StateDigests;
-import io.holdfast.server.doors.NodeKeyspaces;
+import io.holdfast.server.ports.NodeKeyspaces;
 import io.holdfast.server.proposer.WaitingCallers;
 import io.holdfast.statemachine.codec.EntryCodec;
 import java.lang.management.ManagementFactory;

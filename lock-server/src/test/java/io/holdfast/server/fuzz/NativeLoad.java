@@ -14,7 +14,7 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /** Generates native commands for many holders, waiters and locks. */
-final class NativeLoad implements PriceInput.DoorLoad {
+final class NativeLoad implements PriceInput.PortLoad {
     private static final LockName LOCK = new LockName(PriceInput.LOCK);
     private static final long LONG = PriceInput.LONG_SECONDS * MeteredTable.SECOND;
     private static final int SET = 128;

@@ -4,14 +4,14 @@ import io.holdfast.core.command.Command;
 import java.util.List;
 
 /**
- * Generates one input of the search: the clients of a door fill the store, time can pass, and then a door sends a log
- * entry. All doors use the lock {@link #LOCK}, so that they meet each other's holders and waiters.
+ * Generates one input of the search: the clients of a port fill the store, time can pass, and then a port sends a log
+ * entry. All ports use the lock {@link #LOCK}, so that they meet each other's holders and waiters.
  */
 final class PriceInput {
     static final String LOCK = "lock1";
 
     /** Redis and Lua have the most commands and functions, so they come more often. */
-    private static final List<String> DOORS =
+    private static final List<String> PORTS =
             List.of("native", "native", "redis", "redis", "redis", "lua", "lua", "lua", "etcd", "zookeeper");
 
     /** Leases that expire have this TTL, and all others the long one. */
@@ -19,8 +19,8 @@ final class PriceInput {
 
     static final int LONG_SECONDS = 3_000;
 
-    /** The inputs of one door. */
-    interface DoorLoad {
+    /** The inputs of one port. */
+    interface PortLoad {
         /** Fills the store with this many elements. */
         void prepare(int count);
 
@@ -31,12 +31,12 @@ final class PriceInput {
     private PriceInput() {}
 
     static void run(Choices choices, MeteredTable table) {
-        String door = choices.pick("door", DOORS);
-        DoorLoad load = load(door, choices, table);
+        String port = choices.pick("port", PORTS);
+        PortLoad load = load(port, choices, table);
         load.prepare(choices.number("count", 1, 100, 300, 1_000, 5_000, 30_000));
-        if (choices.sometimes("other door")) {
-            String other = choices.pick("second", DOORS);
-            if (!other.equals(door)) {
+        if (choices.sometimes("other port")) {
+            String other = choices.pick("second", PORTS);
+            if (!other.equals(port)) {
                 load = load(other, choices, table);
                 load.prepare(choices.number("second count", 1, 100, 3_000));
             }
@@ -55,11 +55,11 @@ final class PriceInput {
                 table.fill("fuzzer", entry.size(), entry::get);
             }
         }
-        table.expire(door + " expiry");
+        table.expire(port + " expiry");
     }
 
-    static DoorLoad load(String door, Choices choices, MeteredTable table) {
-        return switch (door) {
+    static PortLoad load(String port, Choices choices, MeteredTable table) {
+        return switch (port) {
             case "native" -> new NativeLoad(choices, table);
             case "redis" -> new RedisLoad(choices, table);
             case "lua" -> new LuaLoad(choices, table);

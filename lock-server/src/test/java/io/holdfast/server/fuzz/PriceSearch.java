@@ -41,9 +41,9 @@ final class PriceSearch {
     private static final long CONFIRM_NANOS = 3_000_000_000L;
 
     /** Most random inputs are small, because these are quick. A variation can make them larger. */
-    private static final String SMALL = "count=300; copies=300; other door=no";
+    private static final String SMALL = "count=300; copies=300; other port=no";
 
-    private static final String LARGE = "count=30000; other door=no";
+    private static final String LARGE = "count=30000; other port=no";
 
     private static final long LONG_ENTRY_NANOS = 500_000_000;
     private static final int PLAIN_SAMPLES = 9;

@@ -24,7 +24,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.stream.IntStream;
 
-/** Generates log entries with the commands of all doors: Redis, etcd, ZooKeeper, permissions and the native API. */
+/** Generates log entries with the commands of all ports: Redis, etcd, ZooKeeper, permissions and the native API. */
 final class RandomEntries {
     private static final long SECOND = 1_000_000_000L;
 
@@ -73,7 +73,7 @@ final class RandomEntries {
     private final RandomScripts scripts;
     private final RandomEtcdCommands etcd;
     private final RandomZooKeeperCommands zooKeeper;
-    private final boolean hasAllDoors;
+    private final boolean hasAllPorts;
     private final boolean isLater;
     private final List<RedisCommand> commands;
     private long requests;
@@ -90,7 +90,7 @@ final class RandomEntries {
         this.scripts = new RandomScripts(random, size, isLater);
         this.etcd = new RandomEtcdCommands(random, size);
         this.zooKeeper = new RandomZooKeeperCommands(random, size);
-        this.hasAllDoors = featureLevel >= ReplayLevels.ZOOKEEPER;
+        this.hasAllPorts = featureLevel >= ReplayLevels.ZOOKEEPER;
     }
 
     /** {@return the lease time of the last entry} */
@@ -103,11 +103,11 @@ final class RandomEntries {
         int count = pick(List.of(1, 1, 1, 1, 5, 20));
         List<Command> entry = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            int door = random.nextInt(hasAllDoors ? 20 : 10);
-            if (door < 10) {
-                entry.add(door < 7 ? redis() : door < 9 ? nativeCommand() : access());
+            int port = random.nextInt(hasAllPorts ? 20 : 10);
+            if (port < 10) {
+                entry.add(port < 7 ? redis() : port < 9 ? nativeCommand() : access());
             } else {
-                entry.add(door < 15 ? etcd.next() : zooKeeper.next());
+                entry.add(port < 15 ? etcd.next() : zooKeeper.next());
             }
         }
         if (entry.getFirst() instanceof Command.OnKeyspace first && random.nextInt(8) == 0) { // a pipeline

@@ -11,7 +11,7 @@ import io.holdfast.etcd.v1.RangeRequest;
 import io.holdfast.etcd.v1.TxnRequest;
 import java.util.Random;
 
-/** Generates etcd commands for the lock names of the other doors, with large values and many operations. */
+/** Generates etcd commands for the lock names of the other ports, with large values and many operations. */
 final class RandomEtcdCommands {
     private final Random random;
     private final int size;

@@ -9,7 +9,7 @@ import io.holdfast.zookeeper.tree.TreeCommand;
 import java.util.List;
 import java.util.Random;
 
-/** Generates ZooKeeper commands for the lock names of the other doors, with large data and long multis. */
+/** Generates ZooKeeper commands for the lock names of the other ports, with large data and long multis. */
 final class RandomZooKeeperCommands {
     private static final PathAccess ANYBODY = new PathAccess("", "", true, List.of(), List.of());
     private static final int PERSISTENT = 0;

@@ -13,7 +13,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Generates every Redis command for large values: alone, in a transaction, or deep in a script. */
-final class RedisLoad implements PriceInput.DoorLoad {
+final class RedisLoad implements PriceInput.PortLoad {
     /** The default of {@code redis.max-command-bytes}. */
     static final int COMMAND_BYTES = 64 << 10;
 

@@ -12,7 +12,7 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /** Generates ZooKeeper requests for many nodes, sessions and waiters. */
-final class ZooKeeperLoad implements PriceInput.DoorLoad {
+final class ZooKeeperLoad implements PriceInput.PortLoad {
     private static final String LOCK = "/" + PriceInput.LOCK;
     private static final int PERSISTENT = 0;
     private static final int EPHEMERAL = 1;

@@ -58,14 +58,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 class BadInputTest {
     private static final String ID_LIMIT = "it must be 16 random bytes";
 
-    private final TestDoor door = TestDoor.leading();
+    private final TestPort port = TestPort.leading();
 
     @AfterEach
     void close() {
-        assertThat(door.store.commands)
+        assertThat(port.store.commands)
                 .as("an invalid request does not reach the store")
                 .isEmpty();
-        door.close();
+        port.close();
     }
 
     @Test
@@ -110,7 +110,7 @@ class BadInputTest {
         String message = "ttl_ms is " + millis + " ms; it must be 100 ms to 400 days";
         assertRefused(it -> it.setTtlMs(millis), "ttl_ms", message);
         assertRefused(
-                () -> door.sessions()
+                () -> port.sessions()
                         .openSession(OpenSessionRequest.newBuilder()
                                 .setSessionId(Requests.id())
                                 .setTtlMs(millis)
@@ -118,7 +118,7 @@ class BadInputTest {
                 "ttl_ms",
                 message);
         if (millis != 0) { // for a renewal, 0 keeps the TTL
-            assertRefused(() -> door.locks().renew(renew().setTtlMs(millis).build()), "ttl_ms", message);
+            assertRefused(() -> port.locks().renew(renew().setTtlMs(millis).build()), "ttl_ms", message);
         }
     }
 
@@ -149,9 +149,9 @@ class BadInputTest {
         String missing = "tag is missing; it must be an id of 16 random bytes, or the number of a session's request";
         assertRefused(AcquireRequest.Builder::clearTag, "tag", missing);
         assertRefused(
-                () -> door.locks().release(Requests.release("a", "A").clearTag().build()), "tag", missing);
+                () -> port.locks().release(Requests.release("a", "A").clearTag().build()), "tag", missing);
         assertRefused(
-                () -> door.locks().giveUp(Requests.giveUp("a", "A").clearTag().build()), "tag", missing);
+                () -> port.locks().giveUp(Requests.giveUp("a", "A").clearTag().build()), "tag", missing);
     }
 
     @Test
@@ -174,31 +174,31 @@ class BadInputTest {
     void a_token_is_positive(long token) {
         String message = "token is " + token + "; it must be 1 to 9223372036854775807";
         assertRefused(
-                () -> door.locks()
+                () -> port.locks()
                         .release(Requests.release("a", "A").setToken(token).build()),
                 "token",
                 message);
-        assertRefused(() -> door.locks().renew(renew().setToken(token).build()), "token", message);
+        assertRefused(() -> port.locks().renew(renew().setToken(token).build()), "token", message);
     }
 
     @Test
     void every_other_request_is_checked_in_the_same_way() {
-        assertRefused(() -> door.locks().renew(renew().setOwnerId("").build()), "owner_id", "owner_id is empty");
-        assertRefused(() -> door.locks().renew(renew().setName("").build()), "name", "name is empty");
-        assertRefused(() -> door.locks().release(ReleaseRequest.getDefaultInstance()), "owner", "owner is missing");
-        assertRefused(() -> door.locks().giveUp(GiveUpRequest.getDefaultInstance()), "owner", "owner is missing");
-        assertRefused(() -> door.locks().getLock(GetLockRequest.getDefaultInstance()), "name", "name is empty");
+        assertRefused(() -> port.locks().renew(renew().setOwnerId("").build()), "owner_id", "owner_id is empty");
+        assertRefused(() -> port.locks().renew(renew().setName("").build()), "name", "name is empty");
+        assertRefused(() -> port.locks().release(ReleaseRequest.getDefaultInstance()), "owner", "owner is missing");
+        assertRefused(() -> port.locks().giveUp(GiveUpRequest.getDefaultInstance()), "owner", "owner is missing");
+        assertRefused(() -> port.locks().getLock(GetLockRequest.getDefaultInstance()), "name", "name is empty");
         assertRefused(
-                () -> door.locks()
+                () -> port.locks()
                         .getLock(GetLockRequest.newBuilder().setStale(true).build()),
                 "name",
                 "name is empty");
         assertRefused(
-                () -> door.sessions().closeSession(CloseSessionRequest.getDefaultInstance()),
+                () -> port.sessions().closeSession(CloseSessionRequest.getDefaultInstance()),
                 "session_id",
                 "session_id is missing; " + ID_LIMIT);
         assertRefused(
-                () -> door.sessions()
+                () -> port.sessions()
                         .openSession(OpenSessionRequest.newBuilder()
                                 .setSessionId(Requests.id())
                                 .setTtlMs(1_000)
@@ -216,13 +216,13 @@ class BadInputTest {
         }
         String limit = "it must be 1 to 10000 ids";
         assertRefused(
-                () -> door.sessions().renewSessions(RenewSessionsRequest.getDefaultInstance()),
+                () -> port.sessions().renewSessions(RenewSessionsRequest.getDefaultInstance()),
                 "session_ids",
                 "session_ids is 0 ids; " + limit);
         assertRefused(
-                () -> door.sessions().renewSessions(many.build()), "session_ids", "session_ids is 10001 ids; " + limit);
+                () -> port.sessions().renewSessions(many.build()), "session_ids", "session_ids is 10001 ids; " + limit);
         assertRefused(
-                () -> door.sessions()
+                () -> port.sessions()
                         .renewSessions(RenewSessionsRequest.newBuilder()
                                 .addSessionIds(Requests.id())
                                 .addSessionIds(ByteString.EMPTY)
@@ -243,7 +243,7 @@ class BadInputTest {
         assertRefused(() -> list(it -> it.setPrefix("a\tb")), "prefix", "prefix is \"a\\u0009b\"");
         assertRefused(() -> list(it -> it.setAfter("x".repeat(513))), "after", "(513 bytes)");
         assertRefused(
-                () -> door.locks()
+                () -> port.locks()
                         .getLock(GetLockRequest.newBuilder()
                                 .setName("a")
                                 .setMaxWaiters(10_001)
@@ -256,7 +256,7 @@ class BadInputTest {
     void all_violations_are_reported_together_and_fit_into_a_header() {
         StatusRuntimeException failure = catchThrowableOfType(
                 StatusRuntimeException.class,
-                () -> door.locks()
+                () -> port.locks()
                         .acquire(AcquireRequest.newBuilder()
                                 .setOwner(Requests.owner("汉".repeat(4_000)))
                                 .setName("汉".repeat(4_000))
@@ -267,10 +267,10 @@ class BadInputTest {
                                 .setBlockMs(Long.MIN_VALUE)
                                 .build()));
 
-        assertThat(TestDoor.badRequestOf(failure).getFieldViolationsList())
+        assertThat(TestPort.badRequestOf(failure).getFieldViolationsList())
                 .extracting(FieldViolation::getField)
                 .containsExactly("owner.id", "name", "tag.number", "ttl_ms", "wait_ms", "owner_label", "block_ms");
-        assertThat(TestDoor.infoOf(failure).getMetadataMap())
+        assertThat(TestPort.infoOf(failure).getMetadataMap())
                 .containsEntry("field", "owner.id")
                 .containsKeys("value", "limit");
     }
@@ -308,7 +308,7 @@ class BadInputTest {
     }
 
     @Test
-    void a_stream_ended_by_invalid_bytes_does_not_keep_the_door_from_closing() {
+    void a_stream_ended_by_invalid_bytes_does_not_keep_the_port_from_closing() {
         assertRefused(
                 () -> send(SessionServiceGrpc.getKeepAliveMethod(), "hello".getBytes(StandardCharsets.UTF_8)),
                 "request",
@@ -317,7 +317,7 @@ class BadInputTest {
                 () -> send(CallServiceGrpc.getCarryCallsMethod(), "hello".getBytes(StandardCharsets.UTF_8)),
                 "request",
                 "it must be a message holdfast.v1.Calls");
-        assertThatCode(() -> door.door.close(Duration.ofSeconds(20))).doesNotThrowAnyException();
+        assertThatCode(() -> port.server.close(Duration.ofSeconds(20))).doesNotThrowAnyException();
     }
 
     @ParameterizedTest
@@ -329,14 +329,14 @@ class BadInputTest {
         assertThat(failure.getStatus().getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
         assertThat(failure.getStatus().getDescription())
                 .isEqualTo("the request has " + bytes + " bytes; it must be at most 1048576 bytes");
-        assertThat(TestDoor.infoOf(failure).getReason()).isEqualTo("REQUEST_TOO_LARGE");
-        assertThat(TestDoor.infoOf(failure).getMetadataMap()).containsEntry("limit", "1048576 bytes");
+        assertThat(TestPort.infoOf(failure).getReason()).isEqualTo("REQUEST_TOO_LARGE");
+        assertThat(TestPort.infoOf(failure).getMetadataMap()).containsEntry("limit", "1048576 bytes");
     }
 
     @Test
     void the_numbers_of_a_packed_list_count_as_items() {
         CompletableFuture<Status> end = new CompletableFuture<>();
-        var stream = door.channel.newCall(CallServiceGrpc.getCarryCallsMethod(), CallOptions.DEFAULT);
+        var stream = port.channel.newCall(CallServiceGrpc.getCarryCallsMethod(), CallOptions.DEFAULT);
         stream.start(
                 new ClientCall.Listener<>() {
                     @Override
@@ -411,11 +411,11 @@ class BadInputTest {
 
         assertThat(failure.getStatus().getDescription())
                 .isEqualTo("the request has more than 1048576 bytes; it must be at most 1048576 bytes");
-        assertThat(TestDoor.infoOf(failure).getReason()).isEqualTo("REQUEST_TOO_LARGE");
+        assertThat(TestPort.infoOf(failure).getReason()).isEqualTo("REQUEST_TOO_LARGE");
     }
 
     private ListLocksResponse listCompressed(int prefixBytes) {
-        return door.locks()
+        return port.locks()
                 .withCompression("gzip")
                 .listLocks(ListLocksRequest.newBuilder()
                         .setPrefix(new Random(1)
@@ -434,7 +434,7 @@ class BadInputTest {
         }
         assertRefused(
                 () -> {
-                    var unused = door.sessions().renewLeases(request.build());
+                    var unused = port.sessions().renewLeases(request.build());
                 },
                 "holds[0].name",
                 "it must be 1 to 512 bytes");
@@ -461,22 +461,22 @@ class BadInputTest {
 
     private void assertRefused(UnaryOperator<AcquireRequest.Builder> spoil, String field, String message) {
         AcquireRequest request = spoil.apply(Requests.acquire("orders/42", "A")).build();
-        assertRefused(() -> door.locks().acquire(request), field, message);
+        assertRefused(() -> port.locks().acquire(request), field, message);
     }
 
     static void assertRefused(ThrowingCallable call, String field, String message) {
         StatusRuntimeException failure = catchThrowableOfType(StatusRuntimeException.class, call);
         assertThat(failure.getStatus().getCode()).isEqualTo(Status.Code.INVALID_ARGUMENT);
         assertThat(failure.getStatus().getDescription()).contains(message);
-        assertThat(TestDoor.infoOf(failure).getReason()).isEqualTo("INVALID_FIELD");
-        assertThat(TestDoor.infoOf(failure).getDomain()).isEqualTo("holdfast");
-        FieldViolation violation = TestDoor.badRequestOf(failure).getFieldViolations(0);
+        assertThat(TestPort.infoOf(failure).getReason()).isEqualTo("INVALID_FIELD");
+        assertThat(TestPort.infoOf(failure).getDomain()).isEqualTo("holdfast");
+        FieldViolation violation = TestPort.badRequestOf(failure).getFieldViolations(0);
         assertThat(violation.getField()).isEqualTo(field);
         assertThat(violation.getDescription()).contains(message);
     }
 
     private void list(UnaryOperator<ListLocksRequest.Builder> spoil) {
-        var unused = door.locks()
+        var unused = port.locks()
                 .listLocks(spoil.apply(ListLocksRequest.newBuilder()).build());
     }
 
@@ -495,7 +495,7 @@ class BadInputTest {
     private <Q, A> void send(MethodDescriptor<Q, A> method, byte[] bytes) {
         MethodDescriptor<byte[], A> raw =
                 method.toBuilder(BYTES, method.getResponseMarshaller()).build();
-        var unused = ClientCalls.blockingUnaryCall(door.channel, raw, CallOptions.DEFAULT, bytes);
+        var unused = ClientCalls.blockingUnaryCall(port.channel, raw, CallOptions.DEFAULT, bytes);
     }
 
     private static final MethodDescriptor.Marshaller<byte[]> BYTES = new MethodDescriptor.Marshaller<>() {

@@ -23,14 +23,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests invalid modes, values and sets, and the errors that the client receives. */
 class BadTermsTest {
-    private final TestDoor door = TestDoor.leading();
+    private final TestPort port = TestPort.leading();
 
     @AfterEach
     void close() {
-        assertThat(door.store.commands)
+        assertThat(port.store.commands)
                 .as("an invalid request does not reach the store")
                 .isEmpty();
-        door.close();
+        port.close();
     }
 
     @ParameterizedTest
@@ -69,7 +69,7 @@ class BadTermsTest {
     void a_value_has_up_to_4096_bytes_and_may_have_control_characters() {
         assertRefused(it -> it.setValue("é".repeat(2_049)), "terms.value", "(4098 bytes); it must be 0 to 4096 bytes");
         BadInputTest.assertRefused(
-                () -> door.locks()
+                () -> port.locks()
                         .proclaim(Requests.proclaim("a", "A", "x".repeat(4_097)).build()),
                 "value",
                 "(4097 bytes); it must be 0 to 4096 bytes");
@@ -121,24 +121,24 @@ class BadTermsTest {
     @Test
     void a_release_has_1_to_128_different_names() {
         BadInputTest.assertRefused(
-                () -> door.locks().releaseAll(Requests.releaseAll("A").build()),
+                () -> port.locks().releaseAll(Requests.releaseAll("A").build()),
                 "names",
                 "names is 0 locks; it must be 1 to 128 locks");
         BadInputTest.assertRefused(
-                () -> door.locks()
+                () -> port.locks()
                         .releaseAll(Requests.releaseAll("A", "a", "b", "a").build()),
                 "names[2]",
                 "names[2] is \"a\" again");
         BadInputTest.assertRefused(
-                () -> door.locks().giveUpAll(Requests.giveUpAll("A", "a", "").build()),
+                () -> port.locks().giveUpAll(Requests.giveUpAll("A", "a", "").build()),
                 "names[1]",
                 "names[1] is empty");
         BadInputTest.assertRefused(
-                () -> door.locks().giveUpAll(GiveUpAllRequest.getDefaultInstance()), "owner", "owner is missing");
+                () -> port.locks().giveUpAll(GiveUpAllRequest.getDefaultInstance()), "owner", "owner is missing");
         BadInputTest.assertRefused(
-                () -> door.locks().releaseAll(ReleaseAllRequest.getDefaultInstance()), "owner", "owner is missing");
+                () -> port.locks().releaseAll(ReleaseAllRequest.getDefaultInstance()), "owner", "owner is missing");
         BadInputTest.assertRefused(
-                () -> door.locks()
+                () -> port.locks()
                         .releaseAll(Requests.releaseAll("A", "a").setToken(-1).build()),
                 "token",
                 "token is -1; it must be 1 to");
@@ -147,19 +147,19 @@ class BadTermsTest {
     @Test
     void a_hold_is_converted_to_exclusive_or_shared() {
         BadInputTest.assertRefused(
-                () -> door.locks()
+                () -> port.locks()
                         .convert(Requests.convert("a", "A", Lock.Mode.SEMAPHORE).build()),
                 "mode",
                 "mode is SEMAPHORE; it must be EXCLUSIVE or SHARED");
         BadInputTest.assertRefused(
-                () -> door.locks()
+                () -> port.locks()
                         .convert(Requests.convert("a", "A", Lock.Mode.SHARED)
                                 .setModeValue(77)
                                 .build()),
                 "mode",
                 "mode is 77; it must be EXCLUSIVE or SHARED");
         BadInputTest.assertRefused(
-                () -> door.locks().convert(ConvertRequest.getDefaultInstance()), "owner", "owner is missing");
+                () -> port.locks().convert(ConvertRequest.getDefaultInstance()), "owner", "owner is missing");
     }
 
     @Test
@@ -181,7 +181,7 @@ class BadTermsTest {
                 .setIfToken(1)
                 .setTag(Requests.tag())
                 .setReason("drill"));
-        BadInputTest.assertRefused(() -> door.locks().revoke(request.build()), field, message);
+        BadInputTest.assertRefused(() -> port.locks().revoke(request.build()), field, message);
     }
 
     @Test
@@ -201,30 +201,30 @@ class BadTermsTest {
                 .setTag(Requests.tag())
                 .setTo(Requests.owner("B"))
                 .setTtlMs(5_000));
-        BadInputTest.assertRefused(() -> door.locks().handOff(request.build()), field, message);
+        BadInputTest.assertRefused(() -> port.locks().handOff(request.build()), field, message);
     }
 
     @Test
     void every_other_request_is_checked_in_the_same_way() {
         BadInputTest.assertRefused(
-                () -> door.locks()
+                () -> port.locks()
                         .release(Requests.release("a", "A").setPermits(-1).build()),
                 "permits",
                 "permits is -1; it must be 0 to 1000000");
         BadInputTest.assertRefused(
-                () -> door.locks().proclaim(ProclaimRequest.getDefaultInstance()), "owner", "owner is missing");
+                () -> port.locks().proclaim(ProclaimRequest.getDefaultInstance()), "owner", "owner is missing");
         BadInputTest.assertRefused(
-                () -> door.locks()
+                () -> port.locks()
                         .checkToken(CheckTokenRequest.newBuilder().setName("a").build()),
                 "token",
                 "token is 0; it must be 1 to");
         BadInputTest.assertRefused(
-                () -> door.locks()
+                () -> port.locks()
                         .checkToken(CheckTokenRequest.newBuilder().setToken(1).build()),
                 "name",
                 "name is empty");
         BadInputTest.assertRefused(
-                () -> door.sessions().getSession(GetSessionRequest.getDefaultInstance()),
+                () -> port.sessions().getSession(GetSessionRequest.getDefaultInstance()),
                 "session_id",
                 "session_id is missing");
     }
@@ -232,7 +232,7 @@ class BadTermsTest {
     private void assertRefused(UnaryOperator<Terms.Builder> spoil, String field, String message) {
         Terms.Builder terms = spoil.apply(Terms.newBuilder());
         BadInputTest.assertRefused(
-                () -> door.locks()
+                () -> port.locks()
                         .acquire(Requests.acquire("a", "A").setTerms(terms).build()),
                 field,
                 message);
@@ -240,6 +240,6 @@ class BadTermsTest {
 
     private void assertSetRefused(UnaryOperator<AcquireAllRequest.Builder> spoil, String field, String message) {
         AcquireAllRequest.Builder request = spoil.apply(Requests.acquireAll("A", "a", "b"));
-        BadInputTest.assertRefused(() -> door.locks().acquireAll(request.build()), field, message);
+        BadInputTest.assertRefused(() -> port.locks().acquireAll(request.build()), field, message);
     }
 }

@@ -24,11 +24,11 @@ import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.protobuf.ProtoUtils;
 import io.grpc.stub.ClientCalls;
-import io.holdfast.door.NodeMemory;
-import io.holdfast.internal.v1.DoorCommands;
-import io.holdfast.internal.v1.DoorOutcomes;
+import io.holdfast.internal.v1.PortCommands;
+import io.holdfast.internal.v1.PortOutcomes;
+import io.holdfast.port.NodeMemory;
 import io.holdfast.server.access.CallProperties;
-import io.holdfast.server.access.DoorSecurity;
+import io.holdfast.server.access.PortSecurity;
 import io.holdfast.server.api.StrictRequests;
 import io.holdfast.server.net.ConnectionMemory;
 import io.holdfast.server.overload.RequestMemory;
@@ -85,20 +85,20 @@ class CallMemoryTest {
     /** What {@link #nearlyFill} leaves below the high watermark. */
     private static final int ROOM = 256 << 10;
 
-    private final DoorSecurity security = TestDoor.withMemory(MAX_BYTES);
-    private final TestDoor door = new TestDoor("n1", TestDoor.CONFIG, 0, security);
+    private final PortSecurity security = TestPort.withMemory(MAX_BYTES);
+    private final TestPort port = new TestPort("n1", TestPort.CONFIG, 0, security);
     private final List<ManagedChannel> others = new ArrayList<>();
 
     @BeforeEach
     void lead() {
-        door.cluster.add(door.member());
-        door.cluster.isLedBy("n1");
+        port.cluster.add(port.member());
+        port.cluster.isLedBy("n1");
     }
 
     @AfterEach
     void close() {
         others.forEach(ManagedChannel::shutdownNow);
-        door.close();
+        port.close();
     }
 
     private void nearlyFill() {
@@ -114,17 +114,17 @@ class CallMemoryTest {
     private String listOrError() {
         try {
             return "locks: "
-                    + door.locks()
+                    + port.locks()
                             .listLocks(ListLocksRequest.getDefaultInstance())
                             .getLocksCount();
         } catch (StatusRuntimeException e) {
-            return TestDoor.infoOf(e).getReason();
+            return TestPort.infoOf(e).getReason();
         }
     }
 
     /** {@return the locks of the node through a new connection} */
     private LockServiceGrpc.LockServiceBlockingStub otherClient() {
-        others.add(NettyChannelBuilder.forAddress("127.0.0.1", door.door.port())
+        others.add(NettyChannelBuilder.forAddress("127.0.0.1", port.server.port())
                 .usePlaintext()
                 .build());
         return LockServiceGrpc.newBlockingStub(others.getLast());
@@ -134,7 +134,7 @@ class CallMemoryTest {
     @Tag("slow")
     void responses_that_a_client_does_not_read_stop_no_call_of_another_client() {
         for (int i = 0; i < 200; i++) {
-            var unused = door.locks().acquire(large("lock-" + i));
+            var unused = port.locks().acquire(large("lock-" + i));
         }
         LockServiceGrpc.LockServiceBlockingStub quiet = otherClient();
         List<ClientCall<?, ?>> unread = new ArrayList<>();
@@ -144,14 +144,14 @@ class CallMemoryTest {
                 .atMost(Duration.ofSeconds(60))
                 .until(() -> {
                     ClientCall<Calls, CallAnswers> call =
-                            door.channel.newCall(CallServiceGrpc.getCarryCallsMethod(), CallOptions.DEFAULT);
+                            port.channel.newCall(CallServiceGrpc.getCarryCallsMethod(), CallOptions.DEFAULT);
                     unread.add(call);
                     call.start(new ClientCall.Listener<>() {}, new Metadata());
                     call.sendMessage(lists(5));
                     return listOrError().equals("OUTCOME_UNKNOWN");
                 });
 
-        assertThat(door.callBytes()).isLessThan(12L << 20);
+        assertThat(port.callBytes()).isLessThan(12L << 20);
         RenewRequest renew =
                 RenewRequest.newBuilder().setName("lock-0").setOwnerId("A").build();
         assertThat(quiet.renew(renew).hasRenewed()).isTrue();
@@ -160,7 +160,7 @@ class CallMemoryTest {
                 .isEqualTo(100);
 
         unread.forEach(call -> call.cancel("the client leaves", null));
-        await().atMost(Duration.ofSeconds(60)).until(() -> door.callBytes() == 0);
+        await().atMost(Duration.ofSeconds(60)).until(() -> port.callBytes() == 0);
         assertThat(listOrError()).isEqualTo("locks: 100");
     }
 
@@ -170,7 +170,7 @@ class CallMemoryTest {
         for (int i = 0; i < 32; i++) {
             set.addWantsBuilder().setName("lock-" + i).setTerms(large("any").getTerms());
         }
-        assertThat(door.locks().acquireAll(set.build()).hasGranted()).isTrue();
+        assertThat(port.locks().acquireAll(set.build()).hasGranted()).isTrue();
         GiveUpAllRequest.Builder giveUp = GiveUpAllRequest.newBuilder()
                 .setOwner(set.getOwner())
                 .setTag(set.getTag())
@@ -185,7 +185,7 @@ class CallMemoryTest {
 
         List<CallAnswers.Answer> answers = new CopyOnWriteArrayList<>();
         ClientCall<Calls, CallAnswers> stream =
-                door.channel.newCall(CallServiceGrpc.getCarryCallsMethod(), CallOptions.DEFAULT);
+                port.channel.newCall(CallServiceGrpc.getCarryCallsMethod(), CallOptions.DEFAULT);
         stream.start(
                 new ClientCall.Listener<>() {
                     @Override
@@ -204,21 +204,21 @@ class CallMemoryTest {
                 .filteredOn(it -> it.getError().isEmpty())
                 .hasSizeBetween(1, 100);
         stream.cancel("the client leaves", null);
-        await().until(() -> door.callBytes() == 0);
+        await().until(() -> port.callBytes() == 0);
     }
 
     @Test
     void unanswered_acquires_stop_new_calls_of_their_connection_but_no_renewal_and_no_other_client() {
-        var unused = door.locks().acquire(large("job"));
-        await().until(() -> door.callBytes() == 0);
+        var unused = port.locks().acquire(large("job"));
+        await().until(() -> port.callBytes() == 0);
         nearlyFill();
 
-        assertThat(acquireUntilRefused(door.channel, 0)).hasMessageContaining("fill the memory");
+        assertThat(acquireUntilRefused(port.channel, 0)).hasMessageContaining("fill the memory");
 
         assertThat(listOrError()).as("another method").startsWith("locks: ");
         RenewRequest renew =
                 RenewRequest.newBuilder().setName("job").setOwnerId("A").build();
-        assertThat(door.locks().renew(renew).hasRenewed()).isTrue();
+        assertThat(port.locks().renew(renew).hasRenewed()).isTrue();
         assertThat(forwardRedisCommands().getAppliedIndex()).isPositive();
         assertThat(otherClient().acquire(Requests.acquire("free", "B").build()).hasGranted())
                 .isTrue();
@@ -227,15 +227,15 @@ class CallMemoryTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void at_the_ceiling_for_waiters_only_an_acquire_that_would_wait_is_refused(boolean isForwarded) {
-        try (TestDoor follower = new TestDoor("n2")) {
-            follower.cluster.add(door.member());
+        try (TestPort follower = new TestPort("n2")) {
+            follower.cluster.add(port.member());
             follower.cluster.isLedBy("n1");
-            ManagedChannel channel = isForwarded ? follower.channel : door.channel;
+            ManagedChannel channel = isForwarded ? follower.channel : port.channel;
             var locks = LockServiceGrpc.newBlockingStub(channel);
             var unused = locks.acquire(Requests.acquire("other", "holder").build());
             security.limits().memory().open(() -> {}).addLasting(MAX_BYTES / 3 * 2 - ROOM);
 
-            ErrorInfo refusal = TestDoor.infoOf((StatusRuntimeException) acquireUntilRefused(channel, 60_000));
+            ErrorInfo refusal = TestPort.infoOf((StatusRuntimeException) acquireUntilRefused(channel, 60_000));
 
             assertThat(refusal.getReason()).isEqualTo("OVERLOADED");
             assertThat(refusal.getMetadataMap()).containsEntry("limit", "waiting-memory");
@@ -247,16 +247,16 @@ class CallMemoryTest {
 
     /** {@return the error of the first acquire that does not reach the store} The earlier ones get no answer. */
     private Throwable acquireUntilRefused(ManagedChannel channel, long waitMillis) {
-        door.store.answerAfter(new CompletableFuture<>());
+        port.store.answerAfter(new CompletableFuture<>());
         while (true) {
-            int before = door.store.commandCount();
+            int before = port.store.commandCount();
             Future<?> call = LockServiceGrpc.newFutureStub(channel)
                     .acquire(large("other").toBuilder().setWaitMs(waitMillis).build());
             await().pollInterval(Duration.ofMillis(1))
                     .atMost(Duration.ofSeconds(60))
-                    .until(() -> door.store.commandCount() > before || call.isDone());
+                    .until(() -> port.store.commandCount() > before || call.isDone());
             if (call.isDone()) {
-                door.store.answerAfter(CompletableFuture.completedFuture(true));
+                port.store.answerAfter(CompletableFuture.completedFuture(true));
                 return call.exceptionNow();
             }
         }
@@ -264,27 +264,27 @@ class CallMemoryTest {
 
     @Test
     void a_request_reserves_the_size_of_the_last_answer_to_its_method() {
-        var unused = door.locks().acquire(large("job"));
-        var never = door.store.answerNextLater();
-        await().until(() -> door.callBytes() == 0);
-        int before = door.store.commandCount();
+        var unused = port.locks().acquire(large("job"));
+        var never = port.store.answerNextLater();
+        await().until(() -> port.callBytes() == 0);
+        int before = port.store.commandCount();
 
-        var waiting = LockServiceGrpc.newFutureStub(door.channel)
+        var waiting = LockServiceGrpc.newFutureStub(port.channel)
                 .acquire(Requests.acquire("job", "B").build());
 
-        await().atMost(Duration.ofSeconds(60)).until(() -> door.store.commandCount() > before);
+        await().atMost(Duration.ofSeconds(60)).until(() -> port.store.commandCount() > before);
         assertThat(List.of(never, waiting)).noneMatch(Future::isDone);
-        assertThat(door.store.lastClassification().memory().bytes()).isGreaterThan(4_096);
+        assertThat(port.store.lastClassification().memory().bytes()).isGreaterThan(4_096);
     }
 
     @Test
     void calls_that_their_client_never_completes_stop_no_renewal_of_another_client() {
-        var unused = door.locks().acquire(large("job"));
+        var unused = port.locks().acquire(large("job"));
         LockServiceGrpc.LockServiceBlockingStub quiet = otherClient();
         List<ClientCall<?, ?>> open = new ArrayList<>();
         for (int i = 0; i < 200; i++) {
             ClientCall<RenewRequest, RenewResponse> call =
-                    door.channel.newCall(LockServiceGrpc.getRenewMethod(), CallOptions.DEFAULT);
+                    port.channel.newCall(LockServiceGrpc.getRenewMethod(), CallOptions.DEFAULT);
             call.start(new ClientCall.Listener<>() {}, new Metadata());
             if (i % 2 == 0) {
                 call.sendMessage(renewal("job"));
@@ -292,12 +292,12 @@ class CallMemoryTest {
             open.add(call);
         }
         assertThat(listOrError()).as("a later call sends the earlier ones").isEqualTo("locks: 1");
-        assertThat(door.callBytes()).isGreaterThanOrEqualTo(ROOM);
+        assertThat(port.callBytes()).isGreaterThanOrEqualTo(ROOM);
 
         assertThat(quiet.renew(renewal("job")).hasRenewed()).isTrue();
 
         open.forEach(call -> call.cancel("the client leaves", null));
-        await().atMost(Duration.ofSeconds(60)).until(() -> door.callBytes() == 0);
+        await().atMost(Duration.ofSeconds(60)).until(() -> port.callBytes() == 0);
     }
 
     @Test
@@ -310,7 +310,7 @@ class CallMemoryTest {
                 .build();
         List<WatchResponse> responses = new CopyOnWriteArrayList<>();
         ClientCall<WatchRequest, WatchResponse> watch =
-                door.channel.newCall(WatchServiceGrpc.getWatchMethod(), CallOptions.DEFAULT);
+                port.channel.newCall(WatchServiceGrpc.getWatchMethod(), CallOptions.DEFAULT);
         watch.start(
                 new ClientCall.Listener<>() {
                     @Override
@@ -324,25 +324,25 @@ class CallMemoryTest {
         watch.halfClose();
         await().atMost(Duration.ofSeconds(60)).until(() -> !responses.isEmpty());
 
-        assertThat(door.callBytes()).isGreaterThan(100_000);
+        assertThat(port.callBytes()).isGreaterThan(100_000);
         assertThat(security.limits().memory().passingBytes()).isLessThan(10_000);
 
         watch.cancel("the client leaves", null);
-        await().atMost(Duration.ofSeconds(60)).until(() -> door.callBytes() == 0);
+        await().atMost(Duration.ofSeconds(60)).until(() -> port.callBytes() == 0);
     }
 
     @Test
     void health_checks_count_too_and_are_small() {
         HealthCheckRequest large =
                 HealthCheckRequest.newBuilder().setService("x".repeat(5_000)).build();
-        assertThatThrownBy(() -> HealthGrpc.newBlockingStub(door.channel).check(large))
+        assertThatThrownBy(() -> HealthGrpc.newBlockingStub(port.channel).check(large))
                 .hasMessageContaining("4096");
 
-        var unused = HealthGrpc.newBlockingStub(door.channel)
+        var unused = HealthGrpc.newBlockingStub(port.channel)
                 .watch(HealthCheckRequest.getDefaultInstance())
                 .next();
 
-        await().atMost(Duration.ofSeconds(60)).until(() -> door.callBytes() > 1_000);
+        await().atMost(Duration.ofSeconds(60)).until(() -> port.callBytes() > 1_000);
     }
 
     @Test
@@ -354,11 +354,11 @@ class CallMemoryTest {
             Metadata headers = new Metadata();
             headers.merge(large);
             ClientCall<Calls, CallAnswers> call =
-                    door.channel.newCall(CallServiceGrpc.getCarryCallsMethod(), CallOptions.DEFAULT);
+                    port.channel.newCall(CallServiceGrpc.getCarryCallsMethod(), CallOptions.DEFAULT);
             call.start(new ClientCall.Listener<>() {}, headers);
             open.add(call);
         }
-        await().atMost(Duration.ofSeconds(60)).until(() -> door.callBytes() > 200 * 6_000);
+        await().atMost(Duration.ofSeconds(60)).until(() -> port.callBytes() > 200 * 6_000);
 
         assertThat(WatchServiceGrpc.newBlockingStub(otherClient().getChannel())
                         .watch(WatchRequest.newBuilder().setName("job").build())
@@ -366,7 +366,7 @@ class CallMemoryTest {
                 .isTrue();
 
         open.forEach(call -> call.cancel("the client leaves", null));
-        await().atMost(Duration.ofSeconds(60)).until(() -> door.callBytes() == 0);
+        await().atMost(Duration.ofSeconds(60)).until(() -> port.callBytes() == 0);
     }
 
     @Test
@@ -416,7 +416,7 @@ class CallMemoryTest {
 
     @Test
     void a_compressed_request_cannot_be_a_large_multiple_of_its_size() {
-        var compressing = door.locks().withCompression("gzip");
+        var compressing = port.locks().withCompression("gzip");
 
         assertThat(compressing.acquire(Requests.acquire("job", "A").build()).hasGranted())
                 .isTrue();
@@ -430,7 +430,7 @@ class CallMemoryTest {
     @Test
     @Tag("slow")
     void a_connection_that_does_not_read_the_errors_for_unknown_methods_is_closed() throws Exception {
-        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), door.door.port())) {
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port.server.port())) {
             DataOutputStream out = startHttp2(socket);
             openStream(out, 1, LockServiceGrpc.getAcquireMethod().getFullMethodName(), 0);
 
@@ -445,7 +445,7 @@ class CallMemoryTest {
 
     @Test
     void streams_that_only_the_node_has_ended_are_reset() throws Exception {
-        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), door.door.port())) {
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port.server.port())) {
             socket.setSoTimeout(60_000);
             DataOutputStream out = startHttp2(socket);
             for (int i = 0; i < 4 * EndedStreams.MAX_KEPT; i++) {
@@ -497,24 +497,24 @@ class CallMemoryTest {
         AcquireAllRequest request = Requests.acquireAll("A")
                 .addAllWants(Collections.nCopies(10_000, Want.getDefaultInstance()))
                 .build();
-        var call = door.channel.newCall(LockServiceGrpc.getAcquireAllMethod(), CallOptions.DEFAULT);
+        var call = port.channel.newCall(LockServiceGrpc.getAcquireAllMethod(), CallOptions.DEFAULT);
         call.start(new ClientCall.Listener<>() {}, new Metadata());
 
         call.sendMessage(request);
 
         assertThat(listOrError()).as("a later call sends the earlier one").isEqualTo("locks: 0");
-        await().atMost(Duration.ofSeconds(60)).until(() -> door.callBytes() > 10_000 * 64);
+        await().atMost(Duration.ofSeconds(60)).until(() -> port.callBytes() > 10_000 * 64);
     }
 
     @Test
     void each_client_of_a_follower_has_its_own_share_at_the_leader() {
-        try (TestDoor follower = new TestDoor("n2")) {
-            follower.cluster.add(door.member());
+        try (TestPort follower = new TestPort("n2")) {
+            follower.cluster.add(port.member());
             follower.cluster.isLedBy("n1");
             nearlyFill();
             assertThat(acquireUntilRefused(follower.channel, 0)).hasMessageContaining("fill the memory");
 
-            others.add(NettyChannelBuilder.forAddress("127.0.0.1", follower.door.port())
+            others.add(NettyChannelBuilder.forAddress("127.0.0.1", follower.server.port())
                     .usePlaintext()
                     .build());
 
@@ -564,15 +564,15 @@ class CallMemoryTest {
     }
 
     /** Makes the call in which a follower sends the commands of a Redis client, also its renewals. */
-    private DoorOutcomes forwardRedisCommands() {
-        MethodDescriptor<DoorCommands, DoorOutcomes> submit = MethodDescriptor.newBuilder(
-                        ProtoUtils.marshaller(DoorCommands.getDefaultInstance()),
-                        ProtoUtils.marshaller(DoorOutcomes.getDefaultInstance()))
+    private PortOutcomes forwardRedisCommands() {
+        MethodDescriptor<PortCommands, PortOutcomes> submit = MethodDescriptor.newBuilder(
+                        ProtoUtils.marshaller(PortCommands.getDefaultInstance()),
+                        ProtoUtils.marshaller(PortOutcomes.getDefaultInstance()))
                 .setType(MethodDescriptor.MethodType.UNARY)
                 .setFullMethodName("holdfast.internal.RedisService/Submit")
                 .build();
         return ClientCalls.blockingUnaryCall(
-                door.channel, submit, CallOptions.DEFAULT, DoorCommands.getDefaultInstance());
+                port.channel, submit, CallOptions.DEFAULT, PortCommands.getDefaultInstance());
     }
 
     private static Calls lists(int count) {
@@ -597,27 +597,27 @@ class CallMemoryTest {
         }
 
         security.limits().memory().add(MAX_BYTES - ROOM);
-        assertThatThrownBy(() -> door.locks().acquireAll(request.build())).hasMessageContaining("fill the memory");
+        assertThatThrownBy(() -> port.locks().acquireAll(request.build())).hasMessageContaining("fill the memory");
 
-        await().until(() -> door.callBytes() == MAX_BYTES - ROOM);
+        await().until(() -> port.callBytes() == MAX_BYTES - ROOM);
     }
 
     @Test
     void calls_that_fail_leave_nothing_behind() {
-        assertThatThrownBy(() -> door.locks().acquire(Requests.acquire("", "A").build()))
+        assertThatThrownBy(() -> port.locks().acquire(Requests.acquire("", "A").build()))
                 .hasMessageContaining("name");
-        door.cluster.hasNoLeader();
-        assertThatThrownBy(() -> door.locks()
+        port.cluster.hasNoLeader();
+        assertThatThrownBy(() -> port.locks()
                         .withDeadlineAfter(200, TimeUnit.MILLISECONDS)
                         .acquire(large("a")))
                 .isInstanceOf(StatusRuntimeException.class);
 
-        await().until(() -> door.callBytes() == 0);
+        await().until(() -> port.callBytes() == 0);
     }
 
     @Test
     void a_request_with_too_many_items_is_refused_before_they_become_objects() {
-        try (TestDoor usual = TestDoor.leading()) {
+        try (TestPort usual = TestPort.leading()) {
             AcquireAllRequest request = Requests.acquireAll("A")
                     .addAllWants(Collections.nCopies(200_000, Want.getDefaultInstance()))
                     .build();

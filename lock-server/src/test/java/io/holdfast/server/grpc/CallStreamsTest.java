@@ -34,14 +34,14 @@ import org.junit.jupiter.api.Test;
 class CallStreamsTest {
     private static final MethodDescriptor<AcquireRequest, AcquireResponse> ACQUIRE = LockServiceGrpc.getAcquireMethod();
 
-    private final TestDoor door = TestDoor.leading();
+    private final TestPort port = TestPort.leading();
     private final Client client = new Client();
     private final StreamObserver<Calls> calls =
-            CallServiceGrpc.newStub(door.channel).carryCalls(client);
+            CallServiceGrpc.newStub(port.channel).carryCalls(client);
 
     @AfterEach
     void close() {
-        door.close();
+        port.close();
     }
 
     /** Keeps all answers by their numbers. */
@@ -105,16 +105,16 @@ class CallStreamsTest {
     void a_refusal_is_the_same_as_for_a_single_call() throws InvalidProtocolBufferException {
         AcquireRequest nameless = asking("");
         StatusRuntimeException alone = catchThrowableOfType(
-                StatusRuntimeException.class, () -> door.locks().acquire(nameless));
+                StatusRuntimeException.class, () -> port.locks().acquire(nameless));
         calls.onNext(Calls.newBuilder().addCalls(acquire(7, nameless)).build());
         StatusRuntimeException carried = client.errorOf(7);
-        assertThat(TestDoor.infoOf(alone).getReason()).isEqualTo(ErrorReason.INVALID_FIELD.name());
+        assertThat(TestPort.infoOf(alone).getReason()).isEqualTo(ErrorReason.INVALID_FIELD.name());
         assertThat(StatusProto.fromThrowable(carried)).isEqualTo(StatusProto.fromThrowable(alone));
     }
 
     @Test
     void a_waiting_call_does_not_block_later_calls() throws InvalidProtocolBufferException {
-        CompletableFuture<Answer<Outcome>> first = door.store.answerNextLater();
+        CompletableFuture<Answer<Outcome>> first = port.store.answerNextLater();
         calls.onNext(Calls.newBuilder().addCalls(acquire(1, asking("a"))).build());
         calls.onNext(Calls.newBuilder().addCalls(acquire(2, asking("b"))).build());
         assertThat(client.acquired(2).hasGranted()).isTrue();
@@ -125,9 +125,9 @@ class CallStreamsTest {
 
     @Test
     void a_cancelled_call_is_not_answered() throws InvalidProtocolBufferException {
-        CompletableFuture<Answer<Outcome>> first = door.store.answerNextLater();
+        CompletableFuture<Answer<Outcome>> first = port.store.answerNextLater();
         calls.onNext(Calls.newBuilder().addCalls(acquire(1, asking("a"))).build());
-        await().until(() -> door.store.commandCount() == 1);
+        await().until(() -> port.store.commandCount() == 1);
         calls.onNext(Calls.newBuilder()
                 .addCancelled(1)
                 .addCalls(acquire(2, asking("b")))
@@ -149,10 +149,10 @@ class CallStreamsTest {
 
     @Test
     void a_stream_ends_once_all_its_calls_are_answered() {
-        CompletableFuture<Answer<Outcome>> only = door.store.answerNextLater();
+        CompletableFuture<Answer<Outcome>> only = port.store.answerNextLater();
         calls.onNext(Calls.newBuilder().addCalls(acquire(1, asking("a"))).build());
         calls.onCompleted();
-        await().until(() -> door.store.commandCount() == 1);
+        await().until(() -> port.store.commandCount() == 1);
         assertThat(client.end).isNotDone();
         only.complete(new Answer<>(new Outcome.Held(Optional.empty()), 1, 0));
         assertThat(client.end).succeedsWithin(java.time.Duration.ofSeconds(10)).isEqualTo(Status.OK);
@@ -175,7 +175,7 @@ class CallStreamsTest {
 
     @Test
     void two_calls_with_the_same_number_end_the_stream() {
-        CompletableFuture<Answer<Outcome>> unused = door.store.answerNextLater();
+        CompletableFuture<Answer<Outcome>> unused = port.store.answerNextLater();
         calls.onNext(Calls.newBuilder()
                 .addCalls(acquire(1, asking("a")))
                 .addCalls(acquire(1, asking("b")))

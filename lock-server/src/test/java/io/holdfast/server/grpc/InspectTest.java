@@ -34,18 +34,18 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the requests that inspect locks and sessions, with a real lock table. */
 class InspectTest {
-    private final TestDoor door = TestDoor.leading();
+    private final TestPort port = TestPort.leading();
 
     @AfterEach
     void close() {
-        door.close();
+        port.close();
     }
 
     @Test
     void a_waiter_gets_its_position_and_the_owners_ahead_of_it() {
         hold("a", "A");
         for (String waiter : List.of("W1", "W2", "W3")) {
-            var unused = door.locks()
+            var unused = port.locks()
                     .acquire(Requests.acquire("a", waiter).setWaitMs(-1).build());
         }
 
@@ -72,7 +72,7 @@ class InspectTest {
     @Test
     void a_waiter_for_a_set_gets_the_other_locks_of_the_set() {
         hold("a", "A");
-        var unused = door.locks()
+        var unused = port.locks()
                 .acquireAll(Requests.acquireAll("W", "a", "b").setWaitMs(-1).build());
 
         assertThat(inspect()
@@ -90,13 +90,13 @@ class InspectTest {
         long minute = 60_000_000_000L;
         for (int i = 1; i <= 3; i++) {
             hold("often", "O" + i);
-            door.store.passTo(i * minute);
+            port.store.passTo(i * minute);
         }
         hold("old", "A");
-        door.store.passTo(3 * minute + 1);
+        port.store.passTo(3 * minute + 1);
         hold("busy", "B");
         var unused =
-                door.locks().acquire(Requests.acquire("busy", "W").setWaitMs(-1).build());
+                port.locks().acquire(Requests.acquire("busy", "W").setWaitMs(-1).build());
         for (int i = 0; i < 2_100; i++) { // more than are read at once
             hold("many/" + i, "M" + i);
         }
@@ -128,11 +128,11 @@ class InspectTest {
     void the_markers_of_periods_are_neither_long_holds_nor_expiries() {
         hold("report@1d@2027-01-03T00:00", "A");
         hold("user@example.com", "A");
-        door.store.passTo(60_000_000_000L);
+        port.store.passTo(60_000_000_000L);
         for (int i = 0; i <= 100; i++) { // more than a ranking has
             hold("job" + i + "@90s@2027-01-04T00:01:30Z", "A");
         }
-        door.store.passTo(60_000_000_001L);
+        port.store.passTo(60_000_000_001L);
         hold("hung", "B");
 
         assertThat(top(ListTopLocksRequest.Ranking.HELD_LONGEST).getLocksList())
@@ -149,12 +149,12 @@ class InspectTest {
 
     @Test
     void past_holders_are_reported_by_log_index_and_by_time() {
-        door.store.passTo(1_000_000_000);
+        port.store.passTo(1_000_000_000);
         Hold hold = hold("a", "A");
-        door.store.passTo(3_000_000_000L);
-        assertThat(door.locks().release(Requests.release("a", "A").build()).hasReleased())
+        port.store.passTo(3_000_000_000L);
+        assertThat(port.locks().release(Requests.release("a", "A").build()).hasReleased())
                 .isTrue();
-        door.store.passTo(4_000_000_000L);
+        port.store.passTo(4_000_000_000L);
 
         PastHold past =
                 past(it -> it.setLogIndex(hold.getLogIndex())).getKnown().getHolds(0);
@@ -171,11 +171,11 @@ class InspectTest {
 
     @Test
     void past_holders_are_reported_by_wall_time_although_lease_time_was_stopped() {
-        door.store.passToWallTime(1_000_000);
+        port.store.passToWallTime(1_000_000);
         hold("a", "A");
-        door.store.passToWallTime(1_018_000);
-        var unused = door.locks().release(Requests.release("a", "A").build());
-        door.store.passToWallTime(1_058_000);
+        port.store.passToWallTime(1_018_000);
+        var unused = port.locks().release(Requests.release("a", "A").build());
+        port.store.passToWallTime(1_058_000);
 
         GetPastHoldersResponse then = past(it -> it.setWallTimeMs(1_012_000));
         PastHold past = then.getKnown().getHolds(0);
@@ -197,13 +197,13 @@ class InspectTest {
 
     @Test
     void holders_at_a_wall_time_that_occurred_twice_are_marked_as_ambiguous() {
-        door.store.passToWallTime(1_000_000);
+        port.store.passToWallTime(1_000_000);
         hold("a", "A");
-        door.store.passToWallTime(1_090_000);
+        port.store.passToWallTime(1_090_000);
         hold("other", "A");
-        door.store.passToWallTime(1_020_000); // the next leader's clock is slow
-        var unused = door.locks().release(Requests.release("a", "A").build());
-        door.store.passToWallTime(1_100_000);
+        port.store.passToWallTime(1_020_000); // the next leader's clock is slow
+        var unused = port.locks().release(Requests.release("a", "A").build());
+        port.store.passToWallTime(1_100_000);
 
         assertThat(past(it -> it.setWallTimeMs(1_050_000)).getKnown().getIsAmbiguous())
                 .isTrue();
@@ -221,7 +221,7 @@ class InspectTest {
     void the_latest_events_of_a_lock_are_returned_oldest_first() {
         Hold hold = hold("a", "A");
         hold("other", "B");
-        var unused = door.locks().release(Requests.release("a", "A").build());
+        var unused = port.locks().release(Requests.release("a", "A").build());
 
         GetHistoryResponse history =
                 inspect().getHistory(GetHistoryRequest.newBuilder().setName("a").build());
@@ -258,7 +258,7 @@ class InspectTest {
         ByteString page = ByteString.EMPTY;
         int pages = 0;
         do {
-            ListSessionsResponse response = door.sessions()
+            ListSessionsResponse response = port.sessions()
                     .listSessions(ListSessionsRequest.newBuilder()
                             .setPageSize(2)
                             .setPage(page)
@@ -277,7 +277,7 @@ class InspectTest {
         ByteString id = open();
         hold("b", "B");
         for (String name : List.of("a", "b")) {
-            var unused = door.locks()
+            var unused = port.locks()
                     .acquire(Requests.acquire(name, "")
                             .setOwner(Requests.session(id))
                             .setTtlMs(0)
@@ -285,7 +285,7 @@ class InspectTest {
                             .build());
         }
 
-        GetSessionResponse shown = door.sessions()
+        GetSessionResponse shown = port.sessions()
                 .getSession(GetSessionRequest.newBuilder().setSessionId(id).build());
 
         assertThat(shown.getHoldsList()).extracting(Hold::getName).containsExactly("a");
@@ -313,14 +313,14 @@ class InspectTest {
                 "max_ahead",
                 "max_ahead is -1; it must be 0 to 10000");
         BadInputTest.assertRefused(
-                () -> door.sessions()
+                () -> port.sessions()
                         .listSessions(ListSessionsRequest.newBuilder()
                                 .setPage(ByteString.copyFromUtf8("x"))
                                 .build()),
                 "page",
                 "page is 1 bytes; it must be next_page of the previous page");
         BadInputTest.assertRefused(
-                () -> door.sessions()
+                () -> port.sessions()
                         .listSessions(ListSessionsRequest.newBuilder()
                                 .setPageSize(1_001)
                                 .build()),
@@ -329,12 +329,12 @@ class InspectTest {
     }
 
     private InspectServiceBlockingStub inspect() {
-        return InspectServiceGrpc.newBlockingStub(door.channel);
+        return InspectServiceGrpc.newBlockingStub(port.channel);
     }
 
     private ByteString open() {
         ByteString id = Requests.id();
-        var unused = door.sessions()
+        var unused = port.sessions()
                 .openSession(OpenSessionRequest.newBuilder()
                         .setSessionId(id)
                         .setTtlMs(60_000)
@@ -343,7 +343,7 @@ class InspectTest {
     }
 
     private Hold hold(String name, String owner) {
-        Hold hold = door.locks()
+        Hold hold = port.locks()
                 .acquire(Requests.acquire(name, owner).setTtlMs(60_000).build())
                 .getGranted();
         assertThat(hold.getToken()).isPositive();

@@ -14,16 +14,16 @@ import org.junit.jupiter.api.Test;
 
 /** Operators set the limits of the store. */
 class LimitsTest {
-    private final TestDoor door = TestDoor.leading();
+    private final TestPort port = TestPort.leading();
 
     @AfterEach
     void close() {
-        door.close();
+        port.close();
     }
 
     @Test
     void all_limits_of_the_core_are_listed_with_the_same_names() {
-        assertThat(door.status()
+        assertThat(port.status()
                         .listLimits(ListLimitsRequest.getDefaultInstance())
                         .getLimitsList())
                 .extracting(limit -> limit.getName().name())
@@ -34,15 +34,15 @@ class LimitsTest {
 
     @Test
     void a_changed_limit_applies_to_the_next_request() {
-        assertThat(door.status().setLimit(set(Limit.Name.LOCKS, 1)).getMost()).isOne();
-        var unused = door.locks().acquire(Requests.acquire("a", "A").build());
+        assertThat(port.status().setLimit(set(Limit.Name.LOCKS, 1)).getMost()).isOne();
+        var unused = port.locks().acquire(Requests.acquire("a", "A").build());
 
         StatusRuntimeException failure = catchThrowableOfType(
                 StatusRuntimeException.class,
-                () -> door.locks().acquire(Requests.acquire("b", "A").build()));
+                () -> port.locks().acquire(Requests.acquire("b", "A").build()));
 
-        assertThat(TestDoor.infoOf(failure).getReason()).isEqualTo(ErrorReason.LIMIT_REACHED.name());
-        assertThat(door.status()
+        assertThat(TestPort.infoOf(failure).getReason()).isEqualTo(ErrorReason.LIMIT_REACHED.name());
+        assertThat(port.status()
                         .listLimits(ListLimitsRequest.getDefaultInstance())
                         .getLimitsList())
                 .filteredOn(limit -> limit.getName() == Limit.Name.LOCKS)
@@ -60,7 +60,7 @@ class LimitsTest {
 
     private String refused(SetLimitRequest request) {
         return String.valueOf(catchThrowableOfType(
-                        StatusRuntimeException.class, () -> door.status().setLimit(request))
+                        StatusRuntimeException.class, () -> port.status().setLimit(request))
                 .getStatus()
                 .getDescription());
     }

@@ -43,11 +43,11 @@ class ModesTest {
     private static final Terms SHARED =
             Terms.newBuilder().setMode(Lock.Mode.SHARED).build();
 
-    private final TestDoor door = TestDoor.leading();
+    private final TestPort port = TestPort.leading();
 
     @AfterEach
     void close() {
-        door.close();
+        port.close();
     }
 
     @Test
@@ -100,7 +100,7 @@ class ModesTest {
     @Test
     void a_lock_in_its_lock_delay_is_shown_without_a_mode() {
         acquire("a", "A", it -> it.setTtlMs(100).setTerms(Terms.newBuilder().setLockDelayMs(5_000)));
-        door.store.passTo(1_000_000_000);
+        port.store.passTo(1_000_000_000);
 
         Lock lock = look("a");
 
@@ -126,24 +126,24 @@ class ModesTest {
 
     @Test
     void each_refusal_of_an_acquire_has_its_answer() {
-        door.store.answerNext(new Outcome.OtherMode(Optional.empty()));
+        port.store.answerNext(new Outcome.OtherMode(Optional.empty()));
         assertThat(acquire("a", "A", it -> it).getNotGranted().getReason()).isEqualTo(NotGranted.Reason.OTHER_MODE);
-        door.store.answerNext(new Outcome.OtherKind(new LockName("a"), 5));
+        port.store.answerNext(new Outcome.OtherKind(new LockName("a"), 5));
         assertThat(acquire("a", "A", it -> it).getNotGranted())
                 .isEqualTo(NotGranted.newBuilder()
                         .setReason(NotGranted.Reason.OTHER_KIND)
                         .setName("a")
                         .setCapacity(5)
                         .build());
-        door.store.answerNext(new Outcome.PartOfSet(new LockName("b")));
+        port.store.answerNext(new Outcome.PartOfSet(new LockName("b")));
         assertThat(acquire("a", "A", it -> it).getNotGranted())
                 .isEqualTo(NotGranted.newBuilder()
                         .setReason(NotGranted.Reason.PART_OF_SET)
                         .setName("b")
                         .build());
-        door.store.answerNext(new Outcome.Queued(Optional.empty()));
+        port.store.answerNext(new Outcome.Queued(Optional.empty()));
         assertThat(acquire("a", "A", it -> it).getWaiting().hasHolder()).isFalse();
-        door.store.answerNext(new Outcome.Ended(EndReason.CONVERTED, Optional.of(new FencingToken(9))));
+        port.store.answerNext(new Outcome.Ended(EndReason.CONVERTED, Optional.of(new FencingToken(9))));
         assertThat(acquire("a", "A", it -> it).getEnded().getHow()).isEqualTo(Ended.How.CONVERTED);
     }
 
@@ -162,7 +162,7 @@ class ModesTest {
         assertThat(refused.getCycle(0).getWaiter().getSessionId()).isEqualTo(two);
         assertThat(refused.getCycle(0).getBlocker().getSessionId()).isEqualTo(one);
         assertThat(refused.getCycle(0).getIsHolder()).isTrue();
-        assertThat(InspectServiceGrpc.newBlockingStub(door.channel)
+        assertThat(InspectServiceGrpc.newBlockingStub(port.channel)
                         .listWaits(ListWaitsRequest.getDefaultInstance())
                         .getEdgesList())
                 .map(it -> it.toBuilder()
@@ -171,7 +171,7 @@ class ModesTest {
                         .clearBlocking()
                         .build())
                 .containsExactly(refused.getCycle(1));
-        assertThat(door.locks()
+        assertThat(port.locks()
                         .acquire(inSession(two, "a", 60_000)
                                 .setAllowDeadlock(true)
                                 .build())
@@ -181,7 +181,7 @@ class ModesTest {
 
     private ByteString open() {
         ByteString id = Requests.id();
-        var unused = door.sessions()
+        var unused = port.sessions()
                 .openSession(OpenSessionRequest.newBuilder()
                         .setSessionId(id)
                         .setTtlMs(60_000)
@@ -190,7 +190,7 @@ class ModesTest {
     }
 
     private AcquireResponse acquireIn(ByteString session, String name, long wait) {
-        return door.locks().acquire(inSession(session, name, wait).build());
+        return port.locks().acquire(inSession(session, name, wait).build());
     }
 
     private static AcquireRequest.Builder inSession(ByteString session, String name, long wait) {
@@ -210,7 +210,7 @@ class ModesTest {
         acquire("a", "B", it -> it.setTerms(SHARED));
         assertThat(convert("a", Lock.Mode.EXCLUSIVE).getNotAlone().getHolders()).isEqualTo(2);
         assertThat(convert("b", Lock.Mode.EXCLUSIVE).hasNotHeld()).isTrue();
-        assertThat(door.locks()
+        assertThat(port.locks()
                         .convert(Requests.convert("a", "A", Lock.Mode.SHARED)
                                 .setToken(exclusive)
                                 .build())
@@ -222,14 +222,14 @@ class ModesTest {
         acquire("s", "A", it -> it.setTerms(Requests.permits(1, 5)));
         assertThat(convert("s", Lock.Mode.EXCLUSIVE).getOtherKind())
                 .isEqualTo(OtherKind.newBuilder().setName("s").setCapacity(5).build());
-        door.store.answerNext(new Outcome.PartOfSet(new LockName("a")));
+        port.store.answerNext(new Outcome.PartOfSet(new LockName("a")));
         assertThat(convert("a", Lock.Mode.EXCLUSIVE).getPartOfSet().getName()).isEqualTo("a");
-        door.store.answerNext(new Outcome.Ended(EndReason.RELEASED, Optional.of(new FencingToken(7))));
+        port.store.answerNext(new Outcome.Ended(EndReason.RELEASED, Optional.of(new FencingToken(7))));
         assertThat(convert("a", Lock.Mode.EXCLUSIVE).getEnded().getToken()).isEqualTo(7);
     }
 
     private ConvertResponse convert(String name, Lock.Mode mode) {
-        return door.locks().convert(Requests.convert(name, "A", mode).build());
+        return port.locks().convert(Requests.convert(name, "A", mode).build());
     }
 
     @Test
@@ -247,12 +247,12 @@ class ModesTest {
         acquire("a", "A", it -> it);
         assertThat(release("a", 1).getOtherKind())
                 .isEqualTo(OtherKind.newBuilder().setName("a").build());
-        door.store.answerNext(new Outcome.PermitsReleased(new FencingToken(9), Optional.empty()));
+        port.store.answerNext(new Outcome.PermitsReleased(new FencingToken(9), Optional.empty()));
         assertThat(release("s", 1).getPermitsReleased().hasHold()).isFalse();
     }
 
     private ReleaseResponse release(String name, int permits) {
-        return door.locks()
+        return port.locks()
                 .release(Requests.release(name, "A").setPermits(permits).build());
     }
 
@@ -262,20 +262,20 @@ class ModesTest {
                 .getGranted()
                 .getToken();
 
-        ProclaimResponse done = door.locks()
+        ProclaimResponse done = port.locks()
                 .proclaim(Requests.proclaim("e", "A", "two").setToken(token).build());
 
         assertThat(done.getProclaimed().getToken()).isEqualTo(token);
         assertThat(done.getProclaimed().getHold().getTerms().getValue()).isEqualTo("two");
         assertThat(look("e").getHolders(0).getTerms().getValue()).isEqualTo("two");
-        assertThat(door.locks()
+        assertThat(port.locks()
                         .proclaim(Requests.proclaim("e", "B", "three").build())
                         .getNotHeld()
                         .getHolder()
                         .getToken())
                 .isEqualTo(token);
-        door.store.answerNext(new Outcome.Proclaimed(new FencingToken(9), Optional.empty()));
-        assertThat(door.locks()
+        port.store.answerNext(new Outcome.Proclaimed(new FencingToken(9), Optional.empty()));
+        assertThat(port.locks()
                         .proclaim(Requests.proclaim("e", "A", "two").build())
                         .getProclaimed()
                         .hasHold())
@@ -296,7 +296,7 @@ class ModesTest {
     }
 
     private CheckTokenResponse check(String name, long token) {
-        return door.locks()
+        return port.locks()
                 .checkToken(CheckTokenRequest.newBuilder()
                         .setName(name)
                         .setToken(token)
@@ -308,7 +308,7 @@ class ModesTest {
         long token = acquire("a", "A", it -> it).getGranted().getToken();
         assertThat(handOff("A", Requests.owner("B")).getHandedOff().getToken()).isGreaterThan(token);
         assertThat(look("a").getHolders(0).getOwner().getId()).isEqualTo("B");
-        assertThat(((Command.HandOff) door.store.last()).ttlNanos()).isEqualTo(5_000_000_000L);
+        assertThat(((Command.HandOff) port.store.last()).ttlNanos()).isEqualTo(5_000_000_000L);
 
         assertThat(handOff("A", Requests.owner("C")).getNotHeld().getHolder().getOwner())
                 .isEqualTo(Requests.owner("B"));
@@ -318,7 +318,7 @@ class ModesTest {
     }
 
     private HandOffResponse handOff(String from, Owner to) {
-        return door.locks()
+        return port.locks()
                 .handOff(HandOffRequest.newBuilder()
                         .setOwner(Requests.owner(from))
                         .setName("a")
@@ -347,7 +347,7 @@ class ModesTest {
     }
 
     private RevokeResponse revoke(long token, long grace) {
-        return door.locks()
+        return port.locks()
                 .revoke(RevokeRequest.newBuilder()
                         .setName("a")
                         .setIfToken(token)
@@ -362,7 +362,7 @@ class ModesTest {
     void a_renewal_returns_the_terms_of_the_hold() {
         acquire("a", "A", it -> it.setTerms(SHARED));
 
-        assertThat(door.locks()
+        assertThat(port.locks()
                         .renew(RenewRequest.newBuilder()
                                 .setName("a")
                                 .setOwnerId("A")
@@ -373,11 +373,11 @@ class ModesTest {
     }
 
     private AcquireResponse acquire(String name, String owner, UnaryOperator<AcquireRequest.Builder> change) {
-        return door.locks().acquire(change.apply(Requests.acquire(name, owner)).build());
+        return port.locks().acquire(change.apply(Requests.acquire(name, owner)).build());
     }
 
     private Lock look(String name) {
-        return door.locks()
+        return port.locks()
                 .getLock(GetLockRequest.newBuilder().setName(name).build())
                 .getLock();
     }

@@ -41,15 +41,15 @@ class OperationsTest {
     private static final List<Cluster.Member> FOUR =
             List.of(new Cluster.Member("n1", "h1:1", "h1:2"), new Cluster.Member("n4", "h4:7401", "h4:7411"));
 
-    private final TestDoor leader = new TestDoor("n1", CONFIG, 0);
-    private final TestDoor follower = new TestDoor("n2", CONFIG, 0);
+    private final TestPort leader = new TestPort("n1", CONFIG, 0);
+    private final TestPort follower = new TestPort("n2", CONFIG, 0);
 
     @BeforeEach
     void introduce() {
-        for (TestDoor door : List.of(leader, follower)) {
-            door.cluster.add(leader.member());
-            door.cluster.add(follower.member());
-            door.cluster.isLedBy("n1");
+        for (TestPort port : List.of(leader, follower)) {
+            port.cluster.add(leader.member());
+            port.cluster.add(follower.member());
+            port.cluster.isLedBy("n1");
         }
     }
 
@@ -138,15 +138,15 @@ class OperationsTest {
             case DISK_UNUSABLE -> Status.Code.UNAVAILABLE;
         };
 
-        for (TestDoor door : List.of(leader, follower)) {
-            StatusRuntimeException failure = failure(() -> add(door, it -> it));
+        for (TestPort port : List.of(leader, follower)) {
+            StatusRuntimeException failure = failure(() -> add(port, it -> it));
 
             assertThat(failure.getStatus().getDescription()).isEqualTo("n4 is not to your liking");
             assertThat(failure.getStatus().getCode()).isEqualTo(code);
-            assertThat(TestDoor.infoOf(failure).getReason()).isEqualTo(reason);
+            assertThat(TestPort.infoOf(failure).getReason()).isEqualTo(reason);
             assertThat(StatusMapper.isTransferNotStarted(failure)).isEqualTo(why == Why.CANNOT_LEAD);
         }
-        assertThat(leader.operations.asked).as("not repeated by doors").hasSize(2);
+        assertThat(leader.operations.asked).as("not repeated by ports").hasSize(2);
     }
 
     @ParameterizedTest
@@ -232,7 +232,7 @@ class OperationsTest {
         StatusRuntimeException failure =
                 failure(() -> follower.status().takeSnapshot(TakeSnapshotRequest.getDefaultInstance()));
 
-        assertThat(TestDoor.infoOf(failure).getReason()).isEqualTo("DISK_UNUSABLE");
+        assertThat(TestPort.infoOf(failure).getReason()).isEqualTo("DISK_UNUSABLE");
         assertThat(failure.getStatus().getDescription()).isEqualTo("no space left in /data");
     }
 
@@ -243,12 +243,12 @@ class OperationsTest {
                 .setRaftAddress("h4:7411");
     }
 
-    private static List<Member> add(TestDoor door, UnaryOperator<AddMemberRequest.Builder> change) {
-        return door.status().addMember(change.apply(n4()).build()).getMembersList();
+    private static List<Member> add(TestPort port, UnaryOperator<AddMemberRequest.Builder> change) {
+        return port.status().addMember(change.apply(n4()).build()).getMembersList();
     }
 
-    private static String transfer(TestDoor door, String to, String ifLeader) {
-        return door.status()
+    private static String transfer(TestPort port, String to, String ifLeader) {
+        return port.status()
                 .transferLeadership(TransferLeadershipRequest.newBuilder()
                         .setNodeId(to)
                         .setIfLeaderId(ifLeader)
@@ -257,8 +257,8 @@ class OperationsTest {
     }
 
     private static void assertInvalid(StatusRuntimeException failure, String field, String message) {
-        assertThat(TestDoor.infoOf(failure).getReason()).isEqualTo("INVALID_FIELD");
-        assertThat(TestDoor.badRequestOf(failure).getFieldViolations(0).getField())
+        assertThat(TestPort.infoOf(failure).getReason()).isEqualTo("INVALID_FIELD");
+        assertThat(TestPort.badRequestOf(failure).getFieldViolations(0).getField())
                 .isEqualTo(field);
         assertThat(failure.getStatus().getDescription()).contains(message);
     }

@@ -37,7 +37,7 @@ public final class Replies<A> implements StreamObserver<A> {
 
     @Override
     public void onError(Throwable failure) {
-        ends.add(TestDoor.infoOf((StatusRuntimeException) failure).getReason());
+        ends.add(TestPort.infoOf((StatusRuntimeException) failure).getReason());
     }
 
     @Override

@@ -30,24 +30,24 @@ class SessionsTest {
     private static final ByteString ONE = Requests.id(1);
     private static final ByteString TWO = Requests.id(2);
 
-    private final TestDoor door = TestDoor.leading();
+    private final TestPort port = TestPort.leading();
     private final Replies<KeepAliveResponse> replies = new Replies<>();
 
     @AfterEach
     void close() {
-        door.close();
+        port.close();
     }
 
     @Test
     void a_session_is_shown_to_a_client_that_knows_its_id() {
         open(ONE, 30_000);
-        var unused = door.locks()
+        var unused = port.locks()
                 .acquire(Requests.acquire("a", "A")
                         .setOwner(Requests.session(ONE))
                         .setTtlMs(0)
                         .build());
 
-        Session session = door.sessions()
+        Session session = port.sessions()
                 .getSession(GetSessionRequest.newBuilder().setSessionId(ONE).build())
                 .getSession();
 
@@ -57,10 +57,10 @@ class SessionsTest {
         assertThat(session.getHandle()).matches("[0-9a-f]{16}");
         StatusRuntimeException gone = catchThrowableOfType(
                 StatusRuntimeException.class,
-                () -> door.sessions()
+                () -> port.sessions()
                         .getSession(
                                 GetSessionRequest.newBuilder().setSessionId(TWO).build()));
-        assertThat(TestDoor.infoOf(gone).getReason()).isEqualTo("NO_SUCH_SESSION");
+        assertThat(TestPort.infoOf(gone).getReason()).isEqualTo("NO_SUCH_SESSION");
     }
 
     @Test
@@ -84,26 +84,26 @@ class SessionsTest {
     void holds_are_renewed_together_and_ended_ones_are_named_by_their_positions() {
         open(ONE, 10_000);
         long first = hold("a", "A");
-        door.store.passTo(9_000_000_000L);
+        port.store.passTo(9_000_000_000L);
 
-        RenewLeasesResponse answer = door.sessions()
+        RenewLeasesResponse answer = port.sessions()
                 .renewLeases(RenewLeasesRequest.newBuilder()
                         .addSessionIds(ONE)
                         .addHolds(renewal("a", "A", first + 1))
                         .addHolds(renewal("a", "A", first))
                         .addHolds(renewal("nobody holds it", "A", 0))
                         .build());
-        door.store.passTo(18_000_000_000L);
+        port.store.passTo(18_000_000_000L);
 
         assertThat(answer.getGoneHoldsList()).containsExactly(0, 2);
         assertThat(answer.getGoneSessionsList()).isEmpty();
-        assertThat(door.store.readStale(table -> table.leaseCount()).value()).isEqualTo(2);
+        assertThat(port.store.readStale(table -> table.leaseCount()).value()).isEqualTo(2);
     }
 
     @Test
     void the_holder_of_a_lock_that_is_revoked_learns_it_with_its_renewal() {
         long token = hold("a", "A");
-        var unused = door.locks()
+        var unused = port.locks()
                 .revoke(RevokeRequest.newBuilder()
                         .setName("a")
                         .setIfToken(token)
@@ -112,7 +112,7 @@ class SessionsTest {
                         .setReason("maintenance")
                         .build());
 
-        RenewLeasesResponse answer = door.sessions()
+        RenewLeasesResponse answer = port.sessions()
                 .renewLeases(RenewLeasesRequest.newBuilder()
                         .addHolds(renewal("nobody holds it", "A", 0))
                         .addHolds(renewal("a", "A", token))
@@ -125,7 +125,7 @@ class SessionsTest {
     }
 
     private long hold(String name, String owner) {
-        return door.locks()
+        return port.locks()
                 .acquire(Requests.acquire(name, owner).build())
                 .getGranted()
                 .getToken();
@@ -143,14 +143,14 @@ class SessionsTest {
     @Test
     void a_message_is_answered_before_the_next_is_read() throws Exception {
         open(ONE, 10_000);
-        var first = door.store.answerNextLater();
+        var first = port.store.answerNextLater();
         StreamObserver<KeepAliveRequest> stream = stream();
 
         stream.onNext(renewal(1, ONE));
         stream.onNext(renewal(2, ONE));
         stream.onCompleted();
         assertThat(replies.answers.poll(100, TimeUnit.MILLISECONDS)).isNull();
-        assertThat(door.store.commands)
+        assertThat(port.store.commands)
                 .filteredOn(Command.RenewSessions.class::isInstance)
                 .hasSize(1);
         first.complete(
@@ -168,13 +168,13 @@ class SessionsTest {
         stream.onNext(renewal(1, ByteString.copyFromUtf8("short")));
 
         assertThat(replies.end()).isEqualTo("INVALID_FIELD");
-        assertThat(door.store.commands).isEmpty();
+        assertThat(port.store.commands).isEmpty();
     }
 
     @Test
     void a_renewal_that_cannot_be_executed_ends_the_stream_so_that_the_client_tries_another_node() throws Exception {
         StreamObserver<KeepAliveRequest> stream = stream();
-        door.store.failNext(new NoAnswerException(NoAnswerException.Why.OUTCOME_UNKNOWN, "no majority"));
+        port.store.failNext(new NoAnswerException(NoAnswerException.Why.OUTCOME_UNKNOWN, "no majority"));
 
         stream.onNext(renewal(1, ONE));
 
@@ -182,25 +182,25 @@ class SessionsTest {
     }
 
     @Test
-    void a_door_that_closes_ends_its_streams_and_does_not_wait_for_them() throws Exception {
+    void a_port_that_closes_ends_its_streams_and_does_not_wait_for_them() throws Exception {
         open(ONE, 10_000);
         StreamObserver<KeepAliveRequest> stream = stream();
         stream.onNext(renewal(1, ONE));
         assertThat(replies.next().getNumber()).isOne();
 
         long start = System.nanoTime();
-        door.closePort(Duration.ofSeconds(60));
+        port.closePort(Duration.ofSeconds(60));
 
         assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(30));
         assertThat(replies.end()).isEqualTo("SHUTTING_DOWN");
     }
 
     private StreamObserver<KeepAliveRequest> stream() {
-        return SessionServiceGrpc.newStub(door.channel).keepAlive(replies);
+        return SessionServiceGrpc.newStub(port.channel).keepAlive(replies);
     }
 
     private void open(ByteString id, long ttlMillis) {
-        var unused = door.sessions()
+        var unused = port.sessions()
                 .openSession(OpenSessionRequest.newBuilder()
                         .setSessionId(id)
                         .setTtlMs(ttlMillis)

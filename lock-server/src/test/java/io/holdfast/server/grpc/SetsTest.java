@@ -23,11 +23,11 @@ import org.junit.jupiter.api.Test;
 
 /** Tests sets of locks as a client sees them, with a real lock table. */
 class SetsTest {
-    private final TestDoor door = TestDoor.leading();
+    private final TestPort port = TestPort.leading();
 
     @AfterEach
     void close() {
-        door.close();
+        port.close();
     }
 
     @Test
@@ -39,7 +39,7 @@ class SetsTest {
                 .setOwnerLabel("host-a")
                 .build();
 
-        AcquireAllResponse answer = door.locks().acquireAll(request);
+        AcquireAllResponse answer = port.locks().acquireAll(request);
 
         assertThat(answer.getGranted().getHoldsList()).extracting(Hold::getName).containsExactly("a", "b", "c");
         assertThat(answer.getGranted().getHoldsList())
@@ -50,7 +50,7 @@ class SetsTest {
                         .setMode(Lock.Mode.SHARED)
                         .setValue("v")
                         .build());
-        String label = ((Command.AcquireAll) door.store.last()).label();
+        String label = ((Command.AcquireAll) port.store.last()).label();
         assertThat(ClientOrigin.labelOf(label)).isEqualTo("host-a");
         assertThat(ClientOrigin.of(label).orElseThrow().address()).startsWith("127.0.0.1:");
         assertThat(answer.getHeader().getNodeId()).isEqualTo("n1");
@@ -61,7 +61,7 @@ class SetsTest {
         hold("b", "B");
 
         AcquireAllResponse answer =
-                door.locks().acquireAll(Requests.acquireAll("A", "a", "b").build());
+                port.locks().acquireAll(Requests.acquireAll("A", "a", "b").build());
 
         assertThat(answer.getNotGranted().getReason()).isEqualTo(NotGranted.Reason.HELD);
         assertThat(answer.getNotGranted().getHolder().getOwner().getId()).isEqualTo("B");
@@ -72,24 +72,24 @@ class SetsTest {
     void a_waiter_learns_the_holder_and_blocks_for_a_third_of_the_ttl() {
         hold("b", "B");
 
-        AcquireAllResponse answer = door.locks()
+        AcquireAllResponse answer = port.locks()
                 .acquireAll(Requests.acquireAll("A", "a", "b")
                         .setWaitMs(-1)
                         .setTtlMs(9_000)
                         .build());
 
         assertThat(answer.getWaiting().getHolder().getName()).isEqualTo("b");
-        assertThat(door.store.lastBlock()).isEqualTo(Duration.ofSeconds(3));
+        assertThat(port.store.lastBlock()).isEqualTo(Duration.ofSeconds(3));
     }
 
     @Test
     void each_refusal_has_its_answer() {
-        door.store.answerNext(new Outcome.PartOfSet(new LockName("b")));
+        port.store.answerNext(new Outcome.PartOfSet(new LockName("b")));
         AcquireAllRequest request = Requests.acquireAll("A", "a", "b").build();
-        assertThat(door.locks().acquireAll(request).getNotGranted().getReason())
+        assertThat(port.locks().acquireAll(request).getNotGranted().getReason())
                 .isEqualTo(NotGranted.Reason.PART_OF_SET);
         hold("a", "A");
-        assertThat(door.locks().acquireAll(request).getNotGranted().getReason())
+        assertThat(port.locks().acquireAll(request).getNotGranted().getReason())
                 .isEqualTo(NotGranted.Reason.OWNER_BUSY);
     }
 
@@ -99,22 +99,22 @@ class SetsTest {
         RequestTag tag = Requests.tag();
         AcquireAllRequest waiting =
                 Requests.acquireAll("A", "a", "b").setTag(tag).setWaitMs(-1).build();
-        var unused = door.locks().acquireAll(waiting);
+        var unused = port.locks().acquireAll(waiting);
 
         assertThat(giveUp(tag).getEnded().getHow()).isEqualTo(Ended.How.GAVE_UP);
-        assertThat(door.locks().acquireAll(waiting).getEnded().getHow()).isEqualTo(Ended.How.GAVE_UP);
+        assertThat(port.locks().acquireAll(waiting).getEnded().getHow()).isEqualTo(Ended.How.GAVE_UP);
 
         RequestTag other = Requests.tag();
-        long token = door.locks()
+        long token = port.locks()
                 .acquireAll(Requests.acquireAll("A", "a", "c").setTag(other).build())
                 .getGranted()
                 .getToken();
         assertThat(giveUp(other).getGranted().getToken()).isEqualTo(token);
 
         RequestTag refused = Requests.tag();
-        unused = door.locks()
+        unused = port.locks()
                 .acquireAll(Requests.acquireAll("C", "a", "b").setTag(refused).build());
-        assertThat(door.locks()
+        assertThat(port.locks()
                         .giveUpAll(Requests.giveUpAll("C", "a", "b")
                                 .setTag(refused)
                                 .build())
@@ -124,27 +124,27 @@ class SetsTest {
     }
 
     private GiveUpAllResponse giveUp(RequestTag tag) {
-        return door.locks()
+        return port.locks()
                 .giveUpAll(Requests.giveUpAll("A", "a", "b").setTag(tag).build());
     }
 
     @Test
     void all_are_released_together_and_each_once() {
-        long token = door.locks()
+        long token = port.locks()
                 .acquireAll(Requests.acquireAll("A", "a", "b").build())
                 .getGranted()
                 .getToken();
 
-        ReleaseAllResponse released = door.locks()
+        ReleaseAllResponse released = port.locks()
                 .releaseAll(Requests.releaseAll("A", "a", "b").setToken(token).build());
 
         assertThat(released.getReleased().getToken()).isEqualTo(token);
-        assertThat(door.locks()
+        assertThat(port.locks()
                         .releaseAll(Requests.releaseAll("A", "a", "b").build())
                         .hasNotHeld())
                 .isTrue();
         hold("a", "B");
-        assertThat(door.locks()
+        assertThat(port.locks()
                         .releaseAll(Requests.releaseAll("A", "a").build())
                         .getNotHeld()
                         .getHolder()
@@ -154,7 +154,7 @@ class SetsTest {
     }
 
     private void hold(String name, String owner) {
-        assertThat(door.locks().acquire(Requests.acquire(name, owner).build()).hasGranted())
+        assertThat(port.locks().acquire(Requests.acquire(name, owner).build()).hasGranted())
                 .isTrue();
     }
 }

@@ -17,16 +17,16 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class StaleReadTest {
-    private final TestDoor door = TestDoor.leading();
+    private final TestPort port = TestPort.leading();
 
     @AfterEach
     void close() {
-        door.close();
+        port.close();
     }
 
     @Test
     void a_stale_answer_reports_its_maximum_age() {
-        door.store.wasCurrent(OptionalLong.of(1_234));
+        port.store.wasCurrent(OptionalLong.of(1_234));
 
         assertThat(get(true).getAgeMs()).isEqualTo(1_234);
         assertThat(list(true).getAgeMs()).isEqualTo(1_234);
@@ -40,7 +40,7 @@ class StaleReadTest {
 
     @Test
     void a_linearizable_answer_has_no_age() {
-        door.store.wasCurrent(OptionalLong.of(0));
+        port.store.wasCurrent(OptionalLong.of(0));
 
         assertThat(get(false).hasAgeMs()).isFalse();
         assertThat(list(false).hasAgeMs()).isFalse();
@@ -48,20 +48,20 @@ class StaleReadTest {
 
     @Test
     void slow_stale_reads_do_not_delay_the_renewal_of_a_session_with_locks() {
-        door.sessions()
+        port.sessions()
                 .openSession(OpenSessionRequest.newBuilder()
                         .setSessionId(Requests.id(1))
                         .setTtlMs(10_000)
                         .build());
         Semaphore blocked = new Semaphore(0);
         Semaphore continued = new Semaphore(0);
-        door.store.beforeStaleRead = () -> {
+        port.store.beforeStaleRead = () -> {
             blocked.release();
             continued.acquireUninterruptibly();
         };
         try {
             for (int i = 0; i < LeaderPath.READ_THREADS; i++) {
-                var unused = LockServiceGrpc.newFutureStub(door.channel)
+                var unused = LockServiceGrpc.newFutureStub(port.channel)
                         .getLock(GetLockRequest.newBuilder()
                                 .setName("a")
                                 .setStale(true)
@@ -69,7 +69,7 @@ class StaleReadTest {
             }
             blocked.acquireUninterruptibly(LeaderPath.READ_THREADS);
 
-            RenewLeasesResponse renewed = door.sessions()
+            RenewLeasesResponse renewed = port.sessions()
                     .withDeadlineAfter(20, TimeUnit.SECONDS)
                     .renewLeases(RenewLeasesRequest.newBuilder()
                             .addSessionIds(Requests.id(1))
@@ -86,14 +86,14 @@ class StaleReadTest {
     }
 
     private AnswerHeader get(boolean stale) {
-        return door.locks()
+        return port.locks()
                 .getLock(
                         GetLockRequest.newBuilder().setName("a").setStale(stale).build())
                 .getHeader();
     }
 
     private AnswerHeader list(boolean stale) {
-        return door.locks()
+        return port.locks()
                 .listLocks(ListLocksRequest.newBuilder().setStale(stale).build())
                 .getHeader();
     }

@@ -31,14 +31,14 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Watching through a real door on a real socket. */
+/** Watching through a real port on a real socket. */
 class WatchEndpointTest {
-    private final TestDoor door = TestDoor.leading();
+    private final TestPort port = TestPort.leading();
     private long index;
 
     @AfterEach
     void close() {
-        door.close();
+        port.close();
     }
 
     @Test
@@ -98,40 +98,40 @@ class WatchEndpointTest {
 
         StatusRuntimeException failure = client.awaitEnd();
         assertThat(failure.getStatus().getCode()).isEqualTo(Status.Code.OUT_OF_RANGE);
-        assertThat(TestDoor.infoOf(failure).getReason()).isEqualTo("TOO_OLD");
-        assertThat(TestDoor.infoOf(failure).getMetadataMap()).containsEntry("first_index", "7");
+        assertThat(TestPort.infoOf(failure).getReason()).isEqualTo("TOO_OLD");
+        assertThat(TestPort.infoOf(failure).getMetadataMap()).containsEntry("first_index", "7");
     }
 
     @Test
     void watchers_of_one_connection_are_limited_and_closed_ones_do_not_count() {
         List<Client> clients = new ArrayList<>();
-        for (int i = 0; i < TestDoor.WATCH.maxPerConnection(); i++) {
+        for (int i = 0; i < TestPort.WATCH.maxPerConnection(); i++) {
             clients.add(watch(all()));
             clients.getLast().awaitMessages(1);
         }
         StatusRuntimeException failure = watch(all()).awaitEnd();
         assertThat(failure.getStatus().getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
-        assertThat(TestDoor.infoOf(failure).getMetadataMap()).containsEntry("limit", "watchers of one connection");
+        assertThat(TestPort.infoOf(failure).getMetadataMap()).containsEntry("limit", "watchers of one connection");
 
         clients.getFirst().cancel();
-        await().until(() -> door.hub.watcherCount() == TestDoor.WATCH.maxPerConnection() - 1);
+        await().until(() -> port.hub.watcherCount() == TestPort.WATCH.maxPerConnection() - 1);
         watch(all()).awaitMessages(1);
     }
 
     @Test
     void watchers_of_the_node_are_limited() {
-        ManagedChannel other = NettyChannelBuilder.forAddress("127.0.0.1", door.door.port())
+        ManagedChannel other = NettyChannelBuilder.forAddress("127.0.0.1", port.server.port())
                 .usePlaintext()
                 .build();
         try {
-            for (int i = 0; i < TestDoor.WATCH.maxWatchers(); i++) {
+            for (int i = 0; i < TestPort.WATCH.maxWatchers(); i++) {
                 Client client = new Client();
-                client.open(i < TestDoor.WATCH.maxPerConnection() ? door.channel : other, all());
+                client.open(i < TestPort.WATCH.maxPerConnection() ? port.channel : other, all());
                 client.awaitMessages(1);
             }
             Client excess = new Client();
             excess.open(other, all());
-            assertThat(TestDoor.infoOf(excess.awaitEnd()).getMetadataMap())
+            assertThat(TestPort.infoOf(excess.awaitEnd()).getMetadataMap())
                     .containsEntry("limit", "watchers of the node");
         } finally {
             other.shutdownNow();
@@ -141,7 +141,7 @@ class WatchEndpointTest {
     @Test
     @Tag("slow")
     void a_watcher_that_reads_nothing_is_disconnected_and_slows_nobody() {
-        ManagedChannel narrow = NettyChannelBuilder.forAddress("127.0.0.1", door.door.port())
+        ManagedChannel narrow = NettyChannelBuilder.forAddress("127.0.0.1", port.server.port())
                 .usePlaintext()
                 .flowControlWindow(65_535)
                 .build();
@@ -164,7 +164,7 @@ class WatchEndpointTest {
             slow.takesAll();
             StatusRuntimeException failure = slow.awaitEnd();
             assertThat(failure.getStatus().getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
-            assertThat(TestDoor.infoOf(failure).getReason()).isEqualTo("WATCH_TOO_SLOW");
+            assertThat(TestPort.infoOf(failure).getReason()).isEqualTo("WATCH_TOO_SLOW");
             assertThat(slow.events())
                     .as("what it got has no gap")
                     .isEqualTo(quick.events().subList(0, slow.events().size()));
@@ -174,11 +174,11 @@ class WatchEndpointTest {
     }
 
     @Test
-    void a_closing_door_tells_its_watchers_to_use_another_node() {
+    void a_closing_port_tells_its_watchers_to_use_another_node() {
         Client client = watch(all());
         client.awaitMessages(1);
-        door.hub.close();
-        assertThat(TestDoor.infoOf(client.awaitEnd()).getReason()).isEqualTo("SHUTTING_DOWN");
+        port.hub.close();
+        assertThat(TestPort.infoOf(client.awaitEnd()).getReason()).isEqualTo("SHUTTING_DOWN");
     }
 
     private static WatchRequest all() {
@@ -187,7 +187,7 @@ class WatchEndpointTest {
 
     private void apply(Event... events) {
         index++;
-        door.hub.onApplied(new Applied(new Position(index, 0), List.of(), List.of(events)));
+        port.hub.onApplied(new Applied(new Position(index, 0), List.of(), List.of(events)));
     }
 
     private static Event queued(String name) {
@@ -201,7 +201,7 @@ class WatchEndpointTest {
 
     private Client watch(WatchRequest request) {
         Client client = new Client();
-        client.open(door.channel, request);
+        client.open(port.channel, request);
         return client;
     }
 

@@ -11,10 +11,10 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.util.AdvancedTlsX509KeyManager;
-import io.holdfast.server.access.DoorSecurity;
+import io.holdfast.server.access.PortSecurity;
 import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.HostPort;
-import io.holdfast.server.grpc.TestDoor;
+import io.holdfast.server.grpc.TestPort;
 import io.holdfast.server.health.Health;
 import io.holdfast.server.health.Trouble;
 import io.holdfast.server.metrics.NodeMetrics;
@@ -55,9 +55,9 @@ class HttpCertificatesTest {
     /** For each call, whether it had the TLS session of its client. */
     private final List<Boolean> hadSession = new CopyOnWriteArrayList<>();
 
-    private DoorSecurity security;
-    private TestDoor grpc;
-    private HttpDoor door;
+    private PortSecurity security;
+    private TestPort grpc;
+    private HttpPort port;
 
     @BeforeAll
     static void makeCertificates() throws Exception {
@@ -80,10 +80,10 @@ class HttpCertificatesTest {
               - { id: n1, client: "localhost:7401", raft: "localhost:7411" }
             tls: { certificate: node.pem, key: node.key, ca: ca.pem, client-ca: ca.pem }
             """ + more);
-        security = DoorSecurity.of(ConfigFile.load(file));
-        grpc = TestDoor.leading(DoorSecurity.plain(security.access(), security.limits()));
-        door = HttpDoor.start(
-                new HttpDoor.Options(new HostPort("127.0.0.1", 0), 100, 1 << 20, Duration.ofSeconds(10)),
+        security = PortSecurity.of(ConfigFile.load(file));
+        grpc = TestPort.leading(PortSecurity.plain(security.access(), security.limits()));
+        port = HttpPort.start(
+                new HttpPort.Options(new HostPort("127.0.0.1", 0), 100, 1 << 20, Duration.ofSeconds(10)),
                 grpc.services.local().stream()
                         .map(service -> ServerInterceptors.intercept(service, new SessionRecorder()))
                         .toList(),
@@ -103,7 +103,7 @@ class HttpCertificatesTest {
 
     @AfterEach
     void close() {
-        door.close();
+        port.close();
         grpc.close();
     }
 
@@ -162,10 +162,10 @@ class HttpCertificatesTest {
 
         for (int i = 0; i < 20; i++) {
             SSLContext withoutEarlierSession = client(Optional.of("app"));
-            try (Socket plain = new Socket(InetAddress.getLoopbackAddress(), door.port());
+            try (Socket plain = new Socket(InetAddress.getLoopbackAddress(), port.port());
                     Socket socket = withoutEarlierSession
                             .getSocketFactory()
-                            .createSocket(plain, "localhost", door.port(), true)) {
+                            .createSocket(plain, "localhost", port.port(), true)) {
                 plain.setSoTimeout(30_000);
                 plain.setTcpNoDelay(true);
                 socket.getOutputStream().write("GET /v1/locks HTTP/1.1\r\nHost: localhost\r\n\r\n".getBytes(UTF_8));
@@ -185,9 +185,9 @@ class HttpCertificatesTest {
         String rest = "Content-Length: " + body.length() + "\r\n\r\n" + body;
 
         for (int millis = 0; millis < 30; millis++) {
-            try (Socket plain = new Socket(InetAddress.getLoopbackAddress(), door.port())) {
+            try (Socket plain = new Socket(InetAddress.getLoopbackAddress(), port.port())) {
                 plain.setSoLinger(true, 0); // the end is a reset
-                Socket socket = tls.getSocketFactory().createSocket(plain, "localhost", door.port(), false);
+                Socket socket = tls.getSocketFactory().createSocket(plain, "localhost", port.port(), false);
                 socket.getOutputStream()
                         .write(
                                 ("POST /v1/lock/release HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
@@ -227,7 +227,7 @@ class HttpCertificatesTest {
 
     /** Sends a request with a valid token on a new connection, which resumes the client's earlier TLS session. */
     private String send(SSLContext tls, String target, String more) throws IOException {
-        try (Socket socket = tls.getSocketFactory().createSocket("127.0.0.1", door.port())) {
+        try (Socket socket = tls.getSocketFactory().createSocket("127.0.0.1", port.port())) {
             socket.setSoTimeout(30_000);
             socket.setTcpNoDelay(true);
             socket.getOutputStream()

@@ -12,11 +12,11 @@ import io.holdfast.core.model.RequestId;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.server.access.AccessControl;
 import io.holdfast.server.access.AuditLog;
-import io.holdfast.server.access.DoorSecurity;
 import io.holdfast.server.access.PermissionCases;
+import io.holdfast.server.access.PortSecurity;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.grpc.Requests;
-import io.holdfast.server.grpc.TestDoor;
+import io.holdfast.server.grpc.TestPort;
 import io.holdfast.server.health.Health;
 import io.holdfast.server.metrics.NodeMetrics;
 import io.holdfast.server.metrics.StatusPages;
@@ -43,15 +43,15 @@ import org.junit.jupiter.api.Test;
 /** Permissions at the HTTP port: the same table as at the client port. */
 class HttpPermissionsTest {
     private final AccessControl access = new AccessControl(Optional.empty(), AuditLog.NONE);
-    private final DoorSecurity security = DoorSecurity.plain(access);
-    private final TestDoor grpc = TestDoor.leading(security);
+    private final PortSecurity security = PortSecurity.plain(access);
+    private final TestPort grpc = TestPort.leading(security);
     private final HttpClient client = HttpClient.newHttpClient();
-    private HttpDoor door;
+    private HttpPort port;
 
     @BeforeEach
     void open() throws IOException {
-        door = HttpDoor.start(
-                new HttpDoor.Options(new HostPort("127.0.0.1", 0), 100, 1 << 16, Duration.ofSeconds(10)),
+        port = HttpPort.start(
+                new HttpPort.Options(new HostPort("127.0.0.1", 0), 100, 1 << 16, Duration.ofSeconds(10)),
                 grpc.services.local(),
                 new StatusPages(
                         new NodeMetrics(), () -> new Health("n1", true, Optional.of("n1"), List.of()), () -> ""),
@@ -62,7 +62,7 @@ class HttpPermissionsTest {
     @AfterEach
     void close() {
         client.shutdownNow();
-        door.close();
+        port.close();
         grpc.close();
     }
 
@@ -150,7 +150,7 @@ class HttpPermissionsTest {
     }
 
     private HttpRequest.Builder get(String path) {
-        return HttpRequest.newBuilder(URI.create("http://localhost:" + door.port() + path));
+        return HttpRequest.newBuilder(URI.create("http://localhost:" + port.port() + path));
     }
 
     private int status(HttpRoute route, Optional<String> token) throws Exception {

@@ -8,9 +8,9 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.model.FeatureLevel;
-import io.holdfast.server.access.DoorSecurity;
+import io.holdfast.server.access.PortSecurity;
 import io.holdfast.server.config.HostPort;
-import io.holdfast.server.grpc.TestDoor;
+import io.holdfast.server.grpc.TestPort;
 import io.holdfast.server.health.Health;
 import io.holdfast.server.metrics.NodeMetrics;
 import io.holdfast.server.metrics.StatusPages;
@@ -37,8 +37,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class HttpTypingTest {
     private static final String SESSION = "'AQIDBAUGBwgJCgsMDQ4PEA=='";
 
-    private static TestDoor grpc;
-    private static HttpDoor door;
+    private static TestPort grpc;
+    private static HttpPort port;
 
     private record Answer(int status, String body) {
         String at(String pointer) throws IOException {
@@ -52,19 +52,19 @@ class HttpTypingTest {
 
     @BeforeAll
     static void open() throws IOException {
-        grpc = TestDoor.leading(DoorSecurity.NONE);
+        grpc = TestPort.leading(PortSecurity.NONE);
         var unused = grpc.store.submit(new Command.RaiseFeatureLevel(FeatureLevel.NEWEST));
-        door = HttpDoor.start(
-                new HttpDoor.Options(new HostPort("127.0.0.1", 0), 100, 1 << 16, Duration.ofSeconds(10)),
+        port = HttpPort.start(
+                new HttpPort.Options(new HostPort("127.0.0.1", 0), 100, 1 << 16, Duration.ofSeconds(10)),
                 grpc.services.local(),
                 new StatusPages(
                         new NodeMetrics(), () -> new Health("n1", true, Optional.of("n1"), List.of()), () -> ""),
-                DoorSecurity.NONE);
+                PortSecurity.NONE);
     }
 
     @AfterAll
     static void close() {
-        door.close();
+        port.close();
         grpc.close();
     }
 
@@ -271,7 +271,7 @@ class HttpTypingTest {
     }
 
     private static Answer send(byte[] request) throws IOException {
-        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), door.port())) {
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port.port())) {
             socket.setSoTimeout(30_000);
             socket.getOutputStream().write(request);
             String answer = new String(socket.getInputStream().readAllBytes(), UTF_8);

@@ -2,9 +2,9 @@ package io.holdfast.server.net;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.door.NodeMemory;
-import io.holdfast.door.NodeMemory.Counted;
-import io.holdfast.door.NodeMemory.SharedBytes;
+import io.holdfast.port.NodeMemory;
+import io.holdfast.port.NodeMemory.Counted;
+import io.holdfast.port.NodeMemory.SharedBytes;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;

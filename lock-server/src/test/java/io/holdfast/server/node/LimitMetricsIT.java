@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
-import io.holdfast.redis.server.RedisDoor;
+import io.holdfast.redis.server.RedisPort;
 import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.ConfigKey;
 import io.holdfast.server.config.ConfigKeys;
@@ -96,7 +96,7 @@ class LimitMetricsIT {
         connect(config.get(ConfigKeys.BIND_CLIENT), MAX_CONNECTIONS + 1);
         connect(address(ConfigKeys.BIND_HTTP)).getOutputStream().write("GET /".getBytes(UTF_8));
         connect(address(ConfigKeys.BIND_HTTP), MAX_CONNECTIONS + 1);
-        connect(address(ConfigKeys.bind(new RedisDoor())), MAX_CONNECTIONS + 3);
+        connect(address(ConfigKeys.bind(new RedisPort())), MAX_CONNECTIONS + 3);
         connect(config.get(ConfigKeys.BIND_RAFT), MAX_RAFT_CONNECTIONS + 4);
 
         awaitCount("connections", "client", 1);
@@ -124,7 +124,7 @@ class LimitMetricsIT {
         }
         String head = "POST /v1/snapshot HTTP/1.1\r\nHost: localhost\r\nContent-Length: 99999999\r\n\r\n";
         connect(address(ConfigKeys.BIND_HTTP)).getOutputStream().write(head.getBytes(UTF_8));
-        connect(address(ConfigKeys.bind(new RedisDoor())))
+        connect(address(ConfigKeys.bind(new RedisPort())))
                 .getOutputStream()
                 .write("*1\r\n$999999\r\nx".getBytes(UTF_8));
         connect(config.get(ConfigKeys.BIND_RAFT)).getOutputStream().write(new byte[] {127, 0, 0, 0});

@@ -2,7 +2,7 @@ package io.holdfast.server.overload;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.door.NodeMemory;
+import io.holdfast.port.NodeMemory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

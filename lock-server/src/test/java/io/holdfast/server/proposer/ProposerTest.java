@@ -11,7 +11,7 @@ import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
-import io.holdfast.door.NodeMemory;
+import io.holdfast.port.NodeMemory;
 import io.holdfast.server.overload.Classification;
 import io.holdfast.server.overload.RequestMemory;
 import io.holdfast.server.overload.Reservation;

@@ -120,7 +120,7 @@ class ReleasedClusterIT {
         Map<String, Object> values = new HashMap<>(read.values());
         values.put(ConfigKeys.MAX_FEATURE_LEVEL.name(), knownLevel);
         nodes.add(Node.start(
-                new ServerConfig(config, read.members(), read.doors(), values, read.warnings()), reason -> {}));
+                new ServerConfig(config, read.members(), read.protocolPorts(), values, read.warnings()), reason -> {}));
         return probe;
     }
 

@@ -20,11 +20,11 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ServerCalls;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.FeatureLevel;
-import io.holdfast.server.access.DoorSecurity;
+import io.holdfast.server.access.PortSecurity;
 import io.holdfast.server.api.GrpcConfig;
 import io.holdfast.server.api.LocalCall;
 import io.holdfast.server.grpc.Requests;
-import io.holdfast.server.grpc.TestDoor;
+import io.holdfast.server.grpc.TestPort;
 import io.holdfast.server.net.EventLoops;
 import io.holdfast.server.overload.Classification;
 import io.holdfast.server.proposer.NoAnswerException;
@@ -67,28 +67,28 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Doors of several nodes, and how a request finds the leader through any of them. */
+/** ProtocolPorts of several nodes, and how a request finds the leader through any of them. */
 class LeaderRouterTest {
     private static final GrpcConfig PATIENT =
             new GrpcConfig(1 << 20, 100, 1_000, Duration.ofSeconds(20), Duration.ofSeconds(20), 1_000, 10_000);
     private static final GrpcConfig IMPATIENT =
             new GrpcConfig(1 << 20, 100, 1_000, Duration.ZERO, Duration.ofSeconds(20), 1_000, 10_000);
 
-    private final List<TestDoor> doors = new ArrayList<>();
-    private TestDoor leader;
-    private TestDoor follower;
+    private final List<TestPort> ports = new ArrayList<>();
+    private TestPort leader;
+    private TestPort follower;
 
     @BeforeEach
     void open() {
-        leader = door("n1", PATIENT);
-        follower = door("n2", PATIENT);
+        leader = protocolPort("n1", PATIENT);
+        follower = protocolPort("n2", PATIENT);
         introduceAll();
         allFollow("n1");
     }
 
     @AfterEach
     void close() {
-        doors.forEach(TestDoor::close);
+        ports.forEach(TestPort::close);
     }
 
     @Test
@@ -104,14 +104,14 @@ class LeaderRouterTest {
 
     @Test
     void a_request_that_is_forwarded_to_another_cluster_is_not_executed() {
-        TestDoor foreign = door("n3", IMPATIENT);
+        TestPort foreign = protocolPort("n3", IMPATIENT);
         introduceAll();
         allFollow("n1");
         leader.cluster.hasId("a".repeat(32));
         follower.cluster.hasId("a".repeat(32));
         foreign.cluster.hasId("b".repeat(32));
 
-        assertThat(TestDoor.infoOf(failure(() -> acquire(foreign))).getReason()).isEqualTo("NO_LEADER");
+        assertThat(TestPort.infoOf(failure(() -> acquire(foreign))).getReason()).isEqualTo("NO_LEADER");
 
         assertThat(leader.store.commandCount()).isZero();
         acquire(follower);
@@ -120,12 +120,12 @@ class LeaderRouterTest {
 
     @Test
     void a_request_that_is_forwarded_to_another_node_than_the_leader_is_not_executed() {
-        TestDoor misled = door("n3", IMPATIENT);
+        TestPort misled = protocolPort("n3", IMPATIENT);
         Cluster.Member real = leader.cluster.view().leader().orElseThrow();
         misled.cluster.add(new Cluster.Member("n9", real.endpoint(), real.raftAddress()));
         misled.cluster.isLedBy("n9");
 
-        assertThat(TestDoor.infoOf(failure(() -> acquire(misled))).getReason()).isEqualTo("NO_LEADER");
+        assertThat(TestPort.infoOf(failure(() -> acquire(misled))).getReason()).isEqualTo("NO_LEADER");
 
         assertThat(misled.cluster.wrongPeers).containsOnly("the client address of n9 leads to node n1");
         assertThat(leader.store.commandCount()).isZero();
@@ -139,16 +139,16 @@ class LeaderRouterTest {
 
         assertThat(failure.getStatus().getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
         assertThat(failure.getStatus().getDescription()).contains("7 waiters of one lock");
-        assertThat(TestDoor.infoOf(failure).getReason()).isEqualTo("LIMIT_REACHED");
-        assertThat(TestDoor.infoOf(failure).getMetadataMap()).containsEntry("limit", "waiters of one lock");
+        assertThat(TestPort.infoOf(failure).getReason()).isEqualTo("LIMIT_REACHED");
+        assertThat(TestPort.infoOf(failure).getMetadataMap()).containsEntry("limit", "waiters of one lock");
     }
 
     @Test
     void an_operation_that_continues_does_not_keep_the_request_of_a_cancelled_call() {
         var idle = new DefaultEventLoop(); // it starts a thread only for a task
-        var peers = new PeerForwarder("n1", leader.cluster, Duration.ZERO, 1, idle, DoorSecurity.NONE);
+        var peers = new PeerForwarder("n1", leader.cluster, Duration.ZERO, 1, idle, PortSecurity.NONE);
         var router = new LeaderRouter(
-                "n1", leader.cluster, leader.store, peers, DoorSecurity.NONE.access(), Duration.ZERO, idle);
+                "n1", leader.cluster, leader.store, peers, PortSecurity.NONE.access(), Duration.ZERO, idle);
         CompletableFuture<AcquireResponse> operation = new CompletableFuture<>();
         List<WeakReference<Object>> requests = new ArrayList<>();
         ServerCallHandler<AcquireRequest, AcquireResponse> handler = ServerCalls.asyncUnaryCall((request, out) -> {
@@ -215,7 +215,7 @@ class LeaderRouterTest {
         int underWay = ForwardWindow.MAX_CALLS + 1;
         await().atMost(Duration.ofSeconds(60)).until(leader.store::commandCount, count -> count == underWay);
         Classification ofBacklog = leader.store.lastClassification();
-        ManagedChannel holder = NettyChannelBuilder.forAddress("127.0.0.1", follower.door.port())
+        ManagedChannel holder = NettyChannelBuilder.forAddress("127.0.0.1", follower.server.port())
                 .usePlaintext()
                 .build();
         try {
@@ -288,21 +288,21 @@ class LeaderRouterTest {
         StatusRuntimeException failure =
                 failure(() -> follower.locks().acquire(Requests.acquire("", "A").build()));
 
-        assertThat(TestDoor.infoOf(failure).getReason()).isEqualTo("INVALID_FIELD");
+        assertThat(TestPort.infoOf(failure).getReason()).isEqualTo("INVALID_FIELD");
         assertThat(leader.store.commandCount()).isZero();
     }
 
     @Test
     void a_request_is_never_forwarded_twice() {
         leader.cluster.isLedBy("n2");
-        TestDoor third = door("n3", IMPATIENT);
+        TestPort third = protocolPort("n3", IMPATIENT);
         introduceAll();
         third.cluster.isLedBy("n1");
         follower.cluster.isLedBy("n2");
 
         StatusRuntimeException failure = failure(() -> acquire(third));
 
-        assertThat(TestDoor.infoOf(failure).getReason()).isEqualTo("NO_LEADER");
+        assertThat(TestPort.infoOf(failure).getReason()).isEqualTo("NO_LEADER");
         assertThat(failure.getStatus().getDescription()).isEqualTo("node n1 is not the leader; the leader is n2");
         assertThat(follower.store.commandCount()).isZero();
     }
@@ -332,7 +332,7 @@ class LeaderRouterTest {
 
         StatusRuntimeException failure = failure(() -> acquire(follower));
 
-        assertThat(TestDoor.infoOf(failure).getReason()).isEqualTo("OUTCOME_UNKNOWN");
+        assertThat(TestPort.infoOf(failure).getReason()).isEqualTo("OUTCOME_UNKNOWN");
         assertThat(leader.store.commandCount()).isOne();
     }
 
@@ -356,7 +356,7 @@ class LeaderRouterTest {
                 .acquire(Requests.acquire("a", "A").build()));
 
         assertThat(failure.getStatus().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
-        assertThat(TestDoor.infoOf(failure).getReason()).isEqualTo("NO_LEADER");
+        assertThat(TestPort.infoOf(failure).getReason()).isEqualTo("NO_LEADER");
         assertThat(failure.getStatus().getDescription()).isEqualTo("node n2 knows no leader");
     }
 
@@ -384,13 +384,13 @@ class LeaderRouterTest {
 
     @Test
     void an_unreachable_leader_is_treated_as_no_leader() {
-        TestDoor alone = door("n3", IMPATIENT);
+        TestPort alone = protocolPort("n3", IMPATIENT);
         alone.cluster.add(new Cluster.Member("n9", "127.0.0.1:1", "127.0.0.1:2"));
         alone.cluster.isLedBy("n9");
 
         StatusRuntimeException failure = failure(() -> acquire(alone));
 
-        assertThat(TestDoor.infoOf(failure).getReason()).isEqualTo("NO_LEADER");
+        assertThat(TestPort.infoOf(failure).getReason()).isEqualTo("NO_LEADER");
         assertThat(failure.getStatus().getDescription())
                 .isEqualTo("the leader n9 at 127.0.0.1:1 cannot be reached (Connection refused)");
     }
@@ -405,18 +405,18 @@ class LeaderRouterTest {
 
         StatusRuntimeException failure = failure(() -> unwrap(answer));
         assertThat(failure.getStatus().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
-        assertThat(TestDoor.infoOf(failure).getReason()).isEqualTo("OUTCOME_UNKNOWN");
+        assertThat(TestPort.infoOf(failure).getReason()).isEqualTo("OUTCOME_UNKNOWN");
     }
 
     @Test
     void a_restarted_leader_is_found_again_soon() {
-        int port = leader.door.port();
+        int port = leader.server.port();
         leader.close();
         CompletableFuture<AcquireResponse> answer = acquireLater(follower);
         assertThat(answer).isNotDone();
 
-        TestDoor again = new TestDoor("n1", PATIENT, port);
-        doors.add(again);
+        TestPort again = new TestPort("n1", PATIENT, port);
+        ports.add(again);
         again.cluster.isLedBy("n1");
 
         assertThat(answer).succeedsWithin(Duration.ofSeconds(20));
@@ -430,7 +430,7 @@ class LeaderRouterTest {
 
         follower.path.peers().followLeader(new Cluster.Member("n3", "127.0.0.1:1", "127.0.0.1:2"));
 
-        assertThat(TestDoor.infoOf(failure(() -> unwrap(answer))).getReason()).isEqualTo("OUTCOME_UNKNOWN");
+        assertThat(TestPort.infoOf(failure(() -> unwrap(answer))).getReason()).isEqualTo("OUTCOME_UNKNOWN");
     }
 
     @Test
@@ -448,12 +448,12 @@ class LeaderRouterTest {
     @Test
     void more_waiting_requests_than_one_connection_can_have_do_not_stop_other_forwarded_requests() {
         GrpcConfig small = new GrpcConfig(1 << 20, 100, 8, Duration.ZERO, Duration.ofMinutes(1), 1_000, 10_000);
-        TestDoor first = door("n3", small);
-        TestDoor second = door("n4", small);
+        TestPort first = protocolPort("n3", small);
+        TestPort second = protocolPort("n4", small);
         introduceAll();
         allFollow("n3");
         List<ManagedChannel> clients = Stream.generate(
-                        () -> NettyChannelBuilder.forAddress("127.0.0.1", second.door.port())
+                        () -> NettyChannelBuilder.forAddress("127.0.0.1", second.server.port())
                                 .usePlaintext()
                                 .build())
                 .limit(5)
@@ -485,7 +485,7 @@ class LeaderRouterTest {
     void a_cancelled_request_keeps_its_place_on_a_connection() {
         EventLoopGroup threads = EventLoops.create(1, Thread::new);
         ForwardConnections connections = new ForwardConnections(
-                leader.member().endpoint(), ForwardRoute.SPARSE, threads.next(), DoorSecurity.NONE, 4);
+                leader.member().endpoint(), ForwardRoute.SPARSE, threads.next(), PortSecurity.NONE, 4);
         try {
             ForwardConnections.Connection first = connections.enter();
             first.leave(false);
@@ -509,7 +509,7 @@ class LeaderRouterTest {
     void a_request_for_one_member_continues_when_another_one_becomes_leader() throws Exception {
         EventLoopGroup threads = EventLoops.create(1, Thread::new);
         try (PeerForwarder peers =
-                new PeerForwarder("n2", follower.cluster, Duration.ZERO, 100, threads, DoorSecurity.NONE)) {
+                new PeerForwarder("n2", follower.cluster, Duration.ZERO, 100, threads, PortSecurity.NONE)) {
             CompletableFuture<Answer<Outcome>> open = leader.store.answerNextLater();
             CompletionStage<AcquireResponse> answer = peers.ask(
                     leader.member(),
@@ -554,26 +554,26 @@ class LeaderRouterTest {
         assertThat(response.hasLock()).isFalse();
     }
 
-    private TestDoor door(String nodeId, GrpcConfig config) {
-        TestDoor door = new TestDoor(nodeId, config, Ports.free());
-        doors.add(door);
-        return door;
+    private TestPort protocolPort(String nodeId, GrpcConfig config) {
+        TestPort protocolPort = new TestPort(nodeId, config, Ports.free());
+        ports.add(protocolPort);
+        return protocolPort;
     }
 
     private void introduceAll() {
-        doors.forEach(door -> doors.forEach(other -> door.cluster.add(other.member())));
+        ports.forEach(protocolPort -> ports.forEach(other -> protocolPort.cluster.add(other.member())));
     }
 
     private void allFollow(String id) {
-        doors.forEach(door -> door.cluster.isLedBy(id));
+        ports.forEach(protocolPort -> protocolPort.cluster.isLedBy(id));
     }
 
-    private static AcquireResponse acquire(TestDoor door) {
-        return door.locks().acquire(Requests.acquire("a", "A").build());
+    private static AcquireResponse acquire(TestPort protocolPort) {
+        return protocolPort.locks().acquire(Requests.acquire("a", "A").build());
     }
 
-    private static CompletableFuture<AcquireResponse> acquireLater(TestDoor door) {
-        return CompletableFuture.supplyAsync(() -> acquire(door), Thread::startVirtualThread);
+    private static CompletableFuture<AcquireResponse> acquireLater(TestPort protocolPort) {
+        return CompletableFuture.supplyAsync(() -> acquire(protocolPort), Thread::startVirtualThread);
     }
 
     private static void unwrap(CompletableFuture<?> answer) throws Throwable {

@@ -1,6 +1,6 @@
 package io.holdfast.server.watch;
 
-import io.holdfast.door.NodeMemory;
+import io.holdfast.port.NodeMemory;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;

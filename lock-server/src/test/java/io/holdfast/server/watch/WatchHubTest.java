@@ -1,14 +1,14 @@
 package io.holdfast.server.watch;
 
-import static io.holdfast.door.NodeMemory.LARGE_BYTES;
-import static io.holdfast.door.NodeMemory.SMALL_OUTPUT_BYTES;
+import static io.holdfast.port.NodeMemory.LARGE_BYTES;
+import static io.holdfast.port.NodeMemory.SMALL_OUTPUT_BYTES;
 import static io.holdfast.server.watch.HubBench.ended;
 import static io.holdfast.server.watch.HubBench.opened;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.command.Event;
 import io.holdfast.core.model.LockName;
-import io.holdfast.door.NodeMemory;
+import io.holdfast.port.NodeMemory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -5,7 +5,7 @@ import static io.holdfast.redis.RedisTable.error;
 import static io.holdfast.redis.RedisTable.repeating;
 import static io.holdfast.redis.RedisTable.reply;
 import static io.holdfast.redis.RedisTable.transaction;
-import static io.holdfast.support.door.KeyspaceTable.SECOND;
+import static io.holdfast.support.port.KeyspaceTable.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.command.Command;

@@ -258,10 +258,10 @@ class RedisComparisonIT {
         Subscriptions subscriptions = new Subscriptions();
         InMemoryCommands commands = new InMemoryCommands(subscriptions);
         try (RedisServer redis = ComparedServer.REDIS_7.start(folder);
-                TestServer door = new TestServer(1 << 20, commands, subscriptions)) {
+                TestServer protocolPort = new TestServer(1 << 20, commands, subscriptions)) {
             for (int seed = 0; seed < 150 && differences.size() < 10; seed++) {
                 int present = seed;
-                String difference = lasting(() -> compareServers(present, scripts, redis.port(), door.port()));
+                String difference = lasting(() -> compareServers(present, scripts, redis.port(), protocolPort.port()));
                 if (!difference.isEmpty()) {
                     differences.add("seed " + seed + ": " + difference);
                 }

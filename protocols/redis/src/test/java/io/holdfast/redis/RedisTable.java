@@ -7,7 +7,7 @@ import io.holdfast.core.model.LockName;
 import io.holdfast.redis.keyspace.KeyspaceMessage;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
 import io.holdfast.redis.value.RedisReply;
-import io.holdfast.support.door.KeyspaceTable;
+import io.holdfast.support.port.KeyspaceTable;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

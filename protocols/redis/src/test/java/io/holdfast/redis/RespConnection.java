@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** A {@link RespClient} whose replies have the types of the door, so that tests can compare them. */
+/** A {@link RespClient} whose replies have the types of the port, so that tests can compare them. */
 public final class RespConnection implements AutoCloseable {
     private final RespClient client;
 

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * all depend on it. Thread safe.
  *
  * <p>The node has <em>caught up</em> with a moment if it asked the leader for a log index at that moment, and has
- * applied that index ({@code jepsen-tests/spec/Reads.tla}). The arrival of a message proves nothing, because the leader repeats old
- * requests, and a link can delay them for seconds. {@link LeaderQuestions} asks the questions.
+ * applied that index ({@code jepsen-tests/spec/Reads.tla}). The arrival of a message proves nothing, because the leader
+ * repeats old requests, and a link can delay them for seconds. {@link LeaderQuestions} asks the questions.
  */
 public final class CatchUp {
     /** A longer time between two answers means that the node had lost contact. An election takes less. */

@@ -433,7 +433,7 @@ public final class RaftNode implements AutoCloseable {
                 membersOf(division.getRaftConf()));
     }
 
-    /** Doors ask for the status with each response, so the members are converted only when they change. */
+    /** ProtocolPorts ask for the status with each response, so the members are converted only when they change. */
     @SuppressWarnings("ReferenceEquality") // Ratis compares only the ids of members, not their addresses
     private List<RaftNodeConfig.Member> membersOf(RaftConfiguration configuration) {
         Map.Entry<RaftConfiguration, List<RaftNodeConfig.Member>> last = lastMembers;

@@ -15,7 +15,7 @@ import io.holdfast.core.model.SessionId;
 import io.holdfast.core.view.HoldView;
 import io.holdfast.core.view.SessionView;
 import io.holdfast.server.grpc.Requests;
-import io.holdfast.server.grpc.TestDoor;
+import io.holdfast.server.grpc.TestPort;
 import io.holdfast.server.proposer.NoAnswerException;
 import io.holdfast.v1.AcquireResponse;
 import io.holdfast.v1.AcquireResponse.NotGranted;
@@ -66,11 +66,11 @@ class ResponseMapperTest {
             .setTerms(Terms.newBuilder().setMode(Lock.Mode.EXCLUSIVE))
             .build();
 
-    private final TestDoor door = TestDoor.leading();
+    private final TestPort port = TestPort.leading();
 
     @AfterEach
     void close() {
-        door.close();
+        port.close();
     }
 
     @Test
@@ -109,7 +109,7 @@ class ResponseMapperTest {
 
     @Test
     void every_answer_reports_its_source() {
-        door.store.passTo(1_234_567);
+        port.store.passTo(1_234_567);
 
         AcquireResponse response = acquire(new Outcome.Granted(HOLD));
 
@@ -155,20 +155,20 @@ class ResponseMapperTest {
     @Test
     void sessions_are_opened_renewed_and_closed() {
         SessionId id = new SessionId(0x1020304050607080L, 3);
-        door.store.answerNext(
+        port.store.answerNext(
                 new Outcome.SessionOpened(new SessionView(id, "host-a", 5_000_000_000L, 4_999_999_999L, 2, 1, "", "")));
-        OpenSessionResponse opened = door.sessions()
+        OpenSessionResponse opened = port.sessions()
                 .openSession(OpenSessionRequest.newBuilder()
                         .setSessionId(Requests.id(3))
                         .setTtlMs(5_000)
                         .build());
-        door.store.answerNext(new Outcome.SessionsRenewed(List.of(id)));
-        var renewed = door.sessions()
+        port.store.answerNext(new Outcome.SessionsRenewed(List.of(id)));
+        var renewed = port.sessions()
                 .renewSessions(RenewSessionsRequest.newBuilder()
                         .addSessionIds(Requests.id(3))
                         .build());
-        door.store.answerNext(new Outcome.SessionClosed());
-        var closed = door.sessions()
+        port.store.answerNext(new Outcome.SessionClosed());
+        var closed = port.sessions()
                 .closeSession(CloseSessionRequest.newBuilder()
                         .setSessionId(Requests.id(3))
                         .build());
@@ -195,14 +195,14 @@ class ResponseMapperTest {
                 new Outcome.LimitReached("waiters of one lock", 7),
                 ErrorReason.LIMIT_REACHED,
                 Status.Code.RESOURCE_EXHAUSTED);
-        assertThat(TestDoor.infoOf(limit).getMetadataMap()).containsEntry("limit", "waiters of one lock");
+        assertThat(TestPort.infoOf(limit).getMetadataMap()).containsEntry("limit", "waiters of one lock");
         StatusRuntimeException tooLow = assertFails(
                 new Outcome.FeatureLevelTooLow(2, 1),
                 ErrorReason.FEATURE_LEVEL_TOO_LOW,
                 Status.Code.FAILED_PRECONDITION);
         assertThat(tooLow.getStatus().getDescription())
                 .startsWith("this request needs feature level 2, but the cluster is at level 1");
-        assertThat(TestDoor.infoOf(tooLow).getMetadataMap()).isEqualTo(Map.of("needed", "2", "level", "1"));
+        assertThat(TestPort.infoOf(tooLow).getMetadataMap()).isEqualTo(Map.of("needed", "2", "level", "1"));
     }
 
     @Test
@@ -211,7 +211,7 @@ class ResponseMapperTest {
                 new Outcome.Released(new FencingToken(5)), ErrorReason.INVALID_FIELD, Status.Code.INVALID_ARGUMENT);
         assertFails(new Outcome.NotAlone(2), ErrorReason.INVALID_FIELD, Status.Code.INVALID_ARGUMENT);
 
-        assertThat(TestDoor.badRequestOf(failure).getFieldViolations(0).getField())
+        assertThat(TestPort.badRequestOf(failure).getFieldViolations(0).getField())
                 .isEqualTo("tag");
         assertThat(catchThrowableOfType(
                         StatusRuntimeException.class,
@@ -225,20 +225,20 @@ class ResponseMapperTest {
     @ParameterizedTest
     @EnumSource(NoAnswerException.Why.class)
     void no_answer_from_the_store_is_unavailable_with_a_reason(NoAnswerException.Why why) {
-        door.store.failNext(new NoAnswerException(why, "because"));
+        port.store.failNext(new NoAnswerException(why, "because"));
         io.grpc.Metadata forwarded = new io.grpc.Metadata();
         forwarded.put(io.grpc.Metadata.Key.of("holdfast-forwarded", io.grpc.Metadata.ASCII_STRING_MARSHALLER), "n9");
 
         StatusRuntimeException failure = catchThrowableOfType(
                 StatusRuntimeException.class,
-                () -> door.locks()
+                () -> port.locks()
                         .withInterceptors(io.grpc.stub.MetadataUtils.newAttachHeadersInterceptor(forwarded))
                         .release(Requests.release("a", "A").build()));
 
         assertThat(failure.getStatus().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
         assertThat(failure.getStatus().getDescription()).isEqualTo("because");
-        assertThat(TestDoor.infoOf(failure).getDomain()).isEqualTo("holdfast");
-        assertThat(TestDoor.infoOf(failure).getReason())
+        assertThat(TestPort.infoOf(failure).getDomain()).isEqualTo("holdfast");
+        assertThat(TestPort.infoOf(failure).getReason())
                 .isEqualTo(
                         switch (why) {
                             case NOT_LEADER -> "NO_LEADER";
@@ -250,17 +250,17 @@ class ResponseMapperTest {
 
     @Test
     void a_bug_is_an_internal_error_with_an_id_to_report() {
-        door.store.failNext(new IllegalStateException("secret detail"));
+        port.store.failNext(new IllegalStateException("secret detail"));
 
         StatusRuntimeException failure = catchThrowableOfType(
                 StatusRuntimeException.class,
-                () -> door.locks().release(Requests.release("a", "A").build()));
+                () -> port.locks().release(Requests.release("a", "A").build()));
 
         assertThat(failure.getStatus().getCode()).isEqualTo(Status.Code.INTERNAL);
         assertThat(failure.getStatus().getDescription())
                 .doesNotContain("secret")
-                .contains(TestDoor.infoOf(failure).getMetadataOrThrow("id"));
-        assertThat(TestDoor.infoOf(failure).getReason()).isEqualTo("INTERNAL_ERROR");
+                .contains(TestPort.infoOf(failure).getMetadataOrThrow("id"));
+        assertThat(TestPort.infoOf(failure).getReason()).isEqualTo("INTERNAL_ERROR");
     }
 
     @Test
@@ -271,28 +271,28 @@ class ResponseMapperTest {
     private StatusRuntimeException assertFails(Outcome outcome, ErrorReason reason, Status.Code code) {
         StatusRuntimeException failure = catchThrowableOfType(StatusRuntimeException.class, () -> acquire(outcome));
         assertThat(failure.getStatus().getCode()).isEqualTo(code);
-        assertThat(TestDoor.infoOf(failure).getReason()).isEqualTo(reason.name());
+        assertThat(TestPort.infoOf(failure).getReason()).isEqualTo(reason.name());
         return failure;
     }
 
     private AcquireResponse acquire(Outcome outcome) {
-        door.store.answerNext(outcome);
-        return door.locks().acquire(Requests.acquire("orders/42", "A").build());
+        port.store.answerNext(outcome);
+        return port.locks().acquire(Requests.acquire("orders/42", "A").build());
     }
 
     private GiveUpResponse giveUp(Outcome outcome) {
-        door.store.answerNext(outcome);
-        return door.locks().giveUp(Requests.giveUp("orders/42", "A").build());
+        port.store.answerNext(outcome);
+        return port.locks().giveUp(Requests.giveUp("orders/42", "A").build());
     }
 
     private ReleaseResponse release(Outcome outcome) {
-        door.store.answerNext(outcome);
-        return door.locks().release(Requests.release("orders/42", "A").build());
+        port.store.answerNext(outcome);
+        return port.locks().release(Requests.release("orders/42", "A").build());
     }
 
     private RenewResponse renew(Outcome outcome) {
-        door.store.answerNext(outcome);
-        return door.locks()
+        port.store.answerNext(outcome);
+        return port.locks()
                 .renew(RenewRequest.newBuilder()
                         .setOwnerId("A")
                         .setName("orders/42")

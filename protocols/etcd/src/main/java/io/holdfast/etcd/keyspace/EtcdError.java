@@ -48,7 +48,7 @@ public record EtcdError(EtcdCode code, String text) {
     public static final EtcdError OVERLOADED =
             own(EtcdCode.UNAVAILABLE, "requests under way fill the memory of this node; try again later");
 
-    /** The reply to a query that would change the state. The door then submits it as a command. */
+    /** The reply to a query that would change the state. The port then submits it as a command. */
     public static final EtcdError NEEDS_ENTRY = own(EtcdCode.INTERNAL, "the request needs a log entry");
 
     private static EtcdError invalid(String text) {

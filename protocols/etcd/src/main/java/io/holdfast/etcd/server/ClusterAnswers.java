@@ -3,14 +3,14 @@ package io.holdfast.etcd.server;
 import com.google.protobuf.ByteString;
 import io.holdfast.core.history.Digest;
 import io.holdfast.core.keyspace.HostedKeyspace;
-import io.holdfast.door.DoorCluster;
-import io.holdfast.door.DoorContext;
 import io.holdfast.etcd.keyspace.EtcdKeyspace;
 import io.holdfast.etcd.v1.AlarmRequest;
 import io.holdfast.etcd.v1.Member;
 import io.holdfast.etcd.v1.MemberListResponse;
 import io.holdfast.etcd.v1.ResponseHeader;
 import io.holdfast.etcd.v1.StatusResponse;
+import io.holdfast.port.PortCluster;
+import io.holdfast.port.PortContext;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.atomic.LongAccumulator;
@@ -22,12 +22,12 @@ final class ClusterAnswers {
 
     static final String CLUSTER_VERSION = "3.5.0";
 
-    private final DoorContext node;
+    private final PortContext node;
 
     /** The newest revision in a response of this node. A follower can answer before it has applied that revision. */
     private final LongAccumulator answered = new LongAccumulator(Math::max, 0);
 
-    ClusterAnswers(DoorContext node) {
+    ClusterAnswers(PortContext node) {
         this.node = node;
     }
 
@@ -41,7 +41,7 @@ final class ClusterAnswers {
     /** Creates the header of a response, and notes its revision. */
     ResponseHeader header(long revision) {
         answered.accumulate(revision);
-        DoorCluster cluster = node.cluster();
+        PortCluster cluster = node.cluster();
         return ResponseHeader.newBuilder()
                 .setClusterId(id(cluster.id()))
                 .setMemberId(id(cluster.nodeId()))
@@ -58,7 +58,7 @@ final class ClusterAnswers {
 
     /** Answers also without credentials, because RabbitMQ asks before it logs in, but then without any sizes. */
     void status(EtcdCall call) {
-        DoorCluster cluster = node.cluster();
+        PortCluster cluster = node.cluster();
         StatusResponse.Builder status = StatusResponse.newBuilder()
                 .setVersion(VERSION)
                 .setLeader(cluster.leaderId().map(ClusterAnswers::id).orElse(0L))
@@ -71,7 +71,7 @@ final class ClusterAnswers {
         long bytes = node.readHere(HostedKeyspace::bytes);
         long appliedIndex = cluster.members().stream()
                 .filter(it -> it.id().equals(cluster.nodeId()))
-                .mapToLong(DoorCluster.Member::appliedIndex)
+                .mapToLong(PortCluster.Member::appliedIndex)
                 .sum();
         status.setDbSize(bytes).setDbSizeInUse(bytes).setRaftIndex(appliedIndex).setRaftAppliedIndex(appliedIndex);
         call.answer(localRevision(), status.build().toByteString());
@@ -88,7 +88,7 @@ final class ClusterAnswers {
 
     /** Some clients replace their endpoints with this list, so it asks the members whose address is not known yet. */
     void members(EtcdCall call) {
-        List<DoorCluster.Member> known = node.cluster().members();
+        List<PortCluster.Member> known = node.cluster().members();
         if (known.stream().allMatch(it -> it.address().isPresent())) {
             answer(call, known);
         } else {
@@ -100,9 +100,9 @@ final class ClusterAnswers {
         }
     }
 
-    private static void answer(EtcdCall call, List<DoorCluster.Member> members) {
+    private static void answer(EtcdCall call, List<PortCluster.Member> members) {
         MemberListResponse.Builder response = MemberListResponse.newBuilder();
-        for (DoorCluster.Member member : members) {
+        for (PortCluster.Member member : members) {
             Member.Builder shown = Member.newBuilder().setID(id(member.id())).setName(member.id());
             member.address()
                     .ifPresent(

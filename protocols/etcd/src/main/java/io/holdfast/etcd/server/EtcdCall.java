@@ -5,12 +5,6 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import io.holdfast.core.model.Bytes;
-import io.holdfast.door.DoorCaller;
-import io.holdfast.door.DoorClient;
-import io.holdfast.door.DoorCluster;
-import io.holdfast.door.NodeMemory.Ceiling;
-import io.holdfast.door.NodeMemory.Counted;
-import io.holdfast.door.RequestClass;
 import io.holdfast.etcd.keyspace.EtcdCode;
 import io.holdfast.etcd.keyspace.EtcdError;
 import io.holdfast.etcd.keyspace.EtcdKeyspace;
@@ -21,6 +15,12 @@ import io.holdfast.etcd.v1.EtcdReply;
 import io.holdfast.etcd.v1.RequestOp;
 import io.holdfast.etcd.v1.Sender;
 import io.holdfast.etcd.v1.TxnRequest;
+import io.holdfast.port.NodeMemory.Ceiling;
+import io.holdfast.port.NodeMemory.Counted;
+import io.holdfast.port.PortCaller;
+import io.holdfast.port.PortClient;
+import io.holdfast.port.PortCluster;
+import io.holdfast.port.RequestClass;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -330,7 +330,7 @@ final class EtcdCall {
     }
 
     /** {@return the caller with its current permissions} Throws {@link EtcdError.Thrown} if it has none. */
-    DoorCaller caller() {
+    PortCaller caller() {
         return client().caller().orElseThrow(EtcdError.INVALID_TOKEN::exception);
     }
 
@@ -339,13 +339,13 @@ final class EtcdCall {
         return token.isEmpty() && !connection.hasCaller();
     }
 
-    private DoorClient client() {
+    private PortClient client() {
         return connection.clientFor(token, method.name(), RequestClass.OTHER);
     }
 
     /** {@return whether the caller can read all keys of a range} If not, writes the refusal to the audit log. */
     boolean checkRead(KeyRange range) {
-        DoorCaller caller = caller();
+        PortCaller caller = caller();
         boolean canRead = caller.isAdministrator()
                 || caller.readable().stream()
                         .anyMatch(prefix ->
@@ -392,7 +392,7 @@ final class EtcdCall {
 
     /** {@return whether the limit of requests or an overloaded leader has refused a command} */
     boolean isCausedByLoad(EtcdError error) {
-        DoorCluster cluster = connection.node().cluster();
+        PortCluster cluster = connection.node().cluster();
         return error.equals(EtcdError.TOO_MANY_REQUESTS)
                 || error.equals(EtcdError.OVERLOADED)
                 || (error.equals(EtcdError.NO_LEADER) && cluster.leaderId().isPresent() && cluster.isServing());
@@ -421,7 +421,7 @@ final class EtcdCall {
 
     private void execute(EtcdCommand built, Source source, Consumer<EtcdReply> onReply, Consumer<EtcdError> onError) {
         RequestClass requestClass = built.hasKeepAlive() ? RequestClass.RENEWAL : RequestClass.OTHER;
-        DoorClient client = connection.clientFor(token, method.name(), requestClass);
+        PortClient client = connection.clientFor(token, method.name(), requestClass);
         // The functions below must not refer to the command itself, so that it is dropped with its connection.
         Counted<EtcdCommand> kept = connection
                 .limits()
@@ -475,7 +475,7 @@ final class EtcdCall {
         return bytes;
     }
 
-    private void onReply(DoorClient client, EtcdReply reply, Consumer<EtcdReply> onReply, Consumer<EtcdError> onError) {
+    private void onReply(PortClient client, EtcdReply reply, Consumer<EtcdReply> onReply, Consumer<EtcdError> onError) {
         if (reply.getCode() == 0) {
             onReply.accept(reply);
             return;
@@ -489,7 +489,7 @@ final class EtcdCall {
         onError.accept(error);
     }
 
-    private static Bytes encode(EtcdCommand command, DoorCaller caller) {
+    private static Bytes encode(EtcdCommand command, PortCaller caller) {
         if (caller.isAdministrator() && caller.name().isEmpty()) {
             return Bytes.of(command.toByteArray());
         }
@@ -509,7 +509,7 @@ final class EtcdCall {
         return parse(EtcdReply.parser(), KeyRange.bytes(encoded.latin1()));
     }
 
-    /** Parses what the keyspace or the door has encoded. */
+    /** Parses what the keyspace or the port has encoded. */
     static <M> M parse(Parser<M> parser, ByteString encoded) {
         try {
             return parser.parseFrom(encoded);

@@ -1,10 +1,10 @@
 package io.holdfast.etcd.server;
 
-import io.holdfast.door.ConnectionLimits;
-import io.holdfast.door.DoorClient;
-import io.holdfast.door.DoorContext;
-import io.holdfast.door.RequestClass;
 import io.holdfast.etcd.keyspace.EtcdError;
+import io.holdfast.port.ConnectionLimits;
+import io.holdfast.port.PortClient;
+import io.holdfast.port.PortContext;
+import io.holdfast.port.RequestClass;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import java.util.EnumMap;
@@ -18,11 +18,11 @@ import java.util.function.Supplier;
 
 /** What the calls of one connection share. Used only by the thread of the connection. */
 final class EtcdConnection {
-    private final DoorContext node;
+    private final PortContext node;
     private final KeyWatches watches;
     private final ClusterAnswers cluster;
     private final Channel channel;
-    private final DoorClient client;
+    private final PortClient client;
     private final boolean hasTls;
     private final LongSupplier nanoTime;
 
@@ -32,7 +32,7 @@ final class EtcdConnection {
      */
     private final Map<RequestClass, SharedClient> shared = new EnumMap<>(RequestClass.class);
 
-    private record SharedClient(String token, DoorClient client) {}
+    private record SharedClient(String token, PortClient client) {}
 
     private boolean wasAuthenticated;
     private boolean hasCalls;
@@ -41,11 +41,11 @@ final class EtcdConnection {
     private boolean isStopping;
 
     EtcdConnection(
-            DoorContext node,
+            PortContext node,
             KeyWatches watches,
             ClusterAnswers cluster,
             Channel channel,
-            DoorClient client,
+            PortClient client,
             boolean hasTls,
             LongSupplier nanoTime) {
         this.node = node;
@@ -57,7 +57,7 @@ final class EtcdConnection {
         this.nanoTime = nanoTime;
     }
 
-    DoorContext node() {
+    PortContext node() {
         return node;
     }
 
@@ -122,12 +122,12 @@ final class EtcdConnection {
      * @param action the method, for the audit log
      * @throws EtcdError.Thrown if the credentials do not suffice, or the node cannot check them
      */
-    DoorClient clientFor(String token, String action, RequestClass requestClass) {
+    PortClient clientFor(String token, String action, RequestClass requestClass) {
         SharedClient last = shared.get(requestClass);
         if (last != null && token.equals(last.token) && last.client.caller().isPresent()) {
             return last.client;
         }
-        DoorClient fork = forkIfPermissionsAreKnown();
+        PortClient fork = forkIfPermissionsAreKnown();
         boolean isValid =
                 (token.isEmpty() || fork.isOpen()) ? fork.caller().isPresent() : fork.login(Optional.empty(), token);
         if (!isValid) {
@@ -145,7 +145,7 @@ final class EtcdConnection {
     }
 
     /** Stops sharing a client after a command with an unknown outcome, because all its later commands would fail. */
-    void discard(DoorClient broken) {
+    void discard(PortClient broken) {
         shared.values().removeIf(it -> it.client.equals(broken));
     }
 
@@ -155,7 +155,7 @@ final class EtcdConnection {
      * @throws EtcdError.Thrown if it is not
      */
     void authenticate(String name, String password, String action) {
-        DoorClient fork = forkIfPermissionsAreKnown();
+        PortClient fork = forkIfPermissionsAreKnown();
         if (fork.isOpen()) {
             throw EtcdError.NO_AUTHENTICATION.exception();
         }
@@ -169,7 +169,7 @@ final class EtcdConnection {
         wasAuthenticated = true;
     }
 
-    private DoorClient forkIfPermissionsAreKnown() {
+    private PortClient forkIfPermissionsAreKnown() {
         if (!client.knowsPermissions()) {
             throw EtcdError.NO_LEADER.exception();
         }

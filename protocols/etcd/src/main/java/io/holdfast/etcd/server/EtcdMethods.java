@@ -1,7 +1,6 @@
 package io.holdfast.etcd.server;
 
 import com.google.protobuf.Message;
-import io.holdfast.door.ClientActivity;
 import io.holdfast.etcd.keyspace.EtcdCode;
 import io.holdfast.etcd.keyspace.EtcdError;
 import io.holdfast.etcd.server.EtcdMethod.Kind;
@@ -41,6 +40,7 @@ import io.holdfast.etcd.v1.TxnResponse;
 import io.holdfast.etcd.v1.UnlockRequest;
 import io.holdfast.etcd.v1.WatchRequest;
 import io.holdfast.etcd.v1.WatchResponse;
+import io.holdfast.port.ClientActivity;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
@@ -49,7 +49,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The RPCs that the door serves. gRPC and the JSON gateway share this table. */
+/** The RPCs that the port serves. gRPC and the JSON gateway share this table. */
 final class EtcdMethods {
     private static final int MAX_SHOWN_PATH = 100;
 

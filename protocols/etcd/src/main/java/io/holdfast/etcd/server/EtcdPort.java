@@ -1,79 +1,54 @@
 package io.holdfast.etcd.server;
 
+import io.holdfast.core.keyspace.KeyspaceType;
 import io.holdfast.core.model.Bytes;
-import io.holdfast.door.DoorClient;
-import io.holdfast.door.DoorContext;
-import io.holdfast.door.OpenDoor;
-import io.holdfast.door.RequestTurns;
-import io.netty.channel.Channel;
-import io.netty.channel.EventLoop;
-import io.netty.handler.ssl.SslHandler;
-import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.LongSupplier;
-import java.util.stream.Stream;
+import io.holdfast.etcd.keyspace.EtcdCode;
+import io.holdfast.etcd.keyspace.EtcdError;
+import io.holdfast.etcd.keyspace.EtcdKeyspace;
+import io.holdfast.port.OpenPort;
+import io.holdfast.port.PortContext;
+import io.holdfast.port.ProtocolPort;
 
-/** Serves the etcd clients of one node. */
-final class EtcdPort implements OpenDoor {
-    private final DoorContext node;
-    private final LongSupplier nanoTime;
-    private final ClusterAnswers cluster;
-    private final RequestTurns largeRequests = new RequestTurns();
-    private final Map<EventLoop, KeyWatches> watchesByThread = new ConcurrentHashMap<>();
+/** The port for etcd clients. */
+public final class EtcdPort implements ProtocolPort {
+    /** Creates the port, which has no state of its own. */
+    public EtcdPort() {}
 
-    /** Each open connection, and what completes when it is closed. */
-    private final Map<EtcdConnection, CompletableFuture<Void>> connections = new ConcurrentHashMap<>();
-
-    EtcdPort(DoorContext node, LongSupplier nanoTime) {
-        this.node = node;
-        this.nanoTime = nanoTime;
-        this.cluster = new ClusterAnswers(node);
+    @Override
+    public KeyspaceType keyspace() {
+        return EtcdKeyspace.TYPE;
     }
 
     @Override
-    public void serve(Channel channel, DoorClient client) {
-        SslHandler tls = channel.pipeline().get(SslHandler.class);
-        if (tls != null) {
-            // gRPC clients require that the handshake names HTTP/2. An empty text continues without a protocol.
-            tls.engine()
-                    .setHandshakeApplicationProtocolSelector((engine, offered) -> Stream.of("h2", "http/1.1")
-                            .filter(offered::contains)
-                            .findFirst()
-                            .orElse(""));
-        }
-        KeyWatches watches = watchesByThread.computeIfAbsent(channel.eventLoop(), it -> new KeyWatches(node, it));
-        EtcdConnection connection = new EtcdConnection(node, watches, cluster, channel, client, tls != null, nanoTime);
-        connection.limits().activity().leaveWith(connection::stop);
-        CompletableFuture<Void> closed = new CompletableFuture<>();
-        connections.put(connection, closed);
-        var unused = channel.closeFuture().addListener(done -> {
-            connections.remove(connection);
-            closed.complete(null);
-        });
-        channel.pipeline().addLast(new ProtocolDetector(connection, largeRequests));
+    public String protocol() {
+        return "etcd";
     }
 
     @Override
-    public CompletionStage<Void> drain() {
-        connections.keySet().forEach(it -> it.thread().execute(it::stop));
-        return CompletableFuture.allOf(connections.values().toArray(CompletableFuture[]::new));
+    public boolean announcesNodes() {
+        return true;
     }
 
     @Override
-    public boolean hasSubscribers() {
-        return watchesByThread.values().stream().anyMatch(KeyWatches::hasWatches);
+    public int portOffset() {
+        return 50;
+    }
+
+    /** Clients compare texts, so only a refusal that etcd does not have keeps the words of the node. */
+    @Override
+    public Bytes refuse(Refusal refusal, String message) {
+        EtcdError error = switch (refusal) {
+            case NOT_AUTHENTICATED -> EtcdError.INVALID_TOKEN;
+            case OVER_LIMIT -> message.contains("too large") ? EtcdError.TOO_LARGE : EtcdError.TOO_MANY_REQUESTS;
+            case OVERLOADED -> EtcdError.OVERLOADED;
+            case UNAVAILABLE ->
+                message.contains("upgraded") ? EtcdError.own(EtcdCode.UNAVAILABLE, message) : EtcdError.NO_LEADER;
+        };
+        return error.toReply();
     }
 
     @Override
-    public void onMessage(Bytes revision) {
-        watchesByThread.values().forEach(KeyWatches::onRevision);
-    }
-
-    /** Watches read the history, so they lose nothing. */
-    @Override
-    public void onMessagesLost() {
-        watchesByThread.values().forEach(KeyWatches::onRevision);
+    public OpenPort open(PortContext node) {
+        return new OpenEtcdPort(node, System::nanoTime);
     }
 }

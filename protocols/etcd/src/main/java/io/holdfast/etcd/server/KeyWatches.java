@@ -1,12 +1,12 @@
 package io.holdfast.etcd.server;
 
-import io.holdfast.door.DoorContext;
-import io.holdfast.door.UnlessStopped;
 import io.holdfast.etcd.keyspace.EtcdKeyspace;
 import io.holdfast.etcd.keyspace.KeyRange;
 import io.holdfast.etcd.v1.HistoryRecord;
 import io.holdfast.etcd.v1.KeyEvent;
 import io.holdfast.etcd.v1.KeyValue;
+import io.holdfast.port.PortContext;
+import io.holdfast.port.UnlessStopped;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
@@ -40,7 +40,7 @@ final class KeyWatches {
 
     final EventBytes eventBytes = new EventBytes();
 
-    private final DoorContext node;
+    private final PortContext node;
     private final ScheduledExecutorService thread;
     private final AtomicInteger open = new AtomicInteger();
     private final AtomicBoolean hasNewRevisions = new AtomicBoolean();
@@ -59,7 +59,7 @@ final class KeyWatches {
 
     private int work;
 
-    KeyWatches(DoorContext node, ScheduledExecutorService thread) {
+    KeyWatches(PortContext node, ScheduledExecutorService thread) {
         this.node = node;
         this.thread = thread;
     }

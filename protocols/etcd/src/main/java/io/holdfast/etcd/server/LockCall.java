@@ -3,7 +3,6 @@ package io.holdfast.etcd.server;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.holdfast.core.model.Bytes;
-import io.holdfast.door.DoorContext;
 import io.holdfast.etcd.keyspace.EtcdError;
 import io.holdfast.etcd.keyspace.KeyRange;
 import io.holdfast.etcd.v1.CampaignRequest;
@@ -19,6 +18,7 @@ import io.holdfast.etcd.v1.LockResponse;
 import io.holdfast.etcd.v1.QueuedCall;
 import io.holdfast.etcd.v1.Turn;
 import io.holdfast.etcd.v1.UnlockRequest;
+import io.holdfast.port.PortContext;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
@@ -241,8 +241,8 @@ final class LockCall {
         }
     }
 
-    /** The door sends this itself, because the connection or the permissions of the client can have ended. */
-    private static void leave(DoorContext node, Bytes command, int attempt) {
+    /** The port sends this itself, because the connection or the permissions of the client can have ended. */
+    private static void leave(PortContext node, Bytes command, int attempt) {
         var unused = node.submit(command).whenComplete((reply, unknown) -> {
             if ((unknown != null || EtcdCall.reply(reply).getCode() != 0) && attempt < MAX_LEAVE_ATTEMPTS) {
                 var unusedToo = node.timer().schedule(() -> leave(node, command, attempt + 1), 1, TimeUnit.SECONDS);

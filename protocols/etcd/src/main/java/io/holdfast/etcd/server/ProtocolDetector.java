@@ -1,6 +1,6 @@
 package io.holdfast.etcd.server;
 
-import io.holdfast.door.RequestTurns;
+import io.holdfast.port.RequestTurns;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;

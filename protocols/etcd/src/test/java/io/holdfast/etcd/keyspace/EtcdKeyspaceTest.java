@@ -13,7 +13,7 @@ import static io.holdfast.etcd.keyspace.EtcdCommands.put;
 import static io.holdfast.etcd.keyspace.EtcdCommands.revoke;
 import static io.holdfast.etcd.keyspace.EtcdCommands.sender;
 import static io.holdfast.etcd.keyspace.KeyRange.bytes;
-import static io.holdfast.support.door.KeyspaceTable.SECOND;
+import static io.holdfast.support.port.KeyspaceTable.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

@@ -14,7 +14,7 @@ import io.holdfast.etcd.v1.KeyValue;
 import io.holdfast.etcd.v1.LeaseResponse;
 import io.holdfast.etcd.v1.RangeResponse;
 import io.holdfast.etcd.v1.Turn;
-import io.holdfast.support.door.KeyspaceTable;
+import io.holdfast.support.port.KeyspaceTable;
 import java.util.List;
 
 /** A lock table with the etcd keyspace. Each command is a log entry. */

@@ -1,7 +1,7 @@
 package io.holdfast.etcd.keyspace;
 
 import static io.holdfast.etcd.keyspace.EtcdCommands.revoke;
-import static io.holdfast.support.door.KeyspaceTable.SECOND;
+import static io.holdfast.support.port.KeyspaceTable.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.command.Command;

@@ -41,7 +41,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Sends the same random sequences of requests to a real etcd and to the door, half by gRPC and half by JSON, and
+ * Sends the same random sequences of requests to a real etcd and to the port, half by gRPC and half by JSON, and
  * compares all answers and the events of a watch. A revision is compared by its rank among those of its server.
  *
  * <p>The system properties {@code holdfast.sequences} and {@code holdfast.seed} set the number of sequences and the
@@ -63,7 +63,7 @@ class EtcdComparisonIT {
     @ParameterizedTest
     @EnumSource
     @Execution(ExecutionMode.CONCURRENT)
-    void the_door_answers_like_etcd(Protocol protocol, @TempDir Path folder) throws IOException, InterruptedException {
+    void the_port_answers_like_etcd(Protocol protocol, @TempDir Path folder) throws IOException, InterruptedException {
         assumeTrue(EtcdServers.isInstalled(), "needs " + EtcdServers.NEEDS);
         EtcdServers etcd = new EtcdServers(folder, 1, Servers::freePort);
         etcd.start();
@@ -169,7 +169,7 @@ class EtcdComparisonIT {
         }
 
         /**
-         * If the key {@code NAME} exists, the door uses two more revisions as tokens of a Lock call: one now, and one
+         * If the key {@code NAME} exists, the port uses two more revisions as tokens of a Lock call: one now, and one
          * when that key ends. This checks the first and deletes the key. After a further write, the ranks agree again.
          */
         private void skipToken(LockRequest lock, JsonObject answer) {

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
-import io.holdfast.door.DoorCaller;
 import io.holdfast.etcd.keyspace.EtcdError;
 import io.holdfast.etcd.keyspace.EtcdTable;
 import io.holdfast.etcd.server.EtcdTestClient.Protocol;
@@ -20,6 +19,7 @@ import io.holdfast.etcd.v1.RangeRequest;
 import io.holdfast.etcd.v1.RequestOp;
 import io.holdfast.etcd.v1.TxnRequest;
 import io.holdfast.etcd.v1.UnlockRequest;
+import io.holdfast.port.PortCaller;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -162,10 +162,10 @@ class EtcdEntriesTest {
 
     @Test
     void a_grant_is_not_reported_to_a_waiter_that_has_lost_its_permission() {
-        node.callers.put("token", new DoorCaller("shop", "shop", false, List.of("job"), List.of("job")));
+        node.callers.put("token", new PortCaller("shop", "shop", false, List.of("job"), List.of("job")));
         client.metadata.put("token", "token");
         Responses lock = waitingLock();
-        node.callers.put("token", new DoorCaller("shop", "shop", false, List.of("job"), List.of("other")));
+        node.callers.put("token", new PortCaller("shop", "shop", false, List.of("job"), List.of("other")));
 
         apply(delete("job/1"));
 
@@ -224,7 +224,7 @@ class EtcdEntriesTest {
     private void awaitWatch() {
         await().pollInterval(Duration.ofMillis(5))
                 .atMost(Duration.ofSeconds(60))
-                .until(node.door()::hasSubscribers);
+                .until(node.protocolPort()::hasSubscribers);
         node.awaitTasks();
     }
 

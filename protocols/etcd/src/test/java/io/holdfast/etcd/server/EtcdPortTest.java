@@ -7,10 +7,6 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
-import io.holdfast.door.ClientActivity;
-import io.holdfast.door.DoorCaller;
-import io.holdfast.door.FrontDoor.Refusal;
-import io.holdfast.door.NodeMemory;
 import io.holdfast.etcd.keyspace.EtcdError;
 import io.holdfast.etcd.keyspace.EtcdTable;
 import io.holdfast.etcd.server.EtcdTestClient.Protocol;
@@ -35,6 +31,10 @@ import io.holdfast.etcd.v1.TxnRequest;
 import io.holdfast.etcd.v1.WatchCancelRequest;
 import io.holdfast.etcd.v1.WatchCreateRequest;
 import io.holdfast.etcd.v1.WatchRequest;
+import io.holdfast.port.ClientActivity;
+import io.holdfast.port.NodeMemory;
+import io.holdfast.port.PortCaller;
+import io.holdfast.port.ProtocolPort.Refusal;
 import io.netty.handler.codec.http2.Http2FrameTypes;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -78,7 +78,7 @@ class EtcdPortTest {
         client.close();
         node.close();
         assertThat(node.buffers.bytes()).isZero();
-        assertThat(node.door().hasSubscribers()).isFalse();
+        assertThat(node.protocolPort().hasSubscribers()).isFalse();
     }
 
     @Test
@@ -152,7 +152,7 @@ class EtcdPortTest {
         node.apply(node.store.releaseCommand("job", "java"));
         node.passSeconds(60);
 
-        node.door().onMessagesLost();
+        node.protocolPort().onMessagesLost();
 
         assertError(lock.next(), EtcdError.SESSION_EXPIRED);
     }
@@ -212,7 +212,7 @@ class EtcdPortTest {
                     EtcdTestClient.print(manyRanges("key", 40)).toString());
             assertThat(socket.getInputStream().read()).isEqualTo('H');
             send(socket, "POST /v3/lock/lock", "Connection: close\r\n", "{\"name\":\"am9i\",\"lease\":10}");
-            until(() -> node.waiters() == 1 && node.door().hasSubscribers());
+            until(() -> node.waiters() == 1 && node.protocolPort().hasSubscribers());
 
             node.apply(node.store.releaseCommand("job", "java"));
             grant(11); // the port has had its turn
@@ -364,7 +364,7 @@ class EtcdPortTest {
         for (int i = 0; i < 40; i++) {
             putDirectly("key", "x".repeat(200_000));
         }
-        node.door().onMessagesLost();
+        node.protocolPort().onMessagesLost();
 
         JsonObject response = watch.next();
         while (response.has("events")) { // the watch can have read some before it waited
@@ -563,7 +563,7 @@ class EtcdPortTest {
         node.refusal = it -> Optional.of(refusal).filter(any -> commands.incrementAndGet() > 1 && isOverloaded.get());
         Responses watch = client.open("watch", watch("first", 0), watch("second", 0));
         watch.next();
-        until(() -> commands.get() > 2 || !node.door().hasSubscribers());
+        until(() -> commands.get() > 2 || !node.protocolPort().hasSubscribers());
 
         putDirectly("second", "2");
         putDirectly("first", "1");
@@ -617,7 +617,7 @@ class EtcdPortTest {
     @Test
     void a_denied_renewal_is_reported_as_a_lost_lease_and_the_others_continue() {
         node.callers.put("secret", shop("orders/"));
-        node.callers.put("other", new DoorCaller("other", "other", false, List.of("x"), List.of("x")));
+        node.callers.put("other", new PortCaller("other", "other", false, List.of("x"), List.of("x")));
         client.metadata.put("token", "other");
         grant(7);
         client.metadata.put("token", "secret");
@@ -675,7 +675,7 @@ class EtcdPortTest {
         try (Http2Frames frames = new Http2Frames(node.port)) {
             frames.await(Http2FrameTypes.SETTINGS);
 
-            var unused = node.door().drain();
+            var unused = node.protocolPort().drain();
 
             frames.await(Http2FrameTypes.GO_AWAY);
             frames.call("/etcdserverpb.KV/Put", Http2Frames.framed(put("key", "")));
@@ -698,7 +698,7 @@ class EtcdPortTest {
         Responses renewal = client.open("lease/keepalive", lease(10));
         until(() -> commands.get() == 2);
 
-        CompletableFuture<Void> drained = node.door().drain().toCompletableFuture();
+        CompletableFuture<Void> drained = node.protocolPort().drain().toCompletableFuture();
 
         assertError(lock.next(), EtcdCall.STOPPED);
         assertThat(node.waiters()).isZero();
@@ -930,7 +930,7 @@ class EtcdPortTest {
         grant(10);
         node.apply(node.store.acquireCommand("job", "java"));
         Responses lock = client.open("lock/lock", lock(10));
-        until(() -> node.waiters() == 1 && node.door().hasSubscribers());
+        until(() -> node.waiters() == 1 && node.protocolPort().hasSubscribers());
         return lock;
     }
 
@@ -1000,8 +1000,8 @@ class EtcdPortTest {
                         .build());
     }
 
-    private static DoorCaller shop(String prefix) {
-        return new DoorCaller("shop", "shop", false, List.of(prefix), List.of(prefix));
+    private static PortCaller shop(String prefix) {
+        return new PortCaller("shop", "shop", false, List.of(prefix), List.of(prefix));
     }
 
     private static long revision(JsonObject response) {

@@ -8,19 +8,19 @@ import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
-import io.holdfast.door.DoorCaller;
-import io.holdfast.door.DoorClient;
-import io.holdfast.door.DoorCluster;
-import io.holdfast.door.FrontDoor.Refusal;
-import io.holdfast.door.NodeMemory;
-import io.holdfast.door.OpenDoor;
-import io.holdfast.door.RequestClass;
 import io.holdfast.etcd.keyspace.EtcdKeyspace;
 import io.holdfast.etcd.keyspace.EtcdTable;
 import io.holdfast.etcd.keyspace.KeyRange;
 import io.holdfast.etcd.v1.EtcdCommand;
-import io.holdfast.support.door.FakeDoorClient;
-import io.holdfast.support.door.FakeNode;
+import io.holdfast.port.NodeMemory;
+import io.holdfast.port.OpenPort;
+import io.holdfast.port.PortCaller;
+import io.holdfast.port.PortClient;
+import io.holdfast.port.PortCluster;
+import io.holdfast.port.ProtocolPort.Refusal;
+import io.holdfast.port.RequestClass;
+import io.holdfast.support.port.FakeNode;
+import io.holdfast.support.port.FakePortClient;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
@@ -41,8 +41,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 
-/** The real door and the real lock table on a port, without Raft. Lease time stands still unless a test moves it. */
-final class InMemoryNode extends FakeNode<EtcdTable> implements DoorCluster, AutoCloseable {
+/** The real port and the real lock table, without Raft. Lease time stands still unless a test moves it. */
+final class InMemoryNode extends FakeNode<EtcdTable> implements PortCluster, AutoCloseable {
     final int port;
 
     final AtomicLong reads = new AtomicLong();
@@ -64,7 +64,7 @@ final class InMemoryNode extends FakeNode<EtcdTable> implements DoorCluster, Aut
     /** Whether commands are executed, but their outcome is reported as unknown. */
     volatile boolean losesReplies;
 
-    /** Whether the door hears nothing of new revisions, as on a node that is behind. */
+    /** Whether the port hears nothing of new revisions, as on a node that is behind. */
     volatile boolean dropsMessages;
 
     /** Runs before each command of a client, as if its entry came first in the log. */
@@ -74,7 +74,7 @@ final class InMemoryNode extends FakeNode<EtcdTable> implements DoorCluster, Aut
     volatile CompletableFuture<?> beforeReply = CompletableFuture.completedFuture(null);
 
     private final EventLoopGroup threads = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
-    private final OpenDoor door = new EtcdPort(this, nanoTime::get);
+    private final OpenPort protocolPort = new OpenEtcdPort(this, nanoTime::get);
 
     InMemoryNode() {
         super(new EtcdTable(FeatureLevel.NEWEST), EtcdKeyspace.TYPE);
@@ -84,7 +84,7 @@ final class InMemoryNode extends FakeNode<EtcdTable> implements DoorCluster, Aut
                 .childHandler(new ChannelInitializer<>() {
                     @Override
                     protected void initChannel(Channel channel) {
-                        door.serve(channel, new Client(openAccount(channel)));
+                        protocolPort.serve(channel, new Client(openAccount(channel)));
                     }
                 })
                 .bind("127.0.0.1", 0)
@@ -93,8 +93,8 @@ final class InMemoryNode extends FakeNode<EtcdTable> implements DoorCluster, Aut
         port = ((InetSocketAddress) server.localAddress()).getPort();
     }
 
-    OpenDoor door() {
-        return door;
+    OpenPort protocolPort() {
+        return protocolPort;
     }
 
     Applied apply(Command... entry) {
@@ -102,8 +102,8 @@ final class InMemoryNode extends FakeNode<EtcdTable> implements DoorCluster, Aut
         synchronized (this) {
             applied = store.apply(entry);
         }
-        if (!dropsMessages && door.hasSubscribers()) {
-            applied.messages().forEach(it -> door.onMessage(it.content()));
+        if (!dropsMessages && protocolPort.hasSubscribers()) {
+            applied.messages().forEach(it -> protocolPort.onMessage(it.content()));
         }
         return applied;
     }
@@ -169,7 +169,7 @@ final class InMemoryNode extends FakeNode<EtcdTable> implements DoorCluster, Aut
     }
 
     @Override
-    public DoorCluster cluster() {
+    public PortCluster cluster() {
         return this;
     }
 
@@ -233,7 +233,7 @@ final class InMemoryNode extends FakeNode<EtcdTable> implements DoorCluster, Aut
         threads.shutdownGracefully(0, 1, TimeUnit.SECONDS).syncUninterruptibly();
     }
 
-    private final class Client extends FakeDoorClient {
+    private final class Client extends FakePortClient {
 
         Client(NodeMemory.Account account) {
             super(account, callers);
@@ -241,20 +241,20 @@ final class InMemoryNode extends FakeNode<EtcdTable> implements DoorCluster, Aut
 
         @Override
         public void submit(
-                Function<DoorCaller, Bytes> command, RequestClass requestClass, CompletableFuture<Bytes> reply) {
+                Function<PortCaller, Bytes> command, RequestClass requestClass, CompletableFuture<Bytes> reply) {
             var unused = execute(command, InMemoryNode.this::submit)
                     .thenApply(reply::complete)
                     .exceptionally(reply::completeExceptionally);
         }
 
         private CompletionStage<Bytes> execute(
-                Function<DoorCaller, Bytes> command, Function<Bytes, CompletionStage<Bytes>> store) {
+                Function<PortCaller, Bytes> command, Function<Bytes, CompletionStage<Bytes>> store) {
             beforeCommand.run();
             Bytes encoded = command.apply(caller().orElseThrow());
             Optional<Refusal> refused =
                     refusal.apply(EtcdCall.parse(EtcdCommand.parser(), KeyRange.bytes(encoded.latin1())));
             if (refused.isPresent()) {
-                return CompletableFuture.completedFuture(new EtcdDoor().refuse(refused.get(), ""));
+                return CompletableFuture.completedFuture(new EtcdPort().refuse(refused.get(), ""));
             }
             CompletionStage<Bytes> reply = store.apply(encoded).thenCombine(beforeReply, (it, unused) -> it);
             return losesReplies ? CompletableFuture.failedFuture(new IllegalStateException("unknown")) : reply;
@@ -262,7 +262,7 @@ final class InMemoryNode extends FakeNode<EtcdTable> implements DoorCluster, Aut
 
         @Override
         public void read(
-                Function<DoorCaller, Bytes> command,
+                Function<PortCaller, Bytes> command,
                 boolean isLinearizable,
                 RequestClass requestClass,
                 CompletableFuture<Bytes> reply) {
@@ -281,13 +281,13 @@ final class InMemoryNode extends FakeNode<EtcdTable> implements DoorCluster, Aut
         }
 
         @Override
-        public DoorClient fork() {
+        public PortClient fork() {
             return new Client(account);
         }
 
         @Override
-        public void auditRefusal(Optional<DoorCaller> caller, String action, Map<String, String> details) {
-            audit.add(caller.map(DoorCaller::name).orElse("?") + " " + action);
+        public void auditRefusal(Optional<PortCaller> caller, String action, Map<String, String> details) {
+            audit.add(caller.map(PortCaller::name).orElse("?") + " " + action);
         }
     }
 }

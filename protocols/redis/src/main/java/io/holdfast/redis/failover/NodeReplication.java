@@ -1,7 +1,7 @@
 package io.holdfast.redis.failover;
 
-import io.holdfast.door.DoorCluster;
-import io.holdfast.door.DoorCluster.Member;
+import io.holdfast.port.PortCluster;
+import io.holdfast.port.PortCluster.Member;
 import io.holdfast.redis.value.RedisReply;
 import java.util.List;
 import java.util.Locale;
@@ -18,7 +18,7 @@ public final class NodeReplication implements Replication {
     private static final long PAUSE_MILLIS = 20;
     private static final long MAX_PAUSE_MILLIS = 1_000;
 
-    private final DoorCluster cluster;
+    private final PortCluster cluster;
     private final ScheduledExecutorService timer;
 
     /** Empty if clients must not be sent to other nodes. */
@@ -27,7 +27,7 @@ public final class NodeReplication implements Replication {
     private CompletionStage<?> lastCommand = CompletableFuture.completedFuture(null);
     private boolean hasAskedSentinel;
 
-    public NodeReplication(DoorCluster cluster, ScheduledExecutorService timer, Optional<Sentinel> sentinel) {
+    public NodeReplication(PortCluster cluster, ScheduledExecutorService timer, Optional<Sentinel> sentinel) {
         this.cluster = cluster;
         this.timer = timer;
         this.sentinel = sentinel;

@@ -1,6 +1,6 @@
 package io.holdfast.redis.failover;
 
-import io.holdfast.door.DoorCluster;
+import io.holdfast.port.PortCluster;
 import io.holdfast.redis.value.CommandException;
 import io.holdfast.redis.value.RedisReply;
 import java.util.ArrayList;
@@ -17,7 +17,7 @@ final class OneShard {
 
     private OneShard() {}
 
-    static RedisReply run(DoorCluster cluster, String subcommand, List<String> words) {
+    static RedisReply run(PortCluster cluster, String subcommand, List<String> words) {
         return switch (subcommand) {
             case "myid" -> new RedisReply.Bulk(Peer.id(cluster, cluster.nodeId()));
             case "info" -> new RedisReply.Bulk(info(cluster));
@@ -36,7 +36,7 @@ final class OneShard {
         };
     }
 
-    private static List<Peer> masterFirst(DoorCluster cluster) {
+    private static List<Peer> masterFirst(PortCluster cluster) {
         Peer master = Peer.master(cluster).orElseThrow(() -> new CommandException("CLUSTERDOWN The cluster is down"));
         return Stream.concat(
                         Stream.of(master),
@@ -44,7 +44,7 @@ final class OneShard {
                 .toList();
     }
 
-    private static String info(DoorCluster cluster) {
+    private static String info(PortCluster cluster) {
         boolean isOk = Peer.master(cluster).isPresent();
         return String.join(
                 "\r\n",

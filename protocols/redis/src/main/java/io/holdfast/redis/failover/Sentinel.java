@@ -1,6 +1,6 @@
 package io.holdfast.redis.failover;
 
-import io.holdfast.door.DoorCluster;
+import io.holdfast.port.PortCluster;
 import io.holdfast.redis.value.CommandException;
 import io.holdfast.redis.value.RedisReply;
 import java.util.ArrayList;
@@ -17,7 +17,7 @@ public final class Sentinel {
     private static final Set<String> CHANNELS = Set.of(
             SWITCH_MASTER, "+replica-reconf-done", "+slave-reconf-done", "+slave", "+sentinel", "+sdown", "-sdown");
 
-    private final DoorCluster cluster;
+    private final PortCluster cluster;
     private final String masterName;
 
     /** Until a client asks, the members need not be watched closely. */
@@ -25,7 +25,7 @@ public final class Sentinel {
 
     private Optional<Peer> announced = Optional.empty();
 
-    public Sentinel(DoorCluster cluster, String masterName) {
+    public Sentinel(PortCluster cluster, String masterName) {
         this.cluster = cluster;
         this.masterName = masterName;
     }

@@ -14,7 +14,7 @@ import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.ReplayLevels;
-import io.holdfast.door.OwnerPseudonyms;
+import io.holdfast.port.OwnerPseudonyms;
 import io.holdfast.redis.keyspace.store.KeyRecord;
 import io.holdfast.redis.value.RedisReply;
 import java.util.List;

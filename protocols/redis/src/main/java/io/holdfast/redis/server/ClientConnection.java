@@ -2,10 +2,10 @@ package io.holdfast.redis.server;
 
 import static io.holdfast.redis.server.ServerCommands.bulk;
 
-import io.holdfast.door.ConnectionLimits;
-import io.holdfast.door.ListedClient;
-import io.holdfast.door.NodeMemory.Counted;
-import io.holdfast.door.NodeMemory.SharedBytes;
+import io.holdfast.port.ConnectionLimits;
+import io.holdfast.port.ListedClient;
+import io.holdfast.port.NodeMemory.Counted;
+import io.holdfast.port.NodeMemory.SharedBytes;
 import io.holdfast.redis.keyspace.BlockingCommands;
 import io.holdfast.redis.keyspace.CommandTable;
 import io.holdfast.redis.keyspace.RedisCommand;

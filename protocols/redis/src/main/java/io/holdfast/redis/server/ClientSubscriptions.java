@@ -2,9 +2,9 @@ package io.holdfast.redis.server;
 
 import static io.holdfast.redis.server.ServerCommands.bulk;
 
-import io.holdfast.door.NodeMemory;
-import io.holdfast.door.NodeMemory.Ceiling;
-import io.holdfast.door.NodeMemory.SharedBytes;
+import io.holdfast.port.NodeMemory;
+import io.holdfast.port.NodeMemory.Ceiling;
+import io.holdfast.port.NodeMemory.SharedBytes;
 import io.holdfast.redis.keyspace.library.RedissonChannels;
 import io.holdfast.redis.keyspace.store.Databases;
 import io.holdfast.redis.server.ClientConnection.Delivery;

@@ -2,7 +2,7 @@ package io.holdfast.redis.server;
 
 import static io.holdfast.redis.server.ServerCommands.bulk;
 
-import io.holdfast.door.ConnectionLimits;
+import io.holdfast.port.ConnectionLimits;
 import io.holdfast.redis.keyspace.CommandTable;
 import io.holdfast.redis.keyspace.store.Databases;
 import io.holdfast.redis.value.CommandException;

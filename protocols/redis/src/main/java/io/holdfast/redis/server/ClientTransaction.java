@@ -1,7 +1,7 @@
 package io.holdfast.redis.server;
 
 import io.holdfast.core.keyspace.Budget;
-import io.holdfast.door.ConnectionLimits;
+import io.holdfast.port.ConnectionLimits;
 import io.holdfast.redis.keyspace.CommandTable;
 import io.holdfast.redis.keyspace.RequestOptions;
 import io.holdfast.redis.keyspace.store.Databases;

@@ -1,6 +1,6 @@
 package io.holdfast.redis.server;
 
-import io.holdfast.door.ListedClient;
+import io.holdfast.port.ListedClient;
 import io.holdfast.redis.failover.Replication;
 import io.holdfast.redis.value.RedisReply;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.holdfast.redis.server;
 
-import io.holdfast.door.ConnectionLimits;
-import io.holdfast.door.NodeMemory.Counted;
+import io.holdfast.port.ConnectionLimits;
+import io.holdfast.port.NodeMemory.Counted;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;

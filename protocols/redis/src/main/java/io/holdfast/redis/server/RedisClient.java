@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.core.model.Bytes;
-import io.holdfast.door.DoorCaller;
-import io.holdfast.door.DoorClient;
-import io.holdfast.door.ListedClient;
-import io.holdfast.door.RequestClass;
+import io.holdfast.port.ListedClient;
+import io.holdfast.port.PortCaller;
+import io.holdfast.port.PortClient;
+import io.holdfast.port.RequestClass;
 import io.holdfast.redis.failover.NodeReplication;
 import io.holdfast.redis.failover.Replication;
 import io.holdfast.redis.keyspace.BlockingCommands;
@@ -27,7 +27,7 @@ import java.util.concurrent.CompletionStage;
 final class RedisClient implements CommandSubmitter {
     private static final RedisReply NOT_AUTHENTICATED = new RedisReply.ErrorReply("NOAUTH Authentication required.");
 
-    private final DoorClient node;
+    private final PortClient node;
 
     /** A client that sends it can use all keys. If there is one, each client must authenticate. */
     private final Optional<String> password;
@@ -35,13 +35,13 @@ final class RedisClient implements CommandSubmitter {
     private final NodeReplication replication;
     private boolean hasLoggedIn;
 
-    RedisClient(DoorClient node, Optional<String> password, NodeReplication replication) {
+    RedisClient(PortClient node, Optional<String> password, NodeReplication replication) {
         this.replication = replication;
         this.node = node;
         this.password = password;
     }
 
-    private Optional<DoorCaller> caller() {
+    private Optional<PortCaller> caller() {
         // Before a login, only a client certificate gives the caller a name.
         return node.caller()
                 .filter(it -> password.isEmpty() || hasLoggedIn || !it.name().isEmpty());
@@ -113,7 +113,7 @@ final class RedisClient implements CommandSubmitter {
 
     @Override
     public CompletionStage<RedisReply> submit(List<String> command) {
-        Optional<DoorCaller> caller = caller();
+        Optional<PortCaller> caller = caller();
         if (caller.isEmpty()) {
             return CompletableFuture.completedFuture(NOT_AUTHENTICATED); // the token was removed since AUTH
         }
@@ -140,7 +140,7 @@ final class RedisClient implements CommandSubmitter {
     }
 
     /** Some libraries ignore a refusal, so the log and {@code doctor} name the permission. Any thread can call it. */
-    private void explainRefusal(List<String> words, DoorCaller caller) {
+    private void explainRefusal(List<String> words, PortCaller caller) {
         List<String> writable =
                 caller.writable().stream().map(Bytes::encodeUtf8).toList();
         LibraryPermissions.missing(
@@ -156,7 +156,7 @@ final class RedisClient implements CommandSubmitter {
         return HolderCommands.renewsOrReleases(command) ? RequestClass.RELEASE : RequestClass.OTHER;
     }
 
-    private static Bytes encode(List<String> command, DoorCaller caller) {
+    private static Bytes encode(List<String> command, PortCaller caller) {
         return ReplicatedKeyspace.encode(
                 isUnrestricted(caller)
                         ? command
@@ -165,7 +165,7 @@ final class RedisClient implements CommandSubmitter {
     }
 
     /** The commands of such a caller need no prefix: it can use all keys, and they count for no principal. */
-    private static boolean isUnrestricted(DoorCaller caller) {
+    private static boolean isUnrestricted(PortCaller caller) {
         return caller.isAdministrator() && caller.principal().isEmpty();
     }
 }

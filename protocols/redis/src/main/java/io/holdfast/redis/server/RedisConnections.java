@@ -2,10 +2,10 @@ package io.holdfast.redis.server;
 
 import io.holdfast.core.command.Event;
 import io.holdfast.core.model.Bytes;
-import io.holdfast.door.ConnectionLimits;
-import io.holdfast.door.DoorClient;
-import io.holdfast.door.DoorContext;
-import io.holdfast.door.OpenDoor;
+import io.holdfast.port.ConnectionLimits;
+import io.holdfast.port.OpenPort;
+import io.holdfast.port.PortClient;
+import io.holdfast.port.PortContext;
 import io.holdfast.redis.failover.NodeReplication;
 import io.holdfast.redis.failover.Sentinel;
 import io.holdfast.redis.keyspace.KeyspaceMessage;
@@ -19,7 +19,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /** Serves the Redis clients of one node, and tells them about published messages and released locks. */
-final class RedisConnections implements OpenDoor {
+final class RedisConnections implements OpenPort {
     /** A connection stops reading above the second number of bytes that wait to be sent, until the first is reached. */
     private static final WriteBufferWaterMark OUTPUT = new WriteBufferWaterMark(256 << 10, 4 << 20);
 
@@ -29,10 +29,10 @@ final class RedisConnections implements OpenDoor {
     private final int maxRequestBytes;
     private final Optional<String> password;
 
-    private final DoorContext node;
+    private final PortContext node;
     private final Optional<Sentinel> sentinel;
 
-    RedisConnections(int maxRequestBytes, Optional<String> password, DoorContext node, Optional<Sentinel> sentinel) {
+    RedisConnections(int maxRequestBytes, Optional<String> password, PortContext node, Optional<Sentinel> sentinel) {
         this.node = node;
         this.sentinel = sentinel;
         sentinel.ifPresent(it -> {
@@ -48,7 +48,7 @@ final class RedisConnections implements OpenDoor {
     }
 
     @Override
-    public void serve(Channel channel, DoorClient client) {
+    public void serve(Channel channel, PortClient client) {
         addHandlers(
                 channel,
                 maxRequestBytes,

@@ -1,6 +1,6 @@
 package io.holdfast.redis.server;
 
-import io.holdfast.door.ConnectionLimits;
+import io.holdfast.port.ConnectionLimits;
 import io.holdfast.redis.value.RedisReply;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelFuture;

@@ -1,6 +1,6 @@
 package io.holdfast.redis.server;
 
-import io.holdfast.door.ConnectionLimits;
+import io.holdfast.port.ConnectionLimits;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.codec.DecoderException;

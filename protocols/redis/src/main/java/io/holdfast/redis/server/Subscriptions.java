@@ -2,7 +2,7 @@ package io.holdfast.redis.server;
 
 import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.keyspace.OverBudgetException;
-import io.holdfast.door.NodeMemory.SharedBytes;
+import io.holdfast.port.NodeMemory.SharedBytes;
 import io.holdfast.redis.keyspace.KeyspaceMessage;
 import io.holdfast.redis.value.GlobPattern;
 import java.util.Map;

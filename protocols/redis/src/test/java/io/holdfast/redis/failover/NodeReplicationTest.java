@@ -3,7 +3,7 @@ package io.holdfast.redis.failover;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.holdfast.door.DoorCluster;
+import io.holdfast.port.PortCluster;
 import io.holdfast.redis.value.RedisReply;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -126,7 +126,7 @@ class NodeReplicationTest {
     }
 
     /** The cluster as n2 sees it. n1 leads. */
-    private static final class ThreeNodes implements DoorCluster {
+    private static final class ThreeNodes implements PortCluster {
         final Set<String> serving = new ConcurrentSkipListSet<>(Set.of("n1", "n2", "n3"));
         final Map<String, Long> applied = new ConcurrentHashMap<>();
 

@@ -3,8 +3,8 @@ package io.holdfast.redis.server;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.door.ConnectionLimits;
-import io.holdfast.door.NodeMemory;
+import io.holdfast.port.ConnectionLimits;
+import io.holdfast.port.NodeMemory;
 import io.holdfast.redis.value.RedisReply;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;

@@ -1,7 +1,7 @@
 package io.holdfast.redis.server;
 
-import io.holdfast.door.ConnectionLimits;
-import io.holdfast.door.NodeMemory;
+import io.holdfast.port.ConnectionLimits;
+import io.holdfast.port.NodeMemory;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;

@@ -25,12 +25,12 @@ class UnsupportedCommandsIT {
         List<String> unnamed = new ArrayList<>();
         try (RedisServer redis = server.start(folder);
                 RespConnection real = new RespConnection(redis.port());
-                TestServer door = new TestServer(1 << 20, new InMemoryCommands(subscriptions), subscriptions)) {
+                TestServer port = new TestServer(1 << 20, new InMemoryCommands(subscriptions), subscriptions)) {
             List<? extends RedisReply> names = ((RedisReply.Array) real.call("COMMAND", "LIST")).items();
             assertThat(names).hasSizeGreaterThan(200);
             for (RedisReply listed : names) {
                 String name = ((RedisReply.Bulk) listed).value().split("\\|", -1)[0];
-                try (RespConnection client = new RespConnection(door.port())) {
+                try (RespConnection client = new RespConnection(port.port())) {
                     if (client.call(name) instanceof RedisReply.ErrorReply error
                             && UnsupportedCommands.kindOf(error).equals(Optional.of("an unknown command"))) {
                         unnamed.add(name);

@@ -25,8 +25,8 @@ class UnsupportedCommandsTest {
             """)
     void commands_are_named_and_greetings_are_ignored(String request, String kind) throws IOException {
         Subscriptions subscriptions = new Subscriptions();
-        try (TestServer door = new TestServer(1 << 20, new InMemoryCommands(subscriptions), subscriptions);
-                RespConnection client = new RespConnection(door.port())) {
+        try (TestServer port = new TestServer(1 << 20, new InMemoryCommands(subscriptions), subscriptions);
+                RespConnection client = new RespConnection(port.port())) {
             RedisReply.ErrorReply error = (RedisReply.ErrorReply) client.call(request.split(" ", -1));
 
             assertThat(UnsupportedCommands.kindOf(error)).isEqualTo(Optional.ofNullable(kind));

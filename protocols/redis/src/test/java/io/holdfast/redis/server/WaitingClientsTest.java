@@ -2,7 +2,7 @@ package io.holdfast.redis.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.door.NodeMemory;
+import io.holdfast.port.NodeMemory;
 import io.holdfast.redis.RespConnection;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
 import io.holdfast.redis.value.RedisReply;

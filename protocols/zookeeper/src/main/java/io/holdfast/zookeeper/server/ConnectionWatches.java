@@ -6,10 +6,10 @@ import static io.holdfast.zookeeper.server.WatchTable.DATA;
 import static io.holdfast.zookeeper.server.WatchTable.PERSISTENT;
 import static io.holdfast.zookeeper.server.WatchTable.RECURSIVE;
 
-import io.holdfast.door.ConnectionLimits;
-import io.holdfast.door.DoorContext;
-import io.holdfast.door.NodeMemory.Ceiling;
-import io.holdfast.door.NodeMemory.SharedBytes;
+import io.holdfast.port.ConnectionLimits;
+import io.holdfast.port.NodeMemory.Ceiling;
+import io.holdfast.port.NodeMemory.SharedBytes;
+import io.holdfast.port.PortContext;
 import io.holdfast.zookeeper.protocol.KeeperError;
 import io.holdfast.zookeeper.protocol.KeeperRequest;
 import io.holdfast.zookeeper.protocol.OpCode;
@@ -118,7 +118,7 @@ final class ConnectionWatches {
      * <p>The tree of this node can be ahead of the changes that have arrived. A notification is then early, but none is
      * lost: a watch that is set now gets all later changes. None is refused, because clients ignore the reply.
      */
-    void restore(KeeperRequest.SetWatches request, PathAccess access, DoorContext node) {
+    void restore(KeeperRequest.SetWatches request, PathAccess access, PortContext node) {
         long seen = request.seenZxid();
         lookUp(request.data(), access::canFind, node, (path, found) -> {
             if (found.isPresent() && found.get().data() <= seen) {
@@ -148,7 +148,7 @@ final class ConnectionWatches {
     private void lookUp(
             List<String> paths,
             Predicate<String> isAllowed,
-            DoorContext node,
+            PortContext node,
             BiConsumer<String, Optional<TreeKeyspace.ChangeZxids>> receiver) {
         List<String> allowed = paths.stream().filter(isAllowed).toList();
         for (int from = 0; from < allowed.size(); from += PATHS_PER_READ) {

@@ -1,9 +1,9 @@
 package io.holdfast.zookeeper.server;
 
-import io.holdfast.door.DoorClient;
-import io.holdfast.door.DoorCluster;
-import io.holdfast.door.DoorContext;
-import io.holdfast.door.ListedClient;
+import io.holdfast.port.ListedClient;
+import io.holdfast.port.PortClient;
+import io.holdfast.port.PortCluster;
+import io.holdfast.port.PortContext;
 import io.holdfast.zookeeper.tree.TreeKeyspace;
 import java.util.List;
 import java.util.Optional;
@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
 
 /** Answers ZooKeeper's monitoring commands. They need no credentials, so all but {@code cons} show only numbers. */
 final class FourLetterWords {
-    /** The version of ZooKeeper whose protocol the door speaks. Clients choose features by it. */
+    /** The version of ZooKeeper whose protocol the port speaks. Clients choose features by it. */
     private static final String VERSION = "3.9.5-holdfast";
 
     /** The commands of ZooKeeper that this port does not have. */
@@ -22,7 +22,7 @@ final class FourLetterWords {
 
     private FourLetterWords() {}
 
-    static String answer(String word, DoorContext node, int connections, int watches) {
+    static String answer(String word, PortContext node, int connections, int watches) {
         return switch (word) {
             case "ruok" -> "imok";
             case "envi" -> "Environment:\nzookeeper.version=" + VERSION + "\n";
@@ -36,7 +36,7 @@ final class FourLetterWords {
     }
 
     /** Answers {@code cons}, without the ids of sessions. */
-    static String connections(DoorClient client) {
+    static String connections(PortClient client) {
         long now = System.currentTimeMillis();
         Optional<List<ListedClient>> clients;
         try {
@@ -52,8 +52,8 @@ final class FourLetterWords {
                 .orElse("cons needs the permission read for all locks; use 'holdfast clients --protocol zookeeper'\n");
     }
 
-    private static String figures(String word, DoorContext node, int connections, int watches) {
-        DoorCluster cluster = node.cluster();
+    private static String figures(String word, PortContext node, int connections, int watches) {
+        PortCluster cluster = node.cluster();
         String mode = cluster.leaderId().equals(Optional.of(cluster.nodeId())) ? "leader" : "follower";
         TreeKeyspace.Figures tree = node.readHere(keyspace -> ((TreeKeyspace) keyspace).figures());
         if (word.equals("mntr")) {

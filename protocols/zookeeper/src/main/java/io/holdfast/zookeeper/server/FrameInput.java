@@ -2,7 +2,7 @@ package io.holdfast.zookeeper.server;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.holdfast.door.ConnectionLimits;
+import io.holdfast.port.ConnectionLimits;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;

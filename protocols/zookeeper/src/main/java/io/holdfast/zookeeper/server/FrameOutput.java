@@ -2,10 +2,10 @@ package io.holdfast.zookeeper.server;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.holdfast.door.ConnectionLimits;
-import io.holdfast.door.NodeMemory.Counted;
-import io.holdfast.door.NodeMemory.SharedBytes;
-import io.holdfast.door.UnlessStopped;
+import io.holdfast.port.ConnectionLimits;
+import io.holdfast.port.NodeMemory.Counted;
+import io.holdfast.port.NodeMemory.SharedBytes;
+import io.holdfast.port.UnlessStopped;
 import io.holdfast.zookeeper.protocol.JuteWriter;
 import io.holdfast.zookeeper.protocol.KeeperError;
 import io.holdfast.zookeeper.protocol.ZnodeEvent;

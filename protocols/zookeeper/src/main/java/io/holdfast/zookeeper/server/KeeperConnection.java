@@ -2,8 +2,8 @@ package io.holdfast.zookeeper.server;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.holdfast.door.DoorClient;
-import io.holdfast.door.RequestClass;
+import io.holdfast.port.PortClient;
+import io.holdfast.port.RequestClass;
 import io.holdfast.zookeeper.tree.SessionChange;
 import io.holdfast.zookeeper.tree.SessionStep;
 import io.holdfast.zookeeper.tree.TreeCommand;
@@ -37,9 +37,9 @@ final class KeeperConnection extends ChannelInboundHandlerAdapter {
     /** While its output is full, a connection collects this much input, so that it notices the pings of its client. */
     private static final int READ_AHEAD_BYTES = 64 << 10;
 
-    private final KeeperConnections door;
+    private final KeeperConnections port;
     private final Channel channel;
-    private final DoorClient client;
+    private final PortClient client;
     private final FrameInput input;
     private final FrameOutput output;
 
@@ -54,8 +54,8 @@ final class KeeperConnection extends ChannelInboundHandlerAdapter {
     private @Nullable SessionRequests requests;
     private @Nullable Future<?> silenceCheck;
 
-    KeeperConnection(KeeperConnections door, Channel channel, DoorClient client, FrameOutput output) {
-        this.door = door;
+    KeeperConnection(KeeperConnections port, Channel channel, PortClient client, FrameOutput output) {
+        this.port = port;
         this.channel = channel;
         this.client = client;
         this.input = new FrameInput(channel.alloc(), client.limits());
@@ -151,16 +151,16 @@ final class KeeperConnection extends ChannelInboundHandlerAdapter {
         if (word.isPresent()) {
             word.filter(FourLetterWords.UNSUPPORTED::contains)
                     .ifPresent(client.limits().activity()::recordUnsupported);
-            String answer = word.get().equals("cons") ? FourLetterWords.connections(client) : door.answer(word.get());
+            String answer = word.get().equals("cons") ? FourLetterWords.connections(client) : port.answer(word.get());
             client.limits().add(answer.length()); // until the connection is closed
             var unused = channel.writeAndFlush(Unpooled.copiedBuffer(answer, ISO_8859_1))
                     .addListener(ChannelFutureListener.CLOSE);
             return true;
         }
         Optional<String> frame = input.next(MAX_HANDSHAKE_BYTES);
-        frame.map(it -> ConnectRequest.read(it, door.settings)).ifPresent(request -> {
+        frame.map(it -> ConnectRequest.read(it, port.settings)).ifPresent(request -> {
             // Before the handshake, so that a change of the session in between is not missed.
-            door.subscribe(request.session(), this, channel);
+            port.subscribe(request.session(), this, channel);
             startHandshake(request);
         });
         return frame.isPresent();
@@ -171,16 +171,16 @@ final class KeeperConnection extends ChannelInboundHandlerAdapter {
             output.abort(); // invariant I9; the client tries the next node
             return;
         }
-        long startNanos = door.nanoTime.getAsLong();
+        long startNanos = port.nanoTime.getAsLong();
         boolean isAdmitted = client.caller().isPresent();
-        SessionStep step = request.toStep(isAdmitted, door.isAfterRestore(request.seenZxid()));
+        SessionStep step = request.toStep(isAdmitted, port.isAfterRestore(request.seenZxid()));
         Consumer<SessionStep.Result> receiver = result -> output.later(() -> endHandshake(request, startNanos, result));
         if (isAdmitted) {
             var unused = client.submit(caller -> new TreeCommand.Steps(List.of(step)).encode(), RequestClass.OTHER)
                     .whenComplete((reply, unknown) -> receiver.accept(
                             SessionBatches.results(reply).stream().findFirst().orElse(SessionStep.Result.REFUSED)));
         } else {
-            door.batches.add(waitedMillis -> step, receiver);
+            port.batches.add(waitedMillis -> step, receiver);
         }
     }
 
@@ -202,7 +202,7 @@ final class KeeperConnection extends ChannelInboundHandlerAdapter {
             return;
         }
         long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(result.timeoutMillis());
-        long nowNanos = door.nanoTime.getAsLong();
+        long nowNanos = port.nanoTime.getAsLong();
         if (!request.isNewSession() && nowNanos - startNanos > timeoutNanos / 4) {
             startHandshake(request); // the reply would promise more time than the session may have left
             return;
@@ -211,7 +211,7 @@ final class KeeperConnection extends ChannelInboundHandlerAdapter {
         output.renewed(request.isNewSession() ? nowNanos : startNanos);
         output.setTimeout(timeoutNanos);
         output.send(request.reply(result).toString());
-        requests = new SessionRequests(door, client, output, request, number, this::readFrames);
+        requests = new SessionRequests(port, client, output, request, number, this::readFrames);
         output.checkNotifications(requests::hasPermissions);
         closeIfSilentFor(timeoutNanos);
         readFrames();

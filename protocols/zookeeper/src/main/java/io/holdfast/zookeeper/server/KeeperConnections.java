@@ -1,9 +1,9 @@
 package io.holdfast.zookeeper.server;
 
 import io.holdfast.core.model.Bytes;
-import io.holdfast.door.DoorClient;
-import io.holdfast.door.DoorContext;
-import io.holdfast.door.OpenDoor;
+import io.holdfast.port.OpenPort;
+import io.holdfast.port.PortClient;
+import io.holdfast.port.PortContext;
 import io.holdfast.zookeeper.tree.SessionChange;
 import io.holdfast.zookeeper.tree.TreeKeyspace;
 import io.netty.channel.Channel;
@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  * is sent before any reply that shows the change. One thread handles them and owns the watches, and the threads of the
  * connections never wait for it.
  */
-final class KeeperConnections implements OpenDoor {
+final class KeeperConnections implements OpenPort {
     /**
      * Bytes that have left {@link FrameOutput} cannot be held back any more, so Netty and the kernel get few of them. A
      * connection also stops reading while it is not writable.
@@ -34,7 +34,7 @@ final class KeeperConnections implements OpenDoor {
     private static final int SOCKET_BUFFER_BYTES = 128 << 10;
 
     final WatchTable watches = new WatchTable();
-    final DoorContext node;
+    final PortContext node;
     final SessionBatches batches;
     final KeeperSettings settings;
     final LongSupplier nanoTime;
@@ -44,7 +44,7 @@ final class KeeperConnections implements OpenDoor {
     /** The connections that have asked for a session, by its id. The lists never change. */
     private final Map<Long, List<KeeperConnection>> bySession = new ConcurrentHashMap<>();
 
-    KeeperConnections(DoorContext node, KeeperSettings settings, LongSupplier nanoTime) {
+    KeeperConnections(PortContext node, KeeperSettings settings, LongSupplier nanoTime) {
         this.node = node;
         this.batches = new SessionBatches(node, nanoTime);
         this.settings = settings;
@@ -52,7 +52,7 @@ final class KeeperConnections implements OpenDoor {
     }
 
     @Override
-    public void serve(Channel channel, DoorClient client) {
+    public void serve(Channel channel, PortClient client) {
         client.replyInLogOrder();
         FrameOutput output = new FrameOutput(channel, client.limits(), nanoTime);
         open.add(output);

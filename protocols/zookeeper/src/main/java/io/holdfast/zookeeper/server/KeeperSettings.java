@@ -1,34 +1,34 @@
 package io.holdfast.zookeeper.server;
 
-import io.holdfast.door.DoorContext;
-import io.holdfast.door.DoorSetting;
+import io.holdfast.port.PortContext;
+import io.holdfast.port.PortSetting;
 import java.time.Duration;
 import java.util.List;
 
-/** The configuration of the door. */
+/** The configuration of the port. */
 record KeeperSettings(int maxRequestBytes, Duration minTimeout, Duration maxTimeout, boolean hasLocalReads) {
-    private static final DoorSetting<Long> MAX_REQUEST_BYTES =
-            new DoorSetting.Size("max-request-bytes", "64KiB", "1KiB", "1MiB", """
+    private static final PortSetting<Long> MAX_REQUEST_BYTES =
+            new PortSetting.Size("max-request-bytes", "64KiB", "1KiB", "1MiB", """
             Maximum size of a request or multi of a ZooKeeper client, and at most proposer.max-entry-bytes. Each one is
             written to the disks of all members, so large ones delay the locks of all clients.""");
 
-    private static final DoorSetting<Duration> MIN_TIMEOUT =
-            new DoorSetting.Time("min-session-timeout", "4s", "2s", "1h", """
+    private static final PortSetting<Duration> MIN_TIMEOUT =
+            new PortSetting.Time("min-session-timeout", "4s", "2s", "1h", """
             A ZooKeeper client that asks for a shorter session timeout gets this one, or the maximum if that is less.""");
 
-    private static final DoorSetting<Duration> MAX_TIMEOUT =
-            new DoorSetting.Time("max-session-timeout", "40s", "2s", "1h", """
+    private static final PortSetting<Duration> MAX_TIMEOUT =
+            new PortSetting.Time("max-session-timeout", "40s", "2s", "1h", """
             A ZooKeeper client that asks for a longer session timeout gets this one. The locks of a client that has
             crashed stay held for its timeout.""");
 
-    private static final DoorSetting<String> READS =
-            new DoorSetting.Word("reads", "linearizable", "linearizable|local", "linearizable or local", """
+    private static final PortSetting<String> READS =
+            new PortSetting.Word("reads", "linearizable", "linearizable|local", "linearizable or local", """
             How this node answers the reads of ZooKeeper clients. linearizable: with all changes that any client has seen.
             local: from its own copy, as ZooKeeper does. That is faster, and a client sees its own changes and never an older
             state than before, but it needs sync to see the latest changes of others.""");
-    static final List<DoorSetting<?>> ALL = List.of(MAX_REQUEST_BYTES, MIN_TIMEOUT, MAX_TIMEOUT, READS);
+    static final List<PortSetting<?>> ALL = List.of(MAX_REQUEST_BYTES, MIN_TIMEOUT, MAX_TIMEOUT, READS);
 
-    static KeeperSettings of(DoorContext node) {
+    static KeeperSettings of(PortContext node) {
         return new KeeperSettings(
                 node.get(MAX_REQUEST_BYTES).intValue(),
                 node.get(MIN_TIMEOUT),

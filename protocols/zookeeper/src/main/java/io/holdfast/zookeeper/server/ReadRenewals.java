@@ -10,15 +10,15 @@ import io.holdfast.zookeeper.tree.SessionStep;
  * when it would in ZooKeeper (invariant I4).
  */
 final class ReadRenewals {
-    private final KeeperConnections door;
+    private final KeeperConnections port;
     private final FrameOutput output;
     private final long session;
     private final long connection;
     private long lastReadNanos;
     private boolean isPlanned;
 
-    ReadRenewals(KeeperConnections door, FrameOutput output, long session, long connection) {
-        this.door = door;
+    ReadRenewals(KeeperConnections port, FrameOutput output, long session, long connection) {
+        this.port = port;
         this.output = output;
         this.session = session;
         this.connection = connection;
@@ -42,13 +42,13 @@ final class ReadRenewals {
 
     private void renew() {
         long readNanos = lastReadNanos;
-        long ageNanos = door.nanoTime.getAsLong() - readNanos;
+        long ageNanos = port.nanoTime.getAsLong() - readNanos;
         if (output.nanosSinceRenewal() <= ageNanos) {
             isPlanned = false; // a later command or ping has renewed it
         } else if (!output.isEnded() && !output.needsRenewalSoon()) {
             output.whenRenewalIsDue(this::renew);
         } else {
-            door.batches.add(
+            port.batches.add(
                     waitedMillis -> new SessionStep.Renewal(
                             session, connection, waitedMillis + SessionBatches.ageMillis(ageNanos)),
                     result -> output.later(() -> renewed(result, readNanos)));

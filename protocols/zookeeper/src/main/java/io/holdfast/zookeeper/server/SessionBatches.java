@@ -1,7 +1,7 @@
 package io.holdfast.zookeeper.server;
 
 import io.holdfast.core.model.Bytes;
-import io.holdfast.door.DoorContext;
+import io.holdfast.port.PortContext;
 import io.holdfast.zookeeper.tree.SessionStep;
 import io.holdfast.zookeeper.tree.TreeCommand;
 import io.holdfast.zookeeper.tree.TreeReply;
@@ -24,7 +24,7 @@ final class SessionBatches {
     /** The shortest time between two batches. */
     static final Duration INTERVAL = Duration.ofMillis(250);
 
-    private final DoorContext node;
+    private final PortContext node;
     private final LongSupplier nanoTime;
 
     // This object's lock guards the two.
@@ -33,7 +33,7 @@ final class SessionBatches {
 
     private record Waiting(IntFunction<SessionStep> step, long sinceNanos, Consumer<SessionStep.Result> receiver) {}
 
-    SessionBatches(DoorContext node, LongSupplier nanoTime) {
+    SessionBatches(PortContext node, LongSupplier nanoTime) {
         this.node = node;
         this.nanoTime = nanoTime;
         this.sentNanos = nanoTime.getAsLong() - INTERVAL.toNanos();

@@ -2,9 +2,9 @@ package io.holdfast.zookeeper.server;
 
 import io.holdfast.core.keyspace.NamePrefixes;
 import io.holdfast.core.model.Bytes;
-import io.holdfast.door.DoorCaller;
-import io.holdfast.door.DoorClient;
-import io.holdfast.door.RequestClass;
+import io.holdfast.port.PortCaller;
+import io.holdfast.port.PortClient;
+import io.holdfast.port.RequestClass;
 import io.holdfast.zookeeper.protocol.JuteReader;
 import io.holdfast.zookeeper.protocol.JuteWriter;
 import io.holdfast.zookeeper.protocol.KeeperError;
@@ -61,8 +61,8 @@ final class SessionRequests {
     private static final String PING = new JuteWriter().addInt(OpCode.PING).toString();
     private static final String NULL_TOKEN = new JuteWriter().addInt(-1).toString();
 
-    private final KeeperConnections door;
-    private final DoorClient client;
+    private final KeeperConnections port;
+    private final PortClient client;
     private final FrameOutput output;
     private final ConnectionWatches watches;
     private final long session;
@@ -104,7 +104,7 @@ final class SessionRequests {
     private final AtomicBoolean isReadingStopped = new AtomicBoolean();
     private final AtomicBoolean hasUnstartedReads = new AtomicBoolean();
 
-    private record Sender(DoorCaller caller, PathAccess access) {}
+    private record Sender(PortCaller caller, PathAccess access) {}
 
     private record Pending(
             long number,
@@ -141,19 +141,19 @@ final class SessionRequests {
      * @param readMore continues to read requests, if {@link #hasRoom} allows it
      */
     SessionRequests(
-            KeeperConnections door,
-            DoorClient client,
+            KeeperConnections port,
+            PortClient client,
             FrameOutput output,
             ConnectRequest handshake,
             long connection,
             Runnable readMore) {
-        this.door = door;
+        this.port = port;
         this.client = client;
         this.output = output;
-        this.watches = new ConnectionWatches(handshake.session(), door.watches, output, client.limits());
+        this.watches = new ConnectionWatches(handshake.session(), port.watches, output, client.limits());
         this.session = handshake.session();
         client.limits().activity().recordLease(session);
-        this.readRenewals = new ReadRenewals(door, output, session, connection);
+        this.readRenewals = new ReadRenewals(port, output, session, connection);
         this.connection = connection;
         this.readMore = readMore;
         this.isResumed = !handshake.isNewSession();
@@ -214,8 +214,8 @@ final class SessionRequests {
             }
         } else if (!(request instanceof KeeperRequest.OnTree)) {
             submit(xid, request, PING, from, frame.length());
-        } else if (frame.length() > door.settings.maxRequestBytes()
-                || frame.length() + from.access.size() + COMMAND_BYTES > door.node.maxCommandBytes()) {
+        } else if (frame.length() > port.settings.maxRequestBytes()
+                || frame.length() + from.access.size() + COMMAND_BYTES > port.node.maxCommandBytes()) {
             client.limits().tooLarge();
             client.limits().activity().recordUnsupported("a request above zookeeper.max-request-bytes");
             submit(xid, new KeeperRequest.Invalid(KeeperError.BAD_ARGUMENTS), PING, from, 0);
@@ -248,7 +248,7 @@ final class SessionRequests {
         if (!auth.scheme().equals("digest")) {
             client.limits().activity().recordUnsupported("credentials of another scheme than digest");
         }
-        String scheme = SCHEMES.contains(auth.scheme()) ? auth.scheme() : DoorClient.UNKNOWN;
+        String scheme = SCHEMES.contains(auth.scheme()) ? auth.scheme() : PortClient.UNKNOWN;
         client.auditRefusal(Optional.empty(), "auth", Map.of("scheme", scheme, "user", client.auditedUser(user)));
         return false;
     }
@@ -259,7 +259,7 @@ final class SessionRequests {
 
     /** {@return the caller; null if it has no valid credentials, or may no longer read what it watches} */
     private @Nullable Sender currentSender() {
-        DoorCaller caller = client.caller().orElse(null);
+        PortCaller caller = client.caller().orElse(null);
         if (caller == null) {
             return null;
         }
@@ -275,7 +275,7 @@ final class SessionRequests {
         return sender;
     }
 
-    private static PathAccess accessOf(DoorCaller caller) {
+    private static PathAccess accessOf(PortCaller caller) {
         return new PathAccess(
                 Bytes.encodeUtf8(caller.name()),
                 Bytes.encodeUtf8(caller.principal()),
@@ -316,8 +316,8 @@ final class SessionRequests {
         }
         isRenewing = true;
         int covered = pings;
-        long arrivedNanos = door.nanoTime.getAsLong();
-        door.batches.add(
+        long arrivedNanos = port.nanoTime.getAsLong();
+        port.batches.add(
                 waitedMillis -> new SessionStep.Renewal(session, connection, waitedMillis),
                 result -> output.later(() -> renewed(result, covered, arrivedNanos)));
     }
@@ -346,7 +346,7 @@ final class SessionRequests {
         // The bytes exist as a frame, as a request and as a command.
         int bytes = PENDING_BYTES + 3 * frameBytes;
         Pending pending =
-                new Pending(submitted++, xid, request, from, door.nanoTime.getAsLong(), bytes, new AtomicBoolean());
+                new Pending(submitted++, xid, request, from, port.nanoTime.getAsLong(), bytes, new AtomicBoolean());
         pendingBytes.addAndGet(bytes);
         client.limits().add(bytes);
         canHoldLocks = true;
@@ -372,7 +372,7 @@ final class SessionRequests {
     }
 
     private boolean isLinearizable(KeeperRequest request) {
-        return !door.settings.hasLocalReads()
+        return !port.settings.hasLocalReads()
                 || (request instanceof KeeperRequest.Read it && it.opCode() == OpCode.SYNC);
     }
 
@@ -424,10 +424,10 @@ final class SessionRequests {
 
     /** A command binds the session to its connection and caller, and renews it at once. A read does neither. */
     private boolean canReadOutsideLog(Sender from) {
-        return from.equals(ofLastCommand) && !output.isNearlyHeldBack() && door.isAfterRestore(lastZxid);
+        return from.equals(ofLastCommand) && !output.isNearlyHeldBack() && port.isAfterRestore(lastZxid);
     }
 
-    private Bytes encode(Pending pending, long number, DoorCaller caller, String stored) {
+    private Bytes encode(Pending pending, long number, PortCaller caller, String stored) {
         PathAccess access = caller.equals(pending.sender.caller) ? pending.sender.access : accessOf(caller);
         return new TreeCommand.OfSession(session, connection, number, access, stored).encode();
     }
@@ -436,7 +436,7 @@ final class SessionRequests {
     private void replied(Pending pending, @Nullable Bytes encoded, boolean isInLog) {
         TreeReply reply = encoded == null ? TreeReply.REFUSED : TreeReply.decode(encoded);
         if (reply.status() == TreeReply.Status.REFUSED) {
-            door.node.onMessageThread(() -> handle(pending, reply, isInLog));
+            port.node.onMessageThread(() -> handle(pending, reply, isInLog));
         } else {
             handle(pending, reply, isInLog);
         }
@@ -485,7 +485,7 @@ final class SessionRequests {
     }
 
     private void answer(Pending pending, TreeReply reply) {
-        door.watches.settle(watches);
+        port.watches.settle(watches);
         int error = reply.error();
         String body = reply.body();
         switch (pending.request) {
@@ -498,7 +498,7 @@ final class SessionRequests {
                 body = error == KeeperError.OK ? new JuteWriter().addInt(error).toString() : "";
             }
             case KeeperRequest.FindWatch it -> error = watches.find(it);
-            case KeeperRequest.SetWatches it -> watches.restore(it, pending.sender.access, door.node);
+            case KeeperRequest.SetWatches it -> watches.restore(it, pending.sender.access, port.node);
             case KeeperRequest.Invalid it -> error = it.error();
             case KeeperRequest.Unsupported it -> error = it.error();
             default -> {}
@@ -550,6 +550,6 @@ final class SessionRequests {
             }
         }
         readRenewals.close();
-        door.node.onMessageThread(watches::close);
+        port.node.onMessageThread(watches::close);
     }
 }

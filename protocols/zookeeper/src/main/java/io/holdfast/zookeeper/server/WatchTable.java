@@ -1,7 +1,7 @@
 package io.holdfast.zookeeper.server;
 
-import io.holdfast.door.DoorContext;
-import io.holdfast.door.NodeMemory.SharedBytes;
+import io.holdfast.port.NodeMemory.SharedBytes;
+import io.holdfast.port.PortContext;
 import io.holdfast.zookeeper.protocol.ZnodeEvent;
 import io.holdfast.zookeeper.protocol.ZnodePaths;
 import io.holdfast.zookeeper.tree.TreeKeyspace;
@@ -68,7 +68,7 @@ final class WatchTable {
     }
 
     /** Notifies the watches of the nodes, and those of their parents' children. */
-    void fire(List<ZnodeEvent> events, DoorContext node) {
+    void fire(List<ZnodeEvent> events, PortContext node) {
         if (byPath.isEmpty()) {
             return;
         }
@@ -120,7 +120,7 @@ final class WatchTable {
     }
 
     /** They get no notification for a lasting watch either, because their client would use up the other one. */
-    private Set<ConnectionWatches> contenders(String path, DoorContext node) {
+    private Set<ConnectionWatches> contenders(String path, PortContext node) {
         Set<ConnectionWatches> watching = byPath.getOrDefault(path, Set.of());
         return watching.isEmpty()
                 ? Set.of()

@@ -5,7 +5,7 @@ import io.holdfast.core.keyspace.KeyspaceQueues.Participant;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.ReplayLevels;
-import io.holdfast.door.GateValues;
+import io.holdfast.port.GateValues;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;

@@ -94,7 +94,7 @@ public final class TreeKeyspace implements HostedKeyspace {
                 budget.chargeWork((long) WORK_PER_STEP * it.steps().size());
             }
         } catch (RuntimeException e) {
-            return new Outcome.KeyspaceReply(TreeReply.REFUSED.encode()); // no door sends such a command
+            return new Outcome.KeyspaceReply(TreeReply.REFUSED.encode()); // no port sends such a command
         }
         return switch (command) {
             case TreeCommand.Steps it -> {

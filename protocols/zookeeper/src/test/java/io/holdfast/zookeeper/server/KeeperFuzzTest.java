@@ -80,8 +80,8 @@ class KeeperFuzzTest {
         }
 
         assertThat(((TreeKeyspace) node.keyspace()).figures().sessions()).isZero();
-        assertThat(node.door.watches.size()).isZero();
-        assertThat(node.door.hasSubscribers()).isFalse();
+        assertThat(node.port.watches.size()).isZero();
+        assertThat(node.port.hasSubscribers()).isFalse();
     }
 
     @Test

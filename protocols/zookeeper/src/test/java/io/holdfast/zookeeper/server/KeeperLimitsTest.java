@@ -13,8 +13,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.command.Command;
 import io.holdfast.core.model.Limit;
-import io.holdfast.door.DoorCaller;
-import io.holdfast.door.NodeMemory;
+import io.holdfast.port.NodeMemory;
+import io.holdfast.port.PortCaller;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -28,7 +28,7 @@ import org.apache.zookeeper.proto.ExistsRequest;
 import org.apache.zookeeper.proto.SetACLRequest;
 import org.junit.jupiter.api.Test;
 
-/** What the door refuses, and that no client makes it do unbounded work (invariant I8). */
+/** What the port refuses, and that no client makes it do unbounded work (invariant I8). */
 class KeeperLimitsTest {
     private final MemoryNode node = new MemoryNode();
     private final WireClient client = WireClient.of(node);
@@ -78,7 +78,7 @@ class KeeperLimitsTest {
     void a_multi_that_exceeds_its_budget_changes_nothing() {
         List<String> prefixes =
                 IntStream.range(0, 3_000).mapToObj(i -> i == 0 ? "" : "x" + i).toList();
-        node.callers.put("token", new DoorCaller("shop", "shop", false, prefixes, prefixes));
+        node.callers.put("token", new PortCaller("shop", "shop", false, prefixes, prefixes));
         client.auth("shop:token");
 
         assertThat(client.multi(Collections.nCopies(1_000, Op.setData("/", new byte[0], -1))))
@@ -149,7 +149,7 @@ class KeeperLimitsTest {
         assertThat(node.buffers.bytes()).as("the watches").isGreaterThan(100L * count);
         client.disconnect();
         assertThat(node.buffers.bytes()).isZero();
-        assertThat(node.door.watches.size()).isZero();
+        assertThat(node.port.watches.size()).isZero();
     }
 
     @Test

@@ -10,7 +10,7 @@ import static org.apache.zookeeper.CreateMode.EPHEMERAL_SEQUENTIAL;
 import static org.apache.zookeeper.CreateMode.PERSISTENT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.door.DoorCaller;
+import io.holdfast.port.PortCaller;
 import io.holdfast.zookeeper.tree.SessionStep;
 import io.holdfast.zookeeper.tree.TreeCommand;
 import io.holdfast.zookeeper.tree.TreeKeyspace;
@@ -50,7 +50,7 @@ class KeeperPermissionsTest {
 
     private void allow(String name, String prefix) {
         node.callers.put(
-                name + "-token", new DoorCaller(name, name, prefix.isEmpty(), List.of(prefix), List.of(prefix)));
+                name + "-token", new PortCaller(name, name, prefix.isEmpty(), List.of(prefix), List.of(prefix)));
     }
 
     private WireClient as(String name) {

@@ -251,7 +251,7 @@ class KeeperSessionsTest {
     void after_lost_messages_the_client_reconnects_and_its_watches_catch_up() {
         client.create("/a", PERSISTENT);
         client.watch("/a");
-        node.door.onMessagesLost();
+        node.port.onMessagesLost();
         assertThat(client.isOpen()).isFalse();
         WireClient.of(node).setData("/a", new byte[1]);
 

@@ -4,7 +4,7 @@ import static org.apache.zookeeper.CreateMode.EPHEMERAL;
 import static org.apache.zookeeper.CreateMode.PERSISTENT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.door.NodeMemory;
+import io.holdfast.port.NodeMemory;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.util.ArrayList;
 import java.util.List;
@@ -165,6 +165,6 @@ class ManyWatchersTest {
         assertThat(slow.isOpen()).isFalse();
         assertThat(slow.takeEvents()).isEmpty();
         assertThat(node.buffers.bytes()).isZero();
-        assertThat(node.door.watches.size()).isZero();
+        assertThat(node.port.watches.size()).isZero();
     }
 }

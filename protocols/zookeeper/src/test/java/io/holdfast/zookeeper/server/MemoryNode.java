@@ -18,14 +18,14 @@ import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.Position;
-import io.holdfast.door.DoorCaller;
-import io.holdfast.door.DoorClient;
-import io.holdfast.door.DoorCluster;
-import io.holdfast.door.NodeMemory;
-import io.holdfast.door.RequestClass;
-import io.holdfast.support.door.FakeDoorClient;
-import io.holdfast.support.door.FakeNode;
-import io.holdfast.support.door.KeyspaceTable;
+import io.holdfast.port.NodeMemory;
+import io.holdfast.port.PortCaller;
+import io.holdfast.port.PortClient;
+import io.holdfast.port.PortCluster;
+import io.holdfast.port.RequestClass;
+import io.holdfast.support.port.FakeNode;
+import io.holdfast.support.port.FakePortClient;
+import io.holdfast.support.port.KeyspaceTable;
 import io.holdfast.zookeeper.tree.TreeKeyspace;
 import io.holdfast.zookeeper.tree.TreeReply;
 import io.netty.buffer.UnpooledByteBufAllocator;
@@ -47,7 +47,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** A node in memory and in virtual time: a lock table, the door, and a log that a test can stop. */
+/** A node in memory and in virtual time: a lock table, the port, and a log that a test can stop. */
 final class MemoryNode extends FakeNode<KeyspaceTable> {
     static final int MAX_REQUEST_BYTES = 64 << 10;
 
@@ -57,14 +57,14 @@ final class MemoryNode extends FakeNode<KeyspaceTable> {
     /** The commands that are submitted, but not applied yet. */
     final Deque<Submitted> log = new ArrayDeque<>();
 
-    final KeeperConnections door;
+    final KeeperConnections port;
     boolean isStopped;
 
     /** Whether a client needs no credentials although principals exist. */
     boolean admitsAnybody;
 
     /** The caller of connections that do not log in, as if they had its certificate. */
-    Optional<DoorCaller> certificate = Optional.empty();
+    Optional<PortCaller> certificate = Optional.empty();
 
     int commands;
 
@@ -95,7 +95,7 @@ final class MemoryNode extends FakeNode<KeyspaceTable> {
     MemoryNode(int featureLevel, KeeperSettings settings) {
         super(new KeyspaceTable(featureLevel, List.of(TreeKeyspace.TYPE)), TreeKeyspace.TYPE);
         timer.freezeTime();
-        door = new KeeperConnections(this, settings, () -> store.nowNanos);
+        port = new KeeperConnections(this, settings, () -> store.nowNanos);
     }
 
     EmbeddedChannel connect() {
@@ -103,7 +103,7 @@ final class MemoryNode extends FakeNode<KeyspaceTable> {
         channel.freezeTime();
         channel.config().setAllocator(NOT_TRACKED);
         channels.add(channel);
-        door.serve(channel, new Client(openAccount(channel)));
+        port.serve(channel, new Client(openAccount(channel)));
         return channel;
     }
 
@@ -143,7 +143,7 @@ final class MemoryNode extends FakeNode<KeyspaceTable> {
         deliver(List.of(new Command.OnKeyspace("zookeeper", submitted.command)), submitted.reply);
     }
 
-    /** Applies the command of a client that does not use this door. */
+    /** Applies the command of a client that does not use this port. */
     void apply(Command command) {
         deliver(List.of(command), null);
         settle();
@@ -153,18 +153,18 @@ final class MemoryNode extends FakeNode<KeyspaceTable> {
     private void deliver(List<Command> entry, @Nullable CompletableFuture<Bytes> receiver) {
         store.wallMillis = 1_000 + store.table.appliedIndex();
         Applied applied = store.applyEntry(entry);
-        applied.messages().stream().filter(it -> it.command() < 0).forEach(it -> door.onMessage(it.content()));
+        applied.messages().stream().filter(it -> it.command() < 0).forEach(it -> port.onMessage(it.content()));
         if (receiver != null) {
             Outcome.KeyspaceReply reply =
                     (Outcome.KeyspaceReply) applied.outcomes().getFirst();
             assertThat(reply.failure()).isEmpty();
-            reply.messages().forEach(door::onMessage);
+            reply.messages().forEach(port::onMessage);
             receiver.complete(reply.reply());
         }
-        applied.messages().stream().filter(it -> it.command() >= 0).forEach(it -> door.onMessage(it.content()));
+        applied.messages().stream().filter(it -> it.command() >= 0).forEach(it -> port.onMessage(it.content()));
     }
 
-    /** Takes a lock, or waits for it, as a client that does not use this door. */
+    /** Takes a lock, or waits for it, as a client that does not use this port. */
     void acquire(String name, String owner, HoldTerms terms) {
         apply(store.acquireCommand(name, owner, terms));
     }
@@ -208,7 +208,7 @@ final class MemoryNode extends FakeNode<KeyspaceTable> {
     }
 
     @Override
-    public DoorCluster cluster() {
+    public PortCluster cluster() {
         throw new UnsupportedOperationException();
     }
 
@@ -223,14 +223,14 @@ final class MemoryNode extends FakeNode<KeyspaceTable> {
         return log.getLast().reply;
     }
 
-    private final class Client extends FakeDoorClient {
+    private final class Client extends FakePortClient {
 
         Client(NodeMemory.Account account) {
             super(account, callers);
         }
 
         @Override
-        public Optional<DoorCaller> caller() {
+        public Optional<PortCaller> caller() {
             if (certificate.isPresent() && !hasLoggedIn()) {
                 return certificate;
             }
@@ -239,14 +239,14 @@ final class MemoryNode extends FakeNode<KeyspaceTable> {
 
         @Override
         public void submit(
-                Function<DoorCaller, Bytes> command, RequestClass requestClass, CompletableFuture<Bytes> reply) {
+                Function<PortCaller, Bytes> command, RequestClass requestClass, CompletableFuture<Bytes> reply) {
             log.add(new Submitted(command.apply(caller().orElseThrow()), reply));
             onSubmit.run();
         }
 
         @Override
         public void read(
-                Function<DoorCaller, Bytes> command,
+                Function<PortCaller, Bytes> command,
                 boolean isLinearizable,
                 RequestClass requestClass,
                 CompletableFuture<Bytes> reply) {
@@ -263,13 +263,13 @@ final class MemoryNode extends FakeNode<KeyspaceTable> {
         public void replyInLogOrder() {}
 
         @Override
-        public DoorClient fork() {
+        public PortClient fork() {
             throw new UnsupportedOperationException();
         }
 
         @Override
-        public void auditRefusal(Optional<DoorCaller> caller, String action, Map<String, String> details) {
-            audit.add(caller.map(DoorCaller::name).orElse("?") + " " + action + " " + details.getOrDefault("path", ""));
+        public void auditRefusal(Optional<PortCaller> caller, String action, Map<String, String> details) {
+            audit.add(caller.map(PortCaller::name).orElse("?") + " " + action + " " + details.getOrDefault("path", ""));
         }
     }
 }

@@ -45,7 +45,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Sends the same random requests of two sessions to the door and to a real ZooKeeper, and compares results, errors,
+ * Sends the same random requests of two sessions to the port and to a real ZooKeeper, and compares results, errors,
  * stats and notifications. A zxid is compared by the step that has caused it, and a session by its number.
  *
  * <p>{@code -Dholdfast.sequences} sets the number of sequences, and {@code -Dholdfast.seed} the seed of the first.
@@ -135,7 +135,7 @@ class ZooKeeperComparisonIT {
             this.server = server;
         }
 
-        /** Unlike ZooKeeper, the door refuses the read node of a writer that does not hold its lock. */
+        /** Unlike ZooKeeper, the port refuses the read node of a writer that does not hold its lock. */
         private RandomRequests.Call nextComparable() {
             RandomRequests.Call call = requests.next();
             return new String(JuteFrames.frame(call.request()), ISO_8859_1).contains("__READ__0")

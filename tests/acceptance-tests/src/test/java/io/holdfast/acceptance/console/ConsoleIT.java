@@ -209,7 +209,7 @@ final class ConsoleIT {
     @Test
     @Tag("nightly")
     void five_thousand_connections_are_listed_and_filtered_also_on_a_phone() throws Exception {
-        List<String> ports = cluster.doorAddresses("redis");
+        List<String> ports = cluster.portAddresses("redis");
         List<Socket> sockets = new ArrayList<>();
         try {
             for (int i = 0; i < 5_000; i++) {

@@ -292,9 +292,9 @@ class HelmChartIT {
                                 ((HttpURLConnection) page.openConnection(Proxy.NO_PROXY)).getResponseCode() == 200);
             }
         }
-        for (String door : List.of("redis", "etcd", "zookeeper")) {
-            try (Socket socket = new Socket(address(0), port(node, door))) {
-                assertThat(socket.isConnected()).as(door).isTrue();
+        for (String port : List.of("redis", "etcd", "zookeeper")) {
+            try (Socket socket = new Socket(address(0), port(node, port))) {
+                assertThat(socket.isConnected()).as(port).isTrue();
             }
         }
         URL metrics = URI.create("http://" + address(0) + ":" + port(node, "metrics") + "/metrics")

@@ -19,7 +19,9 @@ final class ForwardedNetwork implements Network {
         Site site = open.site(node);
         NodeAddress real = site.listens();
         return new Site(
-                site.host(), real, new NodeAddress(node, real.host(), Ports.free(), real.raftPort(), real.doorPorts()));
+                site.host(),
+                real,
+                new NodeAddress(node, real.host(), Ports.free(), real.raftPort(), real.otherPorts()));
     }
 
     @Override

@@ -46,7 +46,7 @@ class Ipv6IT {
             await().atMost(PATIENCE).until(() -> follower.logTail(50).contains("use the changed certificates"));
 
             checkClients(cluster, Map.of("HOLDFAST_TLS_CA", ca.toString()));
-            checkDoors(cluster, "--tls --cacert " + ca, "--cacert " + ca, "https");
+            checkPorts(cluster, "--tls --cacert " + ca, "--cacert " + ca, "https");
         }
     }
 
@@ -55,9 +55,9 @@ class Ipv6IT {
     void each_port_works_without_tls() throws Exception {
         try (RealCluster cluster = start("");
                 CuratorFramework curator = CuratorFrameworkFactory.newClient(
-                        cluster.followers().getFirst().address().doorAddress("zookeeper"), new RetryForever(100))) {
+                        cluster.followers().getFirst().address().portAddress("zookeeper"), new RetryForever(100))) {
             checkClients(cluster, Map.of());
-            checkDoors(cluster, "", "", "http");
+            checkPorts(cluster, "", "", "http");
             curator.start();
             assertThat(curator.create().forPath("/zookeeper-client")).isEqualTo("/zookeeper-client");
         }
@@ -83,15 +83,15 @@ class Ipv6IT {
         }
     }
 
-    private void checkDoors(RealCluster cluster, String redisOptions, String etcdOptions, String scheme)
+    private void checkPorts(RealCluster cluster, String redisOptions, String etcdOptions, String scheme)
             throws Exception {
         NodeProcess follower = cluster.followers().getFirst();
         String redis = "redis-cli " + redisOptions + " -h ::1 -p "
-                + follower.address().doorPorts().get("redis") + " ";
+                + follower.address().otherPorts().get("redis") + " ";
         String etcd = "ETCDCTL_API=3 etcdctl " + etcdOptions + " --command-timeout 1m --dial-timeout 1m --endpoints '"
-                + scheme + "://" + follower.address().doorAddress("etcd") + "' ";
+                + scheme + "://" + follower.address().portAddress("etcd") + "' ";
         List<Integer> redisPorts = cluster.nodes().stream()
-                .map(it -> it.address().doorPorts().get("redis"))
+                .map(it -> it.address().otherPorts().get("redis"))
                 .toList();
 
         assertThat(Driver.shell(folder, redis + "SET redis-job me NX PX 60000")).isEqualTo("OK\n");
@@ -105,7 +105,7 @@ class Ipv6IT {
             assertThat(Driver.shell(folder, redis + "SENTINEL get-master-addr-by-name mymaster"))
                     .isIn(redisPorts.stream().map(port -> "::1\n" + port + "\n").toList());
             assertThat(Driver.shell(folder, etcd + "member list"))
-                    .contains(cluster.doorAddresses("etcd").stream()
+                    .contains(cluster.portAddresses("etcd").stream()
                             .map(it -> scheme + "://" + it)
                             .toList());
         });

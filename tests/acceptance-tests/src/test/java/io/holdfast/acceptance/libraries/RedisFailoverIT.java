@@ -55,7 +55,7 @@ class RedisFailoverIT {
 
     @Test
     void a_new_leader_causes_no_error_and_clients_continue_after_the_loss_of_their_node() throws Exception {
-        startClients(cluster.doorAddresses("redis"));
+        startClients(cluster.portAddresses("redis"));
         awaitProgress();
         all.forEach(CounterClients::takeErrors);
 
@@ -110,7 +110,7 @@ class RedisFailoverIT {
 
     /** {@return the index of the node that the clients use} */
     private int master() {
-        List<String> nodes = cluster.doorAddresses("redis");
+        List<String> nodes = cluster.portAddresses("redis");
         try (RedisClient lettuce = RedisClient.create()) {
             RedisURI first = RedisURI.create("redis://" + nodes.getFirst());
             var master =

@@ -40,7 +40,7 @@ class RedisLibrariesIT {
                 "node locks.mjs waiting"
             })
     void a_library_works_unchanged(String program) throws Exception {
-        List<String> nodes = cluster.doorAddresses("redis");
+        List<String> nodes = cluster.portAddresses("redis");
         for (String node : nodes) {
             await().atMost(Duration.ofMinutes(1))
                     .until(() -> RespClient.lastReply(node, List.of(List.of("SCARD", "none")))

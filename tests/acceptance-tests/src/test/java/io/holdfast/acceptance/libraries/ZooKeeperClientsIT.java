@@ -71,7 +71,7 @@ class ZooKeeperClientsIT {
     }
 
     private static String address(NodeProcess node) {
-        return node.address().doorAddress("zookeeper");
+        return node.address().portAddress("zookeeper");
     }
 
     private CuratorFramework curator(String servers) throws InterruptedException {
@@ -170,7 +170,7 @@ class ZooKeeperClientsIT {
             if (killed == follower) {
                 curator.getZookeeperClient()
                         .getZooKeeper()
-                        .updateServerList(String.join(",", cluster.doorAddresses("zookeeper")));
+                        .updateServerList(String.join(",", cluster.portAddresses("zookeeper")));
             }
             killed.kill();
             assertThat(curator.checkExists().forPath(own).getMzxid()).isEqualTo(token);

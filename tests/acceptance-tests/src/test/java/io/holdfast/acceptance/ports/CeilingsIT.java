@@ -33,7 +33,7 @@ import org.redisson.config.Config;
 
 /** Real libraries wait at a port whose memory for watches is full. None of them sleeps when its lock is free. */
 @Timeout(300)
-@Tag("extended") // CI has NodeMemoryTest, and a test of the ceiling in each door
+@Tag("extended") // CI has NodeMemoryTest, and a test of the ceiling in each port
 class CeilingsIT {
     private static final int CEILING = 32 << 20;
     private static final String LONG_NAME = "s".repeat(3_700);
@@ -68,7 +68,7 @@ class CeilingsIT {
     }
 
     private Library connect(String port) throws InterruptedException {
-        String address = node.address().doorAddress(port);
+        String address = node.address().portAddress(port);
         return switch (port) {
             case "zookeeper" -> new Curator(address);
             case "etcd" -> new Jetcd(address);

@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.Optional;
 import javax.net.ssl.SSLContext;
 
-/** Connects the contract to one port. A new door needs an adapter in {@link #ALL}. */
+/** Connects the contract to one port. A new port needs an adapter in {@link #ALL}. */
 @SuppressWarnings("ClassInitializationDeadlock") // adapters are only reached through ALL
 interface PortAdapter {
     List<PortAdapter> ALL = List.of(

@@ -638,7 +638,7 @@ class PortContractIT {
         });
     }
 
-    /** Only the protocols of the doors have user names. */
+    /** Only the protocols of the ports have user names. */
     @Test
     void a_token_that_is_sent_as_the_user_name_does_not_reach_the_audit_log() throws Exception {
         if (usesCertificates()) {

@@ -2,19 +2,19 @@ package io.holdfast.acceptance.ports;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.door.FrontDoor;
-import io.holdfast.server.config.Doors;
+import io.holdfast.port.ProtocolPort;
+import io.holdfast.server.config.ProtocolPorts;
 import io.holdfast.support.Checkout;
 import java.io.IOException;
 import java.nio.file.Files;
 import org.junit.jupiter.api.Test;
 
-/** Checks that the contract covers every door, and that the manual agrees with the adapters. */
+/** Checks that the contract covers every port, and that the manual agrees with the adapters. */
 class PortDeclarationsTest {
     @Test
-    void every_door_has_an_adapter() {
+    void every_port_has_an_adapter() {
         assertThat(PortAdapter.ALL.stream().map(PortAdapter::bindKey))
-                .containsAll(Doors.ALL.stream().map(FrontDoor::name).toList());
+                .containsAll(ProtocolPorts.ALL.stream().map(ProtocolPort::name).toList());
     }
 
     @Test

@@ -113,7 +113,7 @@ public final class ProtectedCluster implements AutoCloseable {
         return switch (bindKey) {
             case "client" -> node.address().endpoint();
             case "http" -> node.httpAddress();
-            default -> node.address().doorAddress(bindKey);
+            default -> node.address().portAddress(bindKey);
         };
     }
 

@@ -11,26 +11,26 @@ import java.util.ArrayList;
 import java.util.List;
 import org.slf4j.LoggerFactory;
 
-/** Three Holdfast nodes, as the clients of one front door see them. */
-record HoldfastNodes(RealCluster cluster, String door, boolean needsCredentials) implements StoreNodes {
-    static HoldfastNodes start(Path folder, String door) {
+/** Three Holdfast nodes, as the clients of one port see them. */
+record HoldfastNodes(RealCluster cluster, String protocolPort, boolean needsCredentials) implements StoreNodes {
+    static HoldfastNodes start(Path folder, String protocolPort) {
         return new HoldfastNodes(
-                RealCluster.start(folder.resolve("cluster"), 3, ClassArchive.quickJava()), door, false);
+                RealCluster.start(folder.resolve("cluster"), 3, ClassArchive.quickJava()), protocolPort, false);
     }
 
     @Override
     public String name() {
-        return "the " + door + " port" + (needsCredentials ? " with permissions" : "");
+        return "the " + protocolPort + " port" + (needsCredentials ? " with permissions" : "");
     }
 
     @Override
     public List<String> addresses() {
-        return cluster.doorAddresses(door);
+        return cluster.portAddresses(protocolPort);
     }
 
     @Override
     public String leader() {
-        return cluster.leader().address().doorAddress(door);
+        return cluster.leader().address().portAddress(protocolPort);
     }
 
     @Override

@@ -31,18 +31,18 @@ class PatroniIT {
     @ParameterizedTest
     @CsvSource({"etcd, etcd3, /service/main/leader", "zookeeper, zookeeper, service/main/leader"})
     void each_primary_holds_the_lock_and_survives_a_rolling_restart(
-            String door, String store, String lock, @TempDir Path folder) throws Exception {
+            String port, String store, String lock, @TempDir Path folder) throws Exception {
         Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
         try (RealCluster cluster = RealCluster.start(folder.resolve("cluster"), 3, ClassArchive.quickJava());
                 HoldfastClient client = HoldfastClient.builder()
                         .endpoints(List.of(cluster.endpoints().split(",", -1)))
                         .timeout(MAX_WAIT)
                         .build();
-                PatroniMember first = new PatroniMember(folder, "pg1", store, cluster.doorAddresses(door))) {
+                PatroniMember first = new PatroniMember(folder, "pg1", store, cluster.portAddresses(port))) {
             await("the bootstrap").until(() -> first.hasRole("primary"));
             long firstToken = token(client, lock, first);
 
-            try (PatroniMember second = new PatroniMember(folder, "pg2", store, cluster.doorAddresses(door))) {
+            try (PatroniMember second = new PatroniMember(folder, "pg2", store, cluster.portAddresses(port))) {
                 await("the replica").until(() -> second.hasRole("replica"));
                 staysPrimaryInRollingRestart(cluster, first);
                 assertThat(token(client, lock, first)).isEqualTo(firstToken);

@@ -30,9 +30,9 @@ class ProgramTableIT {
 
     @ParameterizedTest
     @CsvSource({"etcd, etcd3", "zookeeper, zookeeper"})
-    void patroni(String door, String section) throws Exception {
+    void patroni(String port, String section) throws Exception {
         Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
-        try (HoldfastNodes store = HoldfastNodes.start(folder, door)) {
+        try (HoldfastNodes store = HoldfastNodes.start(folder, port)) {
             FailoverScenario.run(
                     SystemCommand.run("patroni", "--version").strip(),
                     name -> new PatroniMember(folder, name, section, store.addresses()),
@@ -42,8 +42,8 @@ class ProgramTableIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"etcd", "zookeeper"})
-    void vault(String door) throws Exception {
-        try (HoldfastNodes store = HoldfastNodes.start(folder, door)) {
+    void vault(String port) throws Exception {
+        try (HoldfastNodes store = HoldfastNodes.start(folder, port)) {
             FailoverScenario.run(VaultServers.VAULT.nameAndVersion(), new VaultServers(folder, store), store);
         }
     }

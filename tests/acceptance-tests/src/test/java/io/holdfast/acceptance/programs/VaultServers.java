@@ -26,7 +26,7 @@ final class VaultServers implements ElectingProgram {
         this.folder = folder;
         String urls =
                 store.addresses().stream().map(address -> "http://" + address).collect(Collectors.joining(","));
-        this.storage = store.door().equals("etcd")
+        this.storage = store.protocolPort().equals("etcd")
                 ? "storage \"etcd\" { address = \"" + urls + "\", ha_enabled = \"true\" }"
                 : "storage \"zookeeper\" { address = \"" + store.connectString() + "\" }";
     }

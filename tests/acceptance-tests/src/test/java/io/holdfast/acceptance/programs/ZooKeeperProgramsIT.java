@@ -43,7 +43,7 @@ class ZooKeeperProgramsIT {
     @BeforeAll
     static void start(@TempDir Path folder) throws Exception {
         cluster = ProtectedCluster.start(folder.resolve("cluster"), 3, "");
-        servers = String.join(",", cluster.nodes().doorAddresses("zookeeper"));
+        servers = String.join(",", cluster.nodes().portAddresses("zookeeper"));
         digest = "shop:" + cluster.createPrincipal("shop", "acquire=orders/");
     }
 

@@ -12,7 +12,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Builds and runs the programs in {@code tests/benchmarks/features}, one process for each language and lock service. */
+/**
+ * Builds and runs the programs in {@code tests/benchmarks/features}, one process for each language and lock service.
+ */
 final class LanguageDrivers implements AutoCloseable {
     private static final Path DEBIAN_GO = Path.of("/usr/share/gocode");
     private static final Path DEBIAN_PYTHON = Path.of("/usr/bin/python3");

@@ -7,7 +7,7 @@ import java.nio.ByteBuffer;
 import org.apache.jute.BinaryOutputArchive;
 import org.apache.jute.Record;
 
-/** Encodes requests with ZooKeeper's own library, so that no test depends on the encoder of our door. */
+/** Encodes requests with ZooKeeper's own library, so that no test depends on the encoder of our port. */
 public final class JuteFrames {
     private JuteFrames() {}
 
