@@ -12,6 +12,16 @@
       <outputDirectory>bin</outputDirectory>
       <fileMode>0755</fileMode>
     </file>
+    <file>
+      <source>../../LICENSE</source>
+      <outputDirectory>.</outputDirectory>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
+      <source>../../NOTICE</source>
+      <outputDirectory>.</outputDirectory>
+      <fileMode>0644</fileMode>
+    </file>
   </files>
   <fileSets>
     <fileSet>
@@ -40,15 +50,6 @@
     <fileSet>
       <directory>target/licenses</directory>
       <outputDirectory>.</outputDirectory>
-      <fileMode>0644</fileMode>
-    </fileSet>
-    <fileSet>
-      <directory>..</directory>
-      <outputDirectory>.</outputDirectory>
-      <includes>
-        <include>LICENSE</include>
-        <include>NOTICE</include>
-      </includes>
       <fileMode>0644</fileMode>
     </fileSet>
   </fileSets>

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.holdfast.support.Checkout;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 
@@ -35,6 +36,12 @@ public final class LastRelease {
     /** {@return its checkout with the Debian package and the image} The first call builds them. */
     public static Path withPackages() {
         return Path.of(require("packages"));
+    }
+
+    /** {@return the folder with the built packages of a checkout} In 0.7.0, their module is at the root. */
+    public static Path packagesOf(Path checkout) {
+        Path folder = checkout.resolve("build-tools/distribution/target");
+        return Files.isDirectory(folder) ? folder : checkout.resolve("distribution/target");
     }
 
     private static String require(String argument) {

@@ -651,7 +651,7 @@ class HostsIT {
     }
 
     private static Path releasedPackage() throws IOException {
-        return find(LastRelease.withPackages().resolve("distribution/target"), "holdfast_*.deb");
+        return find(LastRelease.packagesOf(LastRelease.withPackages()), "holdfast_*.deb");
     }
 
     private static void script(String name, String... arguments) throws IOException, InterruptedException {

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.holdfast.acceptance.deploy.Programs.Result;
+import io.holdfast.jepsen.process.LastRelease;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,8 +53,8 @@ final class KubernetesCluster {
     /** Unpacks the image of a built checkout, and makes its command and its charts those of the operator. */
     void use(Path checkout, String tag) throws Exception {
         Path image = Files.createDirectories(folder.resolve("images").resolve(tag));
-        run("cd '%s'; mkdir -m 755 rootfs; tar -xf '%s'/build-tools/distribution/target/holdfast-*-image.tar"
-                .formatted(image, checkout));
+        run("cd '%s'; mkdir -m 755 rootfs; tar -xf '%s'/holdfast-*-image.tar"
+                .formatted(image, LastRelease.packagesOf(checkout)));
         JsonNode manifest = json(image.resolve("manifest.json")).get(0);
         for (JsonNode layer : manifest.get("Layers")) {
             run("cd '%s'; tar --warning=no-unknown-keyword -xzf %s -C rootfs".formatted(image, layer.asText()));
