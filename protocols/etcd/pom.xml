@@ -8,7 +8,7 @@
     <version>${revision}</version>
   </parent>
   <artifactId>etcd-door</artifactId>
-  <name>Holdfast: etcd port</name>
+  <name>Holdfast: etcd-port</name>
   <description>Lets etcd lock clients use Holdfast: a deterministic keyspace with revisions and leases, and a server for gRPC and JSON.</description>
 
   <dependencies>

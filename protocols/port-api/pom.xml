@@ -9,7 +9,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>door-api</artifactId>
-  <name>Holdfast: API for ports</name>
+  <name>Holdfast: port-api</name>
   <description>What a node offers to a port for another protocol, and what such a port implements.</description>
 
   <properties>

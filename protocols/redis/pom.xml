@@ -8,7 +8,7 @@
     <version>${revision}</version>
   </parent>
   <artifactId>redis-door</artifactId>
-  <name>Holdfast: Redis port</name>
+  <name>Holdfast: redis-port</name>
   <description>Lets Redis lock clients use Holdfast: a deterministic keyspace with scripts, and a server for the Redis protocol.</description>
 
   <dependencies>

@@ -8,7 +8,7 @@
     <version>${revision}</version>
   </parent>
   <artifactId>zookeeper-door</artifactId>
-  <name>Holdfast: ZooKeeper port</name>
+  <name>Holdfast: zookeeper-port</name>
   <description>Lets ZooKeeper lock and election clients use Holdfast: a deterministic tree with sessions, and a server for the ZooKeeper protocol.</description>
 
   <dependencies>
