@@ -95,8 +95,6 @@ class OtherAddressesTest {
         unreachable.addAll(List.of("n1:1", "n3:1"));
         Router router = router("outside:2");
         var unused = router.discovery().statusOf("outside:2", false, MAX_WAIT);
-        unused = router.discovery().statusOf("outside:2", false, MAX_WAIT);
-        assertThat(router.cluster().target()).isEqualTo("n1:1");
         var unusedToo = router.call(ClusterServiceGrpc.getListMembersMethod(), ListMembersRequest.getDefaultInstance());
 
         unused = router.discovery().statusOf("outside:2", false, MAX_WAIT);

@@ -252,7 +252,6 @@ public final class ClusterView {
         // A node that knows no leader may have been removed from the cluster. So its list only adds members.
         Set<String> known = new LinkedHashSet<>(status.getLeaderId().isEmpty() ? endpoints : configured);
         known.removeAll(foreign);
-        boolean isFirstAnswer = !addresses.hasAnswers();
         addresses.answered(from, status.getNodeId());
         requireProofs(status);
         for (Member member : status.getMembersList()) {
@@ -264,12 +263,7 @@ public final class ClusterView {
         if (status.getServing() || !status.hasServing()) {
             learnLeaseTime(status.getLeaseTime());
         }
-        if (isFirstAnswer && status.getServing() && ClusterSelection.hasLeader(status)) {
-            // A follower forwards the first request sooner than a second connection opens. Its answer names the leader.
-            leader = from;
-        } else {
-            learnLeader(status.getLeaderId());
-        }
+        learnLeader(status.getLeaderId());
     }
 
     private void requireProofs(GetNodeStatusResponse status) {

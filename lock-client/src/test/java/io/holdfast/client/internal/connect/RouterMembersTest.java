@@ -49,22 +49,6 @@ class RouterMembersTest {
         await().untilAsserted(() -> assertThat(router.cluster().endpoints()).containsExactly("n1:1", "n3:1"));
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void the_first_request_stays_with_the_first_node_if_that_serves(boolean isCatchingUp) throws Exception {
-        nodes.isCatchingUp = isCatchingUp;
-        try (Router router = new Router(List.of("n2:1", "n1:1"), nodes, clock, Duration.ofSeconds(2))) {
-            router.discovery().findNode(router.timeout());
-            assertThat(router.cluster().target()).isEqualTo(isCatchingUp ? "n1:1" : "n2:1");
-
-            var unused = router.callLeader(
-                    ClusterServiceGrpc.getListMembersMethod(),
-                    ListMembersRequest.getDefaultInstance(),
-                    it -> it.getHeader());
-            assertThat(router.cluster().target()).isEqualTo("n1:1");
-        }
-    }
-
     @Test
     void the_lease_time_does_not_come_from_a_node_that_is_catching_up() throws Exception {
         nodes.isCatchingUp = true;
