@@ -1,5 +1,6 @@
 package io.holdfast.server.error;
 
+import com.google.common.base.Enums;
 import com.google.protobuf.Any;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.rpc.BadRequest;
@@ -105,7 +106,7 @@ public final class StatusMapper {
     }
 
     private static Optional<ErrorReason> reasonInDetails(StatusRuntimeException relayed) {
-        return details(relayed).flatMap(it -> reasonNamed(it.getReason()));
+        return details(relayed).map(it -> reasonNamed(it.getReason()));
     }
 
     private static Optional<ErrorInfo> details(StatusRuntimeException relayed) {
@@ -126,14 +127,9 @@ public final class StatusMapper {
         return Optional.empty();
     }
 
-    /** Another node can have a newer version with reasons that this one does not know. */
-    private static Optional<ErrorReason> reasonNamed(String name) {
-        for (ErrorReason reason : ErrorReason.values()) {
-            if (reason.name().equals(name)) {
-                return Optional.of(reason);
-            }
-        }
-        return Optional.of(ErrorReason.UNRECOGNIZED);
+    /** {@return the reason with this name} A node with a newer version can send reasons that this one does not know. */
+    public static ErrorReason reasonNamed(String name) {
+        return Enums.getIfPresent(ErrorReason.class, name).or(ErrorReason.UNRECOGNIZED);
     }
 
     private static StatusRuntimeException of(ApiException refused) {

@@ -11,6 +11,7 @@ import com.google.rpc.ErrorInfo;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.protobuf.StatusProto;
+import io.holdfast.server.error.StatusMapper;
 import io.holdfast.v1.ErrorReason;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.ArrayList;
@@ -64,7 +65,7 @@ record ProblemDetails(
         } catch (InvalidProtocolBufferException e) {
             // The details of another node are damaged. Code and message are still there.
         }
-        ErrorReason known = known(reason);
+        ErrorReason known = StatusMapper.reasonNamed(reason);
         return new ProblemDetails(
                 status(known, error.getCode()),
                 reason,
@@ -73,16 +74,6 @@ record ProblemDetails(
                 canRetry(known),
                 violations,
                 metadata);
-    }
-
-    /** Another node can have a newer version with reasons that this one does not know. */
-    private static ErrorReason known(String name) {
-        for (ErrorReason reason : ErrorReason.values()) {
-            if (reason.name().equals(name)) {
-                return reason;
-            }
-        }
-        return ErrorReason.UNRECOGNIZED;
     }
 
     private static HttpResponseStatus status(ErrorReason reason, Status.Code code) {

@@ -1,5 +1,6 @@
 package io.holdfast.server.node;
 
+import com.google.common.base.Throwables;
 import io.grpc.BindableService;
 import io.holdfast.port.UnlessStopped;
 import io.holdfast.server.access.PortSecurity;
@@ -582,10 +583,6 @@ public final class Node implements AutoCloseable {
 
     /** {@return the innermost cause, which an operator can repair} */
     private static String root(Throwable e) {
-        Throwable root = e;
-        while (root.getCause() != null) {
-            root = root.getCause();
-        }
-        return root.toString();
+        return Throwables.getRootCause(e).toString();
     }
 }

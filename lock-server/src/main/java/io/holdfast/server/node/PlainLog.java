@@ -1,5 +1,6 @@
 package io.holdfast.server.node;
 
+import com.google.common.base.Throwables;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -77,10 +78,7 @@ final class PlainLog extends Handler {
 
     /** {@return the innermost message on one line. It can contain text that a client has sent} */
     private static String reason(Throwable failure) {
-        Throwable root = failure;
-        while (root.getCause() != null) {
-            root = root.getCause();
-        }
+        Throwable root = Throwables.getRootCause(failure);
         String text = root.getMessage() == null ? root.getClass().getSimpleName() : root.getMessage();
         String line = text.replaceAll("[\\p{Cntrl}\\s]+", " ").strip();
         return line.length() <= 200 ? line : line.substring(0, 200) + "…";

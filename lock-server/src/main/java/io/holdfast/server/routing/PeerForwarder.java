@@ -1,5 +1,6 @@
 package io.holdfast.server.routing;
 
+import com.google.common.base.Throwables;
 import com.google.protobuf.MessageLite;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -459,10 +460,7 @@ public final class PeerForwarder implements AutoCloseable {
 
         /** {@return the error of the socket or of TLS, or else the status of gRPC} */
         private static String cause(Throwable failure) {
-            Throwable root = failure;
-            while (root.getCause() != null) {
-                root = root.getCause();
-            }
+            Throwable root = Throwables.getRootCause(failure);
             return root instanceof IOException && root.getMessage() != null
                     ? root.getMessage()
                     : Status.fromThrowable(failure).getCode().name()

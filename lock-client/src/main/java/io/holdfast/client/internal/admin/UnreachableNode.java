@@ -1,5 +1,6 @@
 package io.holdfast.client.internal.admin;
 
+import com.google.common.base.Throwables;
 import com.google.common.net.HostAndPort;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -72,8 +73,8 @@ final class UnreachableNode {
             return trouble("CERTIFICATE_NOT_TRUSTED", "its certificate is not for " + host + ": " + message);
         }
         // An exception of the socket inside one of TLS says nothing about certificates.
-        return cause instanceof SSLException && !(CallFailure.rootCause(cause) instanceof SocketException)
-                ? tls(String.valueOf(CallFailure.rootCause(cause).getMessage()))
+        return cause instanceof SSLException && !(Throwables.getRootCause(cause) instanceof SocketException)
+                ? tls(String.valueOf(Throwables.getRootCause(cause).getMessage()))
                 : Optional.empty();
     }
 

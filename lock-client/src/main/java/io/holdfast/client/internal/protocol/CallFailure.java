@@ -1,5 +1,6 @@
 package io.holdfast.client.internal.protocol;
 
+import com.google.common.base.Throwables;
 import com.google.protobuf.Any;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
@@ -108,7 +109,7 @@ public record CallFailure(
      * does.
      */
     private static String withCause(String message, StatusRuntimeException e) {
-        Throwable root = rootCause(e);
+        Throwable root = Throwables.getRootCause(e);
         if (isConnectFailure(e)) {
             return String.valueOf(root.getMessage());
         }
@@ -125,25 +126,12 @@ public record CallFailure(
                 + " and that the certificate has not expired";
     }
 
-    public static Throwable rootCause(Throwable failure) {
-        Throwable root = failure;
-        while (root.getCause() != null) {
-            root = root.getCause();
-        }
-        return root;
-    }
-
     private static boolean isConnectFailure(StatusRuntimeException e) {
         return hasCause(e, ConnectException.class) || hasCause(e, UnknownHostException.class);
     }
 
     private static boolean hasCause(StatusRuntimeException e, Class<? extends Exception> type) {
-        for (Throwable cause = e.getCause(); cause != null; cause = cause.getCause()) {
-            if (type.isInstance(cause)) {
-                return true;
-            }
-        }
-        return false;
+        return Throwables.getCausalChain(e).stream().skip(1).anyMatch(type::isInstance);
     }
 
     public CallFailure withMessage(String other) {
