@@ -7,7 +7,7 @@ import io.holdfast.server.config.ServerConfig;
 import io.holdfast.statemachine.disk.Folders;
 import java.io.IOException;
 import java.io.RandomAccessFile;
-import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -102,9 +102,7 @@ final class AuditFile {
     }
 
     private static void write(FileChannel channel, String text) throws IOException {
-        for (ByteBuffer left = ByteBuffer.wrap(text.getBytes(UTF_8)); left.hasRemaining(); ) {
-            channel.write(left);
-        }
+        Channels.newOutputStream(channel).write(text.getBytes(UTF_8));
     }
 
     private void rotate() throws IOException {

@@ -14,6 +14,7 @@ import io.holdfast.v1.BackupResponse;
 import io.holdfast.v1.ClusterServiceGrpc;
 import io.holdfast.v1.ErrorReason;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.security.MessageDigest;
@@ -73,8 +74,9 @@ final class BackupSender {
             out.send(BackupResponse.newBuilder()
                     .setFacts(facts(snapshot.manifest()))
                     .build());
-            BackupWriter.write(snapshot.manifest(), snapshot.folder(), out);
-            out.flush();
+            OutputStream chunks = new BufferedOutputStream(out, Output.CHUNK_BYTES);
+            BackupWriter.write(snapshot.manifest(), snapshot.folder(), chunks);
+            chunks.flush();
             BackupEnd end = BackupEnd.newBuilder()
                     .setBytes(out.bytes)
                     .setSha256(ByteString.copyFrom(out.digest.digest()))
@@ -132,7 +134,7 @@ final class BackupSender {
         }
     }
 
-    /** Sends the bytes of a backup in messages, as fast as the client reads them. For one thread. */
+    /** Sends each write as one message, as fast as the client reads them. For one thread. */
     private static final class Output extends OutputStream {
         /** Both sides see progress only when a whole message has passed. */
         private static final int CHUNK_BYTES = 32 << 10;
@@ -141,8 +143,6 @@ final class BackupSender {
         long bytes;
         private final ServerCallStreamObserver<BackupResponse> client;
         private final Duration timeout;
-        private final byte[] chunk = new byte[CHUNK_BYTES];
-        private int filled;
 
         // The connection's thread signals that the client reads again, or has cancelled.
         private final ReentrantLock lock = new ReentrantLock();
@@ -162,27 +162,9 @@ final class BackupSender {
 
         @Override
         public void write(byte[] from, int offset, int length) throws IOException {
-            int written = 0;
-            while (written < length) {
-                if (filled == chunk.length) {
-                    flush();
-                }
-                int part = Math.min(length - written, chunk.length - filled);
-                System.arraycopy(from, offset + written, chunk, filled, part);
-                filled += part;
-                written += part;
-            }
-        }
-
-        @Override
-        public void flush() throws IOException {
-            if (filled > 0) {
-                digest.update(chunk, 0, filled);
-                bytes += filled;
-                ByteString data = ByteString.copyFrom(chunk, 0, filled);
-                filled = 0;
-                send(BackupResponse.newBuilder().setData(data).build());
-            }
+            digest.update(from, offset, length);
+            bytes += length;
+            send(BackupResponse.newBuilder().setData(ByteString.copyFrom(from, offset, length)).build());
         }
 
         /** Waits until the client is ready, and sends a message. */
