@@ -15,9 +15,6 @@ import java.io.File;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -205,12 +202,7 @@ record LocalNode(Path folder, String id, int clientPort, int raftPort, int httpP
 
     /** {@return whether the node accepts connections of clients} */
     boolean isListening() {
-        try (Socket socket = new Socket()) {
-            socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), clientPort), CONNECT_TIMEOUT_MILLIS);
-            return true;
-        } catch (IOException e) {
-            return false;
-        }
+        return Ports.accepts(HOST, clientPort, CONNECT_TIMEOUT_MILLIS);
     }
 
     /** Starts the process in a session of its own, so that it continues when this process and its terminal end. */

@@ -1,5 +1,6 @@
 package io.holdfast.examples.stage;
 
+import io.holdfast.cli.process.TemporaryFolder;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.Watch;
 import io.holdfast.client.WatchRequest;
@@ -61,7 +62,7 @@ public final class Stage implements AutoCloseable {
      */
     public static Stage open(Optional<String> postgres, Consumer<String> lines) {
         lines.accept("Starting three nodes and PostgreSQL.");
-        Path folder = temporaryFolder();
+        Path folder = TemporaryFolder.create("examples").path();
         StageDatabase database = StageDatabase.open(postgres);
         try {
             RealCluster cluster = RealCluster.start(folder.resolve("nodes"), NODES, JavaCommand.likeThisJvm());
@@ -69,14 +70,6 @@ public final class Stage implements AutoCloseable {
         } catch (RuntimeException e) {
             database.close();
             throw e;
-        }
-    }
-
-    private static Path temporaryFolder() {
-        try {
-            return Files.createTempDirectory("holdfast-examples-");
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
         }
     }
 

@@ -42,8 +42,7 @@ public final class ClientProcess extends ManagedProcess {
 
     /** {@return by how many seconds its wall clock is wrong, as the JVM itself sees it} */
     public long wallClockOffSeconds() {
-        String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
-        String dump = SystemCommand.run(jcmd, Long.toString(pid()), "Thread.print");
+        String dump = SystemCommand.jcmd(pid(), "Thread.print");
         Matcher time = TIME.matcher(dump);
         if (!time.find()) {
             throw new IllegalStateException(

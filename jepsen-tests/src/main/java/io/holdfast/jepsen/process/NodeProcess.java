@@ -2,10 +2,12 @@ package io.holdfast.jepsen.process;
 
 import io.grpc.ChannelCredentials;
 import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.jepsen.network.NetworkHost;
 import io.holdfast.jepsen.network.NodeAddress;
 import io.holdfast.jepsen.network.Site;
 import io.holdfast.jepsen.wire.HarnessToken;
 import io.holdfast.jepsen.wire.WireConnection;
+import io.holdfast.statemachine.port.Ports;
 import io.holdfast.v1.GetNodeStatusResponse;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -23,6 +25,8 @@ import org.awaitility.Awaitility;
 public final class NodeProcess extends ManagedProcess {
     /** The configuration that keeps a node of the present version at the feature level of the last release. */
     public static final String OLD_VERSION = "upgrade:\n  max-feature-level: " + FeatureLevel.OLDEST_SERVED + "\n";
+
+    private static final int CONNECT_TIMEOUT_MILLIS = 1_000;
 
     private final Site site;
     private final Extras extras;
@@ -177,18 +181,9 @@ public final class NodeProcess extends ManagedProcess {
         List<String> line = new ArrayList<>(command.subList(0, command.lastIndexOf("server")));
         line.addAll(List.of("restore", backup.toString(), "--config", config().toString(), "--force-new-epoch"));
         line.addAll(List.of("--epoch", Long.toString(epoch.getEpochSecond()), "--trust-backup-access"));
-        Path output = folder.resolve("restore.log");
-        try {
-            Process restore = new ProcessBuilder(line)
-                    .directory(folder.toFile())
-                    .redirectErrorStream(true)
-                    .redirectOutput(output.toFile())
-                    .start();
-            if (restore.onExit().join().exitValue() != 0) {
-                throw new IllegalStateException("cannot restore " + id() + ": " + Files.readString(output));
-            }
-        } catch (IOException e) {
-            throw new UncheckedIOException("cannot restore " + id(), e);
+        CommandProcess.Ending restore = CommandProcess.run(NetworkHost.plain(id()), line, folder);
+        if (restore.exitCode() != 0) {
+            throw new IllegalStateException("cannot restore " + id() + ": " + restore.output());
         }
     }
 
@@ -219,7 +214,7 @@ public final class NodeProcess extends ManagedProcess {
 
     /** {@return whether its process runs, but has not opened the port for clients yet} */
     boolean isStarting() {
-        return isRunning() && !ListeningPort.accepts(listens().host(), listens().clientPort());
+        return isRunning() && !Ports.accepts(listens().host(), listens().clientPort(), CONNECT_TIMEOUT_MILLIS);
     }
 
     /** Makes its JVM write the stacks of all platform threads into the log. The node must have answered before. */

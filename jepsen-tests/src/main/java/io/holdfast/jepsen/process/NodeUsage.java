@@ -42,22 +42,17 @@ public final class NodeUsage {
 
     /** {@return the number and size of the live objects of each class, after a garbage collection} */
     public static String histogram(NodeProcess node) {
-        return jcmd(node, "GC.class_histogram");
+        return SystemCommand.jcmd(node.pid(), "GC.class_histogram");
     }
 
     /** Runs a full garbage collection, which stops all threads of the node meanwhile. */
     public static void collectGarbage(NodeProcess node) {
-        var unused = jcmd(node, "GC.class_histogram"); // GC.run would start only a concurrent collection
+        var unused = SystemCommand.jcmd(node.pid(), "GC.class_histogram"); // GC.run would start only a concurrent collection
     }
 
     /** Makes G1 mark the live objects, while the node continues. Needs {@link JavaCommand#likeTheLauncher}. */
     public static void markHeap(NodeProcess node) {
-        var unused = jcmd(node, "GC.run");
-    }
-
-    private static String jcmd(NodeProcess node, String command) {
-        String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
-        return SystemCommand.run(jcmd, Long.toString(node.pid()), command);
+        var unused = SystemCommand.jcmd(node.pid(), "GC.run");
     }
 
     /** {@return the number of open files and sockets} */

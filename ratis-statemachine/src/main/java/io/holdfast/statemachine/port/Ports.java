@@ -32,6 +32,16 @@ public final class Ports {
         }
     }
 
+    /** {@return whether a server accepts a connection at this address in time} */
+    public static boolean accepts(String host, int port, int timeoutMillis) {
+        try (Socket socket = new Socket()) {
+            socket.connect(new InetSocketAddress(host, port), timeoutMillis);
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
     /**
      * {@return a free port of 127.0.0.1 that this process has not got before}. It is below the range that systems use
      * for outgoing connections, so it stays free while its node is down, unless another server takes it.

@@ -1,7 +1,7 @@
 package io.holdfast.bench.profile;
 
+import io.holdfast.support.server.SystemCommand;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -35,7 +35,7 @@ final class Recordings {
     }
 
     /** Starts to record in each node. */
-    void start(List<ProcessHandle> nodes) throws IOException, InterruptedException {
+    void start(List<ProcessHandle> nodes) {
         List<String> events = new ArrayList<>(List.of(
                 "+jdk.ObjectAllocationSample#enabled=true",
                 "+jdk.ObjectAllocationSample#throttle=500/s",
@@ -51,33 +51,21 @@ final class Recordings {
         for (ProcessHandle node : nodes) {
             List<String> words = new ArrayList<>(List.of("JFR.start", "name=bench", "settings=none"));
             words.addAll(events);
-            command(node.pid(), words);
+            String unused = SystemCommand.jcmd(node.pid(), words.toArray(String[]::new));
             pids.add(node.pid());
         }
     }
 
     /** Ends the recordings, and writes them to files. */
-    void stop() throws IOException, InterruptedException {
+    void stop() throws IOException {
         Files.createDirectories(folder);
         for (long pid : pids) {
-            command(pid, List.of("JFR.stop", "name=bench", "filename=" + file(pid)));
+            String unused = SystemCommand.jcmd(pid, "JFR.stop", "name=bench", "filename=" + file(pid));
         }
     }
 
     private Path file(long pid) {
         return folder.resolve(pid + ".jfr").toAbsolutePath();
-    }
-
-    private static void command(long pid, List<String> words) throws IOException, InterruptedException {
-        List<String> line = new ArrayList<>();
-        line.add(Path.of(System.getProperty("java.home"), "bin", "jcmd").toString());
-        line.add(Long.toString(pid));
-        line.addAll(words);
-        Process process = new ProcessBuilder(line).redirectErrorStream(true).start();
-        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        if (process.waitFor() != 0) {
-            throw new IOException(String.join(" ", line) + " failed: " + output.strip());
-        }
     }
 
     /** What the recorders saw in a period, added up over all nodes. */

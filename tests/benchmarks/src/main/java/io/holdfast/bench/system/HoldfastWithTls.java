@@ -4,6 +4,7 @@ import io.holdfast.client.ClientTls;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.statemachine.disk.Folders;
 import io.holdfast.support.server.Servers;
+import io.holdfast.support.server.SystemCommand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,13 +38,7 @@ final class HoldfastWithTls implements LockSystem {
     @Override
     public void start() throws IOException, InterruptedException {
         Folders.delete(folder);
-        Process certificates = new ProcessBuilder(launcher, "certs", "127.0.0.1", "--dir", folder.toString())
-                .redirectErrorStream(true)
-                .redirectOutput(folder.resolve("certs.log").toFile())
-                .start();
-        if (certificates.waitFor() != 0) {
-            throw new IOException("'holdfast certs' failed: " + Files.readString(folder.resolve("certs.log")));
-        }
+        String unused = SystemCommand.run(launcher, "certs", "127.0.0.1", "--dir", folder.toString());
         String members = NODES.stream()
                 .map(id -> "  - { id: " + id + ", client: \"" + endpoint(id) + "\", raft: \"127.0.0.1:"
                         + (RAFT_PORT + NODES.indexOf(id)) + "\" }\n")

@@ -3,10 +3,18 @@ package io.holdfast.support.server;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.stream.Stream;
 
 /** Runs a command of the operating system. */
 public final class SystemCommand {
     private SystemCommand() {}
+
+    /** {@return what a diagnostic command of a running JVM printed; throws if jcmd failed} */
+    public static String jcmd(long pid, String... words) {
+        String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
+        return run(Stream.concat(Stream.of(jcmd, Long.toString(pid)), Stream.of(words)).toArray(String[]::new));
+    }
 
     /** {@return what the command printed; throws if it failed} */
     public static String run(String... command) {
