@@ -1,7 +1,6 @@
 package io.holdfast.jepsen.process;
 
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -9,12 +8,12 @@ import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Objects;
 import java.util.jar.Attributes;
 import java.util.jar.JarEntry;
 import java.util.jar.JarOutputStream;
 import java.util.jar.Manifest;
 import net.bytebuddy.ByteBuddy;
+import net.bytebuddy.dynamic.ClassFileLocator;
 
 /** Creates an agent that changes classes in the JVM of a node when they are loaded. */
 public final class AgentJar {
@@ -51,16 +50,15 @@ public final class AgentJar {
     private static void add(Class<?> one, JarOutputStream out) throws IOException {
         String name = one.getName().replace('.', '/') + ".class";
         out.putNextEntry(new JarEntry(name));
-        try (InputStream in = one.getClassLoader().getResourceAsStream(name)) {
-            Objects.requireNonNull(in, name).transferTo(out);
-        }
+        out.write(ClassFileLocator.ForClassLoader.read(one));
         out.closeEntry();
         for (Class<?> inner : one.getDeclaredClasses()) {
             add(inner, out);
         }
     }
 
-    private static URI whereIs(Class<?> one) {
+    /** {@return the jar or folder that contains a class} */
+    public static URI whereIs(Class<?> one) {
         try {
             return one.getProtectionDomain().getCodeSource().getLocation().toURI();
         } catch (URISyntaxException e) {

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.google.common.io.Resources;
 import io.holdfast.jepsen.checker.Availability;
 import io.holdfast.jepsen.checker.Checker;
 import io.holdfast.jepsen.checker.HistoryShrinker;
@@ -17,12 +18,10 @@ import io.holdfast.jepsen.history.Operation;
 import io.holdfast.jepsen.history.RecordedLease;
 import io.holdfast.jepsen.history.RunHistory;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Properties;
 import org.jspecify.annotations.Nullable;
@@ -156,11 +155,6 @@ public final class Report {
     }
 
     private static String resource(String name) throws IOException {
-        try (InputStream in = Report.class.getResourceAsStream(name)) {
-            return new String(
-                    Objects.requireNonNull(in, name + " is missing from the jar")
-                            .readAllBytes(),
-                    UTF_8);
-        }
+        return Resources.toString(Resources.getResource(Report.class, name), UTF_8);
     }
 }

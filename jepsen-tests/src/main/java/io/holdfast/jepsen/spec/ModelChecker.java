@@ -1,5 +1,6 @@
 package io.holdfast.jepsen.spec;
 
+import io.holdfast.jepsen.process.AgentJar;
 import io.holdfast.jepsen.process.JavaCommand;
 import io.holdfast.statemachine.disk.Folders;
 import io.holdfast.support.server.Reaper;
@@ -133,7 +134,7 @@ public final class ModelChecker {
                         "-Xmx2g",
                         "-Xss16m",
                         "-cp",
-                        jar(),
+                        Path.of(AgentJar.whereIs(TLC.class)).toString(),
                         TLC.class.getName(),
                         "-workers",
                         Integer.toString(workers),
@@ -156,14 +157,5 @@ public final class ModelChecker {
             Reaper.remove(process);
             Folders.delete(states);
         }
-    }
-
-    private static String jar() {
-        return Path.of(TLC.class
-                        .getProtectionDomain()
-                        .getCodeSource()
-                        .getLocation()
-                        .getPath())
-                .toString();
     }
 }

@@ -7,6 +7,7 @@ import io.holdfast.bench.report.JsonLines;
 import io.holdfast.bench.system.LockSystem;
 import io.holdfast.bench.system.SystemChoice;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -69,9 +70,7 @@ final class MeasureCommand implements Callable<Integer> {
     private static void endWithParent() {
         Thread.ofPlatform().name("parent").daemon().start(() -> {
             try {
-                while (System.in.read() >= 0) {
-                    // the parent writes nothing
-                }
+                long unused = System.in.transferTo(OutputStream.nullOutputStream()); // the parent writes nothing
             } catch (IOException e) {
                 // the parent has ended
             }

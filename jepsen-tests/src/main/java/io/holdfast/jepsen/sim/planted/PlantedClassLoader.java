@@ -3,7 +3,6 @@ package io.holdfast.jepsen.sim.planted;
 import io.holdfast.jepsen.sim.SeedSimulation;
 import io.holdfast.jepsen.sim.planted.PlantedFault.Break;
 import java.io.IOException;
-import java.io.InputStream;
 import java.util.List;
 import java.util.function.BiFunction;
 import net.bytebuddy.ByteBuddy;
@@ -57,12 +56,9 @@ final class PlantedClassLoader extends ClassLoader {
     }
 
     private byte[] original(String name) throws ClassNotFoundException {
-        try (InputStream file = getParent().getResourceAsStream(name.replace('.', '/') + ".class")) {
-            if (file == null) {
-                throw new ClassNotFoundException(name);
-            }
-            return file.readAllBytes();
-        } catch (IOException e) {
+        try {
+            return files.locate(name).resolve();
+        } catch (IOException | IllegalStateException e) {
             throw new ClassNotFoundException(name, e);
         }
     }
