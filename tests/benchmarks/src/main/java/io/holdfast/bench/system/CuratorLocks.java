@@ -16,7 +16,7 @@ import org.apache.zookeeper.client.ConnectStringParser;
 import org.apache.zookeeper.client.StaticHostProvider;
 
 /** Callers that use the InterProcessMutex of Curator, at ZooKeeper or at the ZooKeeper ports of Holdfast. */
-final class CuratorLocks {
+abstract class CuratorLocks implements LockSystem, LockSystem.Listing {
 
     private static final int CALLER_TTL_MILLIS = 30_000;
     private static final int CONNECT_MILLIS = 15_000;
@@ -57,17 +57,20 @@ final class CuratorLocks {
         return connections.getFirst();
     }
 
-    BenchCaller caller(int number) {
+    @Override
+    public BenchCaller caller(int number) {
         return new Caller(List.copyOf(connections), number);
     }
 
     /** Creates the children of one node. */
-    void store(String parent, int count) throws Exception {
+    @Override
+    public void store(String parent, int count) throws Exception {
         var unused = connection().create().forPath("/" + parent);
         CallerThreads.each(count, i -> connection().create().forPath("/" + parent + "/" + i));
     }
 
-    int list(String parent) throws Exception {
+    @Override
+    public int list(String parent) throws Exception {
         return connection().getChildren().forPath("/" + parent).size();
     }
 

@@ -18,11 +18,9 @@ import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
 
 /** Three ZooKeeper servers, and the InterProcessMutex of Curator. */
-final class ZooKeeper
-        implements LockSystem, LockSystem.Listing, LockSystem.Leases, LockSystem.Reads, LockSystem.Leader {
+final class ZooKeeper extends CuratorLocks implements LockSystem.Leases, LockSystem.Reads, LockSystem.Leader {
     private final Path folder;
     private final ZooKeeperServers servers;
-    private final CuratorLocks locks = new CuratorLocks();
     private final Queue<KeeperSession> sessions = new ConcurrentLinkedQueue<>();
     private final Queue<Thread> renewers = new ConcurrentLinkedQueue<>();
 
@@ -46,8 +44,8 @@ final class ZooKeeper
     public void start() throws Exception {
         Folders.delete(folder);
         revive();
-        locks.connect(servers.addresses().stream());
-        locks.connection().createContainers("/kept");
+        connect(servers.addresses().stream());
+        connection().createContainers("/kept");
     }
 
     @Override
@@ -58,11 +56,6 @@ final class ZooKeeper
     @Override
     public void killLeader() {
         servers.kill(servers.leader());
-    }
-
-    @Override
-    public BenchCaller caller(int number) {
-        return locks.caller(number);
     }
 
     /**
@@ -87,7 +80,7 @@ final class ZooKeeper
      */
     @Override
     public long abandon(String name, int ttlSeconds) throws Exception {
-        locks.connection().createContainers("/locks/" + name);
+        connection().createContainers("/locks/" + name);
         return holderOf("/locks/" + name + "/_c_silent-lock--000000000", ttlSeconds)
                 .grantedTimeout()
                 .toMillis();
@@ -123,24 +116,14 @@ final class ZooKeeper
 
     @Override
     public void read(String name) throws Exception {
-        CuratorFramework connection = locks.connection();
+        CuratorFramework connection = connection();
         connection.sync().forPath("/locks/" + name);
         readStale(name);
     }
 
     @Override
     public void readStale(String name) throws Exception {
-        var unused = locks.connection().getChildren().forPath("/locks/" + name);
-    }
-
-    @Override
-    public void store(String prefix, int count) throws Exception {
-        locks.store(prefix, count);
-    }
-
-    @Override
-    public int list(String prefix) throws Exception {
-        return locks.list(prefix);
+        var unused = connection().getChildren().forPath("/locks/" + name);
     }
 
     @Override
@@ -150,7 +133,7 @@ final class ZooKeeper
 
     @Override
     public void stop() throws Exception {
-        locks.disconnect();
+        disconnect();
         renewers.forEach(Thread::interrupt);
         renewers.clear();
         for (KeeperSession session : sessions) {
