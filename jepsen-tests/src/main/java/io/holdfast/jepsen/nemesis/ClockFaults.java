@@ -1,6 +1,6 @@
 package io.holdfast.jepsen.nemesis;
 
-import io.holdfast.jepsen.network.ClockedNetwork;
+import io.holdfast.jepsen.network.ClockedHosts;
 import io.holdfast.jepsen.process.ClientProcess;
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RepeatedAction;
@@ -14,14 +14,14 @@ import java.util.concurrent.locks.LockSupport;
 /** Faults of clocks. */
 final class ClockFaults {
     private static final int MAX_OFFSET_SECONDS = 3_600;
-    private static final long INTERVAL_NANOS = ClockedNetwork.LATENCY.toNanos() + TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long INTERVAL_NANOS = ClockedHosts.LATENCY.toNanos() + TimeUnit.MILLISECONDS.toNanos(200);
 
     private ClockFaults() {}
 
     /** The wall clock of each node and client jumps up to an hour ahead or back, again and again. */
     static Nemesis jump() {
         return (targets, random) -> {
-            ClockedNetwork clocks = (ClockedNetwork) targets.network();
+            ClockedHosts clocks = (ClockedHosts) targets.hosts();
             List<String> hosts = new ArrayList<>(targets.clientNames());
             targets.cluster().nodes().stream().map(NodeProcess::id).forEach(hosts::add);
             Random offsets = new Random(random.nextLong());

@@ -4,6 +4,7 @@ import io.holdfast.client.HoldfastClient;
 import io.holdfast.jepsen.health.HealthWatch;
 import io.holdfast.jepsen.load.LongHolds;
 import io.holdfast.jepsen.load.ServiceProbe;
+import io.holdfast.jepsen.network.Hosts;
 import io.holdfast.jepsen.network.Network;
 import io.holdfast.jepsen.process.ClientProcess;
 import io.holdfast.jepsen.process.NodeProcess;
@@ -21,6 +22,7 @@ import java.util.function.Consumer;
  *
  * @param cluster the nodes
  * @param network connects all hosts
+ * @param hosts those of the network, with clocks that can be set if a nemesis needs them
  * @param clients the processes with clients
  * @param operator a client on a host without faults
  * @param probe shows when the cluster serves clients
@@ -31,6 +33,7 @@ import java.util.function.Consumer;
 public record FaultTargets(
         RealCluster cluster,
         Network network,
+        Hosts hosts,
         List<ClientProcess> clients,
         HoldfastClient operator,
         ServiceProbe probe,

@@ -12,7 +12,7 @@ public final class Nemeses {
     /** Also upgrades a cluster whose nodes have another program installed. */
     public static final String ALL_KILL = "all-kill";
 
-    /** Needs a {@link io.holdfast.jepsen.network.ClockedNetwork}. */
+    /** Needs a {@link io.holdfast.jepsen.network.ClockedHosts}. */
     public static final String CLOCKS = "clock-jumps";
 
     /** Needs nodes of the {@linkplain io.holdfast.jepsen.process.NodeProcess#OLD_VERSION old version}. */

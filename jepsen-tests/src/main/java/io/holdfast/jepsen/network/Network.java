@@ -5,13 +5,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /** The hosts of a run and the paths between them. A change takes effect before its method returns. Thread safe. */
-public interface Network extends AutoCloseable {
-    /** {@return a place for a node, with free ports; a new one each time} */
-    Site site(String node);
-
-    /** {@return a host for clients} */
-    NetworkHost host(String name);
-
+public interface Network extends Hosts, AutoCloseable {
     /** Changes the conditions on a path, for present and later connections. */
     default void set(NetworkPath path, PathConditions conditions) {
         throw new UnsupportedOperationException("this network cannot be disturbed");

@@ -3,7 +3,7 @@ package io.holdfast.jepsen.process;
 import io.grpc.ChannelCredentials;
 import io.grpc.InsecureChannelCredentials;
 import io.holdfast.client.internal.shared.EndpointList;
-import io.holdfast.jepsen.network.Network;
+import io.holdfast.jepsen.network.Hosts;
 import io.holdfast.jepsen.network.NodeAddress;
 import io.holdfast.jepsen.network.OpenNetwork;
 import io.holdfast.jepsen.network.Site;
@@ -74,7 +74,7 @@ public final class RealCluster implements AutoCloseable {
     private final Path folder;
     private JavaCommand java;
     private final String settings;
-    private final Network network;
+    private final Hosts network;
     private final List<NodeProcess> nodes = new CopyOnWriteArrayList<>();
 
     /** A new node gets a new name, so that no removed node seems to have returned. */
@@ -85,7 +85,7 @@ public final class RealCluster implements AutoCloseable {
 
     private boolean keepFolder;
 
-    private RealCluster(Path folder, int count, JavaCommand java, String settings, Network network) {
+    private RealCluster(Path folder, int count, JavaCommand java, String settings, Hosts network) {
         this.folder = folder;
         this.java = java;
         this.settings = settings;
@@ -142,7 +142,7 @@ public final class RealCluster implements AutoCloseable {
      * @param settings lines of the configuration file, the same for all nodes
      * @param network connects the nodes; not closed here
      */
-    public static RealCluster start(Path folder, int count, JavaCommand java, String settings, Network network) {
+    public static RealCluster start(Path folder, int count, JavaCommand java, String settings, Hosts network) {
         for (int tries = 1; ; tries++) {
             RealCluster cluster = new RealCluster(folder, count, java, settings, network);
             try {

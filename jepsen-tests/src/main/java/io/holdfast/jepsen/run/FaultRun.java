@@ -18,7 +18,8 @@ import io.holdfast.jepsen.nemesis.FaultTargets;
 import io.holdfast.jepsen.nemesis.FaultTiming;
 import io.holdfast.jepsen.nemesis.InjectedFault;
 import io.holdfast.jepsen.nemesis.Nemeses;
-import io.holdfast.jepsen.network.ClockedNetwork;
+import io.holdfast.jepsen.network.ClockedHosts;
+import io.holdfast.jepsen.network.Hosts;
 import io.holdfast.jepsen.network.Network;
 import io.holdfast.jepsen.network.NetworkHost;
 import io.holdfast.jepsen.process.BadDisk;
@@ -137,14 +138,13 @@ public final class FaultRun {
     /**
      * Runs, with everything that the nemeses need.
      *
-     * @param links connects the hosts; closed at the end
+     * @param network connects the hosts; closed at the end
      * @return the evidence, which is also in the folder
      */
-    public Evidence run(Network links) throws IOException, InterruptedException {
+    public Evidence run(Network network) throws IOException, InterruptedException {
         Files.createDirectories(folder);
         try (SmallDisk disk = new SmallDisk(folder.resolve("disk"));
-                Network network =
-                        spec.nemeses().contains(Nemeses.CLOCKS) ? new ClockedNetwork(links, folder, 1) : links) {
+                network) {
             if (spec.nemeses().contains(Nemeses.FULL_DISK)) {
                 disk.mount(SMALL_DISK_MEBIBYTES);
             }
@@ -160,13 +160,14 @@ public final class FaultRun {
     private Evidence run(Network network, JavaCommand nodeJava) throws IOException, InterruptedException {
         EvidenceFolder evidence = new EvidenceFolder(folder);
         evidence.writeJson("run.json", spec);
+        Hosts hosts = spec.nemeses().contains(Nemeses.CLOCKS) ? new ClockedHosts(network, folder) : network;
         try (ProtectedResources resources = new ProtectedResources(spec.workloads());
                 RealCluster cluster = RealCluster.start(
                         folder.resolve("disk/cluster"),
                         spec.nodes(),
                         release.map(nodeJava::ofCheckout).orElse(nodeJava),
                         settings(),
-                        network);
+ hosts);
                 HoldfastClient operator = HoldfastClient.builder()
                         .accessToken(HarnessToken.VALUE)
                         .allowUnencryptedToken(true) // nodes can be in network namespaces of this machine
@@ -174,7 +175,7 @@ public final class FaultRun {
                         .build()) {
             try {
                 release.ifPresent(it -> cluster.install(nodeJava));
-                evidence.write(run(network, cluster, operator, resources, evidence));
+                evidence.write(run(network, hosts, cluster, operator, resources, evidence));
                 cluster.copyLogs(folder);
                 cluster.copy(TRACE, folder, TraceCheck.SUFFIX);
                 return evidence.read();
@@ -188,6 +189,7 @@ public final class FaultRun {
 
     private Evidence run(
             Network network,
+            Hosts hosts,
             RealCluster cluster,
             HoldfastClient operator,
             ProtectedResources resources,
@@ -198,8 +200,8 @@ public final class FaultRun {
         }
         long origin = System.nanoTime();
         List<FaultTiming> plan = FaultTiming.plan(spec.nemeses(), Duration.ofSeconds(spec.seconds()), spec.seed());
-        List<NetworkHost> hosts = IntStream.rangeClosed(1, spec.clientHosts())
-                .mapToObj(i -> network.host("c" + i))
+        List<NetworkHost> clientHosts = IntStream.rangeClosed(1, spec.clientHosts())
+                .mapToObj(i -> hosts.host("c" + i))
                 .toList();
         List<String> late = new CopyOnWriteArrayList<>();
         Recorder recorder = new Recorder(origin, operation -> {});
@@ -207,7 +209,7 @@ public final class FaultRun {
                 new LongHolds(operator, recorder, spec.workloads().getFirst().prefix());
         try (EventLog events = new EventLog(operator, evidence.events(Evidence.OBSERVER));
                 StateWatch states = new StateWatch(cluster);
-                HealthWatch health = new HealthWatch(java, network.host("doctor"), origin)) {
+                HealthWatch health = new HealthWatch(java, hosts.host("doctor"), origin)) {
             health.watch(cluster, "");
             events.watch(Workload.LOCKS);
             RunHistory history;
@@ -217,7 +219,7 @@ public final class FaultRun {
                             spec,
                             folder,
                             clientJava,
-                            hosts,
+                            clientHosts,
                             endpoints(cluster),
                             cluster.portAddresses(),
                             resources::address,
@@ -226,7 +228,7 @@ public final class FaultRun {
                 clients.awaitCalls();
                 progress.started();
                 FaultTargets targets = new FaultTargets(
-                        cluster, network, clients.processes(), operator, probe, holds, health, late::add);
+                        cluster, network, hosts, clients.processes(), operator, probe, holds, health, late::add);
                 FaultSchedule schedule = new FaultSchedule(targets, origin, progress::fault);
                 if (release.isPresent()) {
                     var unused = schedule.run(

@@ -7,7 +7,7 @@ import io.holdfast.jepsen.checker.Rules;
 import io.holdfast.jepsen.checker.Verdict;
 import io.holdfast.jepsen.evidence.Evidence;
 import io.holdfast.jepsen.nemesis.Nemeses;
-import io.holdfast.jepsen.network.ClockedNetwork;
+import io.holdfast.jepsen.network.ClockedHosts;
 import io.holdfast.jepsen.network.ProxyNetwork;
 import io.holdfast.jepsen.process.ClassArchive;
 import io.holdfast.jepsen.process.JavaCommand;
@@ -51,7 +51,7 @@ class ConvictionIT {
     @MethodSource("variants")
     void the_harness_detects_a_broken_store(Variant variant) throws IOException, InterruptedException {
         boolean needsClocks = variant.nemeses().contains(Nemeses.CLOCKS);
-        assumeTrue(!needsClocks || ClockedNetwork.library().isPresent(), "needs the package faketime");
+        assumeTrue(!needsClocks || ClockedHosts.library().isPresent(), "needs the package faketime");
         JavaCommand java =
                 ClassArchive.quick(BrokenProduct.in(JavaCommand.likeThisJvm(), folder.resolve("broken.jar"), variant));
         if (!needsClocks) {

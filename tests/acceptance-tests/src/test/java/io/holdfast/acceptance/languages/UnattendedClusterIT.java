@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.holdfast.acceptance.languages.Driver.Kind;
-import io.holdfast.jepsen.network.ClockedNetwork;
+import io.holdfast.jepsen.network.ClockedHosts;
 import io.holdfast.statemachine.port.Ports;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -60,7 +60,7 @@ class UnattendedClusterIT {
 
     @Test
     void a_cluster_serves_backs_up_and_alerts_for_two_years_and_is_then_restored() throws Exception {
-        assumeTrue(ClockedNetwork.library().isPresent(), "needs libfaketime");
+        assumeTrue(ClockedHosts.library().isPresent(), "needs libfaketime");
         assumeTrue(!shell("command -v prometheus || true").isEmpty(), "needs prometheus");
         Driver.build();
         makeClusterTwoYearsAgo();
@@ -187,7 +187,7 @@ class UnattendedClusterIT {
     }
 
     private String withClock() {
-        return "env LD_PRELOAD=" + ClockedNetwork.library().orElseThrow() + " FAKETIME_TIMESTAMP_FILE=$PWD/clock"
+        return "env LD_PRELOAD=" + ClockedHosts.library().orElseThrow() + " FAKETIME_TIMESTAMP_FILE=$PWD/clock"
                 + " FAKETIME_CACHE_DURATION=1 FAKETIME_DONT_FAKE_MONOTONIC=1 FAKETIME_FORCE_MONOTONIC_FIX=0 ";
     }
 
