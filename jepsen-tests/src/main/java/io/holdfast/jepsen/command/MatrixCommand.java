@@ -115,7 +115,7 @@ final class MatrixCommand implements Callable<ExitCode> {
                     NODES,
                     CLIENTS,
                     HOSTS,
-                    nodeOptions.electionTimeoutMillis());
+                    nodeOptions.electionTimeoutMillis(), false, 0);
             Path folder = out.resolve(run.title());
             if (!Files.exists(folder.resolve(RESULT))) {
                 if (done == most || !run(run, folder)) {
@@ -163,8 +163,8 @@ final class MatrixCommand implements Callable<ExitCode> {
         try {
             JavaCommand java = ClassArchive.quickJava();
             boolean isTraced = hasTraces && FaultRun.canTrace(run);
-            Evidence evidence = new FaultRun(
-                            run, folder, isTraced ? FaultRun.tracing(java) : java, new FaultRun.Progress() {})
+            JavaCommand traced = isTraced ? FaultRun.tracing(java) : java;
+            Evidence evidence = new FaultRun(run, folder, traced, traced, new FaultRun.Progress() {})
                     .run(new ProxyNetwork());
             List<Verdict> all = new ArrayList<>(run.coverage().checkWithRules(evidence));
             // Coverage and traces cannot be judged for each workload.

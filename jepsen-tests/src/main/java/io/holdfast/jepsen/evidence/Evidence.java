@@ -35,19 +35,9 @@ public record Evidence(
         served = List.copyOf(served);
     }
 
-    /** Creates evidence without a record of the health. */
-    public Evidence(
-            RunHistory history,
-            Map<String, List<LockEvent>> events,
-            List<InjectedFault> faults,
-            List<Served> served,
-            FinalState after) {
-        this(history, events, faults, served, after, HealthRecord.UNKNOWN);
-    }
-
     /** {@return evidence that consists of a history only} */
     public static Evidence of(RunHistory history) {
-        return new Evidence(history, Map.of(), List.of(), List.of(), FinalState.UNKNOWN);
+        return new Evidence(history, Map.of(), List.of(), List.of(), FinalState.UNKNOWN, HealthRecord.UNKNOWN);
     }
 
     /** {@return the evidence about locks whose names start with a prefix, and everything that is not about locks} */

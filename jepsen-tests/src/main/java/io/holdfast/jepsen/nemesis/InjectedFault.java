@@ -29,12 +29,6 @@ public record InjectedFault(
         outage = Objects.requireNonNullElse(outage, NodeOutage.NONE);
     }
 
-    /** Creates a fault that took no node away. */
-    public InjectedFault(
-            String nemesis, String what, long fromNanos, long untilNanos, String effect, List<String> violations) {
-        this(nemesis, what, fromNanos, untilNanos, effect, violations, NodeOutage.NONE);
-    }
-
     /** {@return whether a nemesis has caused this fault, and something shows that it took effect} */
     public boolean isEffectOf(String name) {
         return nemesis.equals(name) && !effect.isEmpty();

@@ -90,18 +90,9 @@ public final class FaultRun {
      *
      * @param spec what to run
      * @param folder for the evidence; it is created and must be empty
-     * @param java how nodes and the processes with clients are started
-     * @param progress is told about the progress
-     */
-    public FaultRun(RunSpec spec, Path folder, JavaCommand java, Progress progress) {
-        this(spec, folder, java, java, progress);
-    }
-
-    /**
-     * Does the same for nodes of another version.
-     *
      * @param java how nodes and {@code holdfast doctor} are started
      * @param clientJava how the processes with clients are started
+     * @param progress is told about the progress
      */
     public FaultRun(RunSpec spec, Path folder, JavaCommand java, JavaCommand clientJava, Progress progress) {
         this.clientJava = clientJava;

@@ -35,19 +35,6 @@ public record RunSpec(
         nemeses = List.copyOf(nemeses);
     }
 
-    /** Creates the settings of a run in which the clients of a process share their connections. */
-    public RunSpec(
-            List<Workload> workloads,
-            List<String> nemeses,
-            long seconds,
-            long seed,
-            int nodes,
-            int clients,
-            int clientHosts,
-            long electionTimeoutMillis) {
-        this(workloads, nemeses, seconds, seed, nodes, clients, clientHosts, electionTimeoutMillis, false, 0);
-    }
-
     /** {@return the name of the run in reports and folders} */
     public String title() {
         String work = workloads.size() == Workload.values().length ? "all" : titles("+");

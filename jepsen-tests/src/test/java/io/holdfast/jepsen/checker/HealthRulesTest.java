@@ -12,6 +12,7 @@ import io.holdfast.jepsen.health.HealthRecord.ReadySpan;
 import io.holdfast.jepsen.history.RunHistory;
 import io.holdfast.jepsen.nemesis.InjectedFault;
 import io.holdfast.jepsen.nemesis.Nemeses;
+import io.holdfast.jepsen.process.NodeOutage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -97,7 +98,7 @@ class HealthRulesTest {
 
     private void fault(String nemesis, int from, int until) {
         faults.add(
-                new InjectedFault(nemesis, nemesis, SECONDS.toNanos(from), SECONDS.toNanos(until), "seen", List.of()));
+                new InjectedFault(nemesis, nemesis, SECONDS.toNanos(from), SECONDS.toNanos(until), "seen", List.of(), NodeOutage.NONE));
     }
 
     private List<String> problems(Checker rule) {

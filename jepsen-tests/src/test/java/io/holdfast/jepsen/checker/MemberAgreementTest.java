@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.jepsen.evidence.Evidence;
 import io.holdfast.jepsen.evidence.FinalState;
 import io.holdfast.jepsen.evidence.FinalState.SeenMembers;
+import io.holdfast.jepsen.health.HealthRecord;
 import io.holdfast.jepsen.history.RunHistory;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +27,7 @@ class MemberAgreementTest {
     private List<String> problems() {
         FinalState after = new FinalState(List.of(), List.of(), List.of(), List.of(), List.of(), seen);
         return new MemberAgreement()
-                .check(new Evidence(new RunHistory(List.of()), Map.of(), List.of(), List.of(), after))
+                .check(new Evidence(new RunHistory(List.of()), Map.of(), List.of(), List.of(), after, HealthRecord.UNKNOWN))
                 .problems();
     }
 

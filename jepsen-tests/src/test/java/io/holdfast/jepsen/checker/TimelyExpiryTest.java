@@ -11,7 +11,9 @@ import io.holdfast.client.LockEvent;
 import io.holdfast.jepsen.evidence.Evidence;
 import io.holdfast.jepsen.evidence.FinalState;
 import io.holdfast.jepsen.evidence.Served;
+import io.holdfast.jepsen.health.HealthRecord;
 import io.holdfast.jepsen.nemesis.InjectedFault;
+import io.holdfast.jepsen.process.NodeOutage;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -58,7 +60,7 @@ class TimelyExpiryTest {
                 .mapToObj(at -> new Served(at * MS, at * MS))
                 .toList();
         return new TimelyExpiry()
-                .check(new Evidence(history, Map.of(Evidence.OBSERVER, log), faults, served, FinalState.UNKNOWN));
+                .check(new Evidence(history, Map.of(Evidence.OBSERVER, log), faults, served, FinalState.UNKNOWN, HealthRecord.UNKNOWN));
     }
 
     /** The lease of A ends at 7,000 ms, and B receives its grant at 12,000 ms. */
@@ -175,7 +177,7 @@ class TimelyExpiryTest {
         assertThat(judge(8_000, List.of(), 6_000, 6_900, 9_600, 15_000).operations())
                 .isZero();
         InjectedFault fault =
-                new InjectedFault("leader-kill", "killed n1", 2_000 * MS, 3_000 * MS, "it was away", List.of());
+                new InjectedFault("leader-kill", "killed n1", 2_000 * MS, 3_000 * MS, "it was away", List.of(), NodeOutage.NONE);
         assertThat(judge(8_000, List.of(fault)).operations()).isZero();
     }
 }

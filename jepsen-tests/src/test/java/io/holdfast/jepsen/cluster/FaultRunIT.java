@@ -108,11 +108,11 @@ class FaultRunIT {
         System.out.println("faults: -Dholdfast.seed=" + seed);
         long electionTimeout = Long.getLong("holdfast.election-timeout", 0);
         RunSpec spec =
-                new RunSpec(workloads, List.of(nemeses.split(" ", -1)), seconds, seed, 3, 12, 3, electionTimeout);
+                new RunSpec(workloads, List.of(nemeses.split(" ", -1)), seconds, seed, 3, 12, 3, electionTimeout, false, 0);
         Path folder = Path.of("target", "clusters", "run-" + spec.title() + "-" + System.currentTimeMillis());
         JavaCommand java = ClassArchive.quickJava();
         Evidence evidence = new FaultRun(
-                        spec, folder, isTraced ? FaultRun.tracing(java) : java, new FaultRun.Progress() {})
+                        spec, folder, isTraced ? FaultRun.tracing(java) : java, isTraced ? FaultRun.tracing(java) : java, new FaultRun.Progress() {})
                 .run(new ProxyNetwork());
         assertThat(spec.coverage().checkWithRules(evidence)).as("%s", folder).allMatch(Verdict::valid);
         if (isTraced) {

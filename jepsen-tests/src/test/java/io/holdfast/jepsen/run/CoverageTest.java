@@ -8,6 +8,7 @@ import io.holdfast.jepsen.checker.Verdict;
 import io.holdfast.jepsen.load.Workload;
 import io.holdfast.jepsen.nemesis.InjectedFault;
 import io.holdfast.jepsen.nemesis.Nemeses;
+import io.holdfast.jepsen.process.NodeOutage;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -20,7 +21,7 @@ class CoverageTest {
             List.of(fault("leader-kill", "down"), fault("client-pause", "paused"));
 
     private static InjectedFault fault(String nemesis, String effect) {
-        return new InjectedFault(nemesis, nemesis, 0, 1, effect, List.of());
+        return new InjectedFault(nemesis, nemesis, 0, 1, effect, List.of(), NodeOutage.NONE);
     }
 
     private static List<Verdict> allJudgedBut(String... untested) {

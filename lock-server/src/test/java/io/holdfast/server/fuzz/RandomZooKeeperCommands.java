@@ -37,7 +37,7 @@ final class RandomZooKeeperCommands {
             commands = 0;
             int timeoutMillis = random.nextBoolean() ? 4_000 : 40_000;
             return command(
-                    new TreeCommand.Steps(List.of(new SessionStep.Handshake(++session, "", timeoutMillis, 0, true))));
+                    new TreeCommand.Steps(List.of(new SessionStep.Handshake(++session, "", timeoutMillis, 0, true, false))));
         }
         JuteWriter out = new JuteWriter();
         switch (random.nextInt(12)) {

@@ -419,7 +419,7 @@ class StoreSharesTest {
 
         Keeper(String principal) {
             access = new PathAccess(principal, principal, principal.isEmpty(), ALL_NAMES, ALL_NAMES);
-            SessionStep handshake = new SessionStep.Handshake(session, "", 40_000, 0, true);
+            SessionStep handshake = new SessionStep.Handshake(session, "", 40_000, 0, true, false);
             run("zookeeper", new TreeCommand.Steps(List.of(handshake)).encode());
         }
 

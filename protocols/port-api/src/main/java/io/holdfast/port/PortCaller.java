@@ -19,9 +19,4 @@ public record PortCaller(
         List<String> readable,
         List<String> writable,
         boolean areIdsBound) {
-    /** Creates a caller of a cluster in which principals can share ids. */
-    public PortCaller(
-            String name, String principal, boolean isAdministrator, List<String> readable, List<String> writable) {
-        this(name, principal, isAdministrator, readable, writable, false);
-    }
 }

@@ -96,13 +96,13 @@ final class ZooKeeperClients implements ProtocolClients {
     SessionStep.Result renew() {
         long session = clients.getFirst().session;
         SessionStep.Result ping = run(new SessionStep.Renewal(session, 1, 0));
-        return ping.isLive() ? ping : run(new SessionStep.Handshake(session, "secret", 0, 0, true));
+        return ping.isLive() ? ping : run(new SessionStep.Handshake(session, "secret", 0, 0, true, false));
     }
 
     /** Opens sessions that expire after a second. */
     void openShortSessions(int count) {
         observer.run(new TreeCommand.Steps(
-                Stream.<SessionStep>generate(() -> new SessionStep.Handshake(++lastSession, "secret", 1_000, 0, true))
+                Stream.<SessionStep>generate(() -> new SessionStep.Handshake(++lastSession, "secret", 1_000, 0, true, false))
                         .limit(count)
                         .toList()));
     }
@@ -206,7 +206,7 @@ final class ZooKeeperClients implements ProtocolClients {
                 session = ++lastSession;
                 commands = 0;
                 run(new TreeCommand.Steps(
-                        List.of(new SessionStep.Handshake(session, "secret", SharedTable.TTL * 1_000, 0, true))));
+                        List.of(new SessionStep.Handshake(session, "secret", SharedTable.TTL * 1_000, 0, true, false))));
                 reply = run(new TreeCommand.OfSession(session, 1, commands++, ANYBODY, request));
             }
             assertThat(reply.error()).isNotEqualTo(KeeperError.SYSTEM_ERROR);

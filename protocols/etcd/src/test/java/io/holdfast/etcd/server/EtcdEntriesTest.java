@@ -162,10 +162,10 @@ class EtcdEntriesTest {
 
     @Test
     void a_grant_is_not_reported_to_a_waiter_that_has_lost_its_permission() {
-        node.callers.put("token", new PortCaller("shop", "shop", false, List.of("job"), List.of("job")));
+        node.callers.put("token", new PortCaller("shop", "shop", false, List.of("job"), List.of("job"), false));
         client.metadata.put("token", "token");
         Responses lock = waitingLock();
-        node.callers.put("token", new PortCaller("shop", "shop", false, List.of("job"), List.of("other")));
+        node.callers.put("token", new PortCaller("shop", "shop", false, List.of("job"), List.of("other"), false));
 
         apply(delete("job/1"));
 

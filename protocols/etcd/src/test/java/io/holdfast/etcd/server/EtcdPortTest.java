@@ -617,7 +617,7 @@ class EtcdPortTest {
     @Test
     void a_denied_renewal_is_reported_as_a_lost_lease_and_the_others_continue() {
         node.callers.put("secret", shop("orders/"));
-        node.callers.put("other", new PortCaller("other", "other", false, List.of("x"), List.of("x")));
+        node.callers.put("other", new PortCaller("other", "other", false, List.of("x"), List.of("x"), false));
         client.metadata.put("token", "other");
         grant(7);
         client.metadata.put("token", "secret");
@@ -1001,7 +1001,7 @@ class EtcdPortTest {
     }
 
     private static PortCaller shop(String prefix) {
-        return new PortCaller("shop", "shop", false, List.of(prefix), List.of(prefix));
+        return new PortCaller("shop", "shop", false, List.of(prefix), List.of(prefix), false);
     }
 
     private static long revision(JsonObject response) {

@@ -27,10 +27,6 @@ public sealed interface SessionStep {
             boolean isAdmitted,
             boolean isSeenAfterRestore)
             implements SessionStep {
-        /** Creates a handshake that all feature levels know. */
-        public Handshake(long session, String secret, int timeoutMillis, long seenZxid, boolean isAdmitted) {
-            this(session, secret, timeoutMillis, seenZxid, isAdmitted, false);
-        }
     }
 
     /**

@@ -78,7 +78,7 @@ class KeeperLimitsTest {
     void a_multi_that_exceeds_its_budget_changes_nothing() {
         List<String> prefixes =
                 IntStream.range(0, 3_000).mapToObj(i -> i == 0 ? "" : "x" + i).toList();
-        node.callers.put("token", new PortCaller("shop", "shop", false, prefixes, prefixes));
+        node.callers.put("token", new PortCaller("shop", "shop", false, prefixes, prefixes, false));
         client.auth("shop:token");
 
         assertThat(client.multi(Collections.nCopies(1_000, Op.setData("/", new byte[0], -1))))

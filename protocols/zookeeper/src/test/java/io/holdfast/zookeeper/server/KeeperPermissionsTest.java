@@ -50,7 +50,7 @@ class KeeperPermissionsTest {
 
     private void allow(String name, String prefix) {
         node.callers.put(
-                name + "-token", new PortCaller(name, name, prefix.isEmpty(), List.of(prefix), List.of(prefix)));
+                name + "-token", new PortCaller(name, name, prefix.isEmpty(), List.of(prefix), List.of(prefix), false));
     }
 
     private WireClient as(String name) {
@@ -398,7 +398,7 @@ class KeeperPermissionsTest {
     @Test
     void handshakes_without_credentials_use_limited_memory_and_keep_nobody_out() {
         var unused = node.submit(new TreeCommand.Steps(LongStream.rangeClosed(1, 5_000)
-                        .<SessionStep>mapToObj(id -> new SessionStep.Handshake(id, "", 40_000, 0, false))
+                        .<SessionStep>mapToObj(id -> new SessionStep.Handshake(id, "", 40_000, 0, false, false))
                         .toList())
                 .encode());
         node.settle();

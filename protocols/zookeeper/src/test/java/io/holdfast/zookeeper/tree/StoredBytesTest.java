@@ -89,7 +89,7 @@ class StoredBytesTest {
 
         assertThat(TreeCommand.decode(steps))
                 .isEqualTo(new TreeCommand.Steps(
-                        List.of(new SessionStep.Handshake(1, "s", 2, 3, true), new SessionStep.Renewal(4, 5, 6))));
+                        List.of(new SessionStep.Handshake(1, "s", 2, 3, true, false), new SessionStep.Renewal(4, 5, 6))));
         assertThat(TreeCommand.decode(request))
                 .isEqualTo(new TreeCommand.OfSession(
                         1, 2, 3, new PathAccess("c", "p", false, List.of("r"), List.of("w")), "x"));

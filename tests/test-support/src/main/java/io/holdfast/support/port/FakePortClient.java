@@ -11,7 +11,7 @@ import java.util.Optional;
 /** The credentials and buffers of a connection to a node in memory. A subclass decides how commands are executed. */
 public abstract class FakePortClient implements PortClient {
     /** The caller in a cluster without access tokens. */
-    protected static final PortCaller ANYBODY = new PortCaller("", "", true, List.of(""), List.of(""));
+    protected static final PortCaller ANYBODY = new PortCaller("", "", true, List.of(""), List.of(""), false);
 
     protected final NodeMemory.Account account;
 
