@@ -3,6 +3,7 @@ package io.holdfast.statemachine.snapshot;
 import io.holdfast.statemachine.disk.DamagedDataException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -68,9 +69,7 @@ public final class Checkpoint {
         byte[] manifest = new Manifest(cluster, term, index, featureLevel, files).bytes();
         Path file = draft.resolve(Manifest.FILE);
         try (FileChannel out = FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-            for (ByteBuffer left = ByteBuffer.wrap(manifest); left.hasRemaining(); ) {
-                out.write(left);
-            }
+            Channels.newOutputStream(out).write(manifest);
             FailedSyncException.force(out, file);
         }
         FailedSyncException.forceFolder(draft);
