@@ -1,9 +1,7 @@
 package io.holdfast.bench.report;
 
-import com.google.common.math.Quantiles;
 import io.holdfast.bench.load.BenchResult;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +25,11 @@ public record RoundSummary(String system, String workload, int clients, int roun
      */
     record Spread(double median, double least, double most) {
         static Spread of(List<Double> values) {
-            return new Spread(Quantiles.median().compute(values), Collections.min(values), Collections.max(values));
+            List<Double> sorted = values.stream().sorted().toList();
+            int middle = sorted.size() / 2;
+            double median =
+                    sorted.size() % 2 == 1 ? sorted.get(middle) : (sorted.get(middle - 1) + sorted.get(middle)) / 2;
+            return new Spread(median, sorted.get(0), sorted.get(sorted.size() - 1));
         }
     }
 
