@@ -115,7 +115,9 @@ final class MatrixCommand implements Callable<ExitCode> {
                     NODES,
                     CLIENTS,
                     HOSTS,
-                    nodeOptions.electionTimeoutMillis(), false, 0);
+                    nodeOptions.electionTimeoutMillis(),
+                    false,
+                    0);
             Path folder = out.resolve(run.title());
             if (!Files.exists(folder.resolve(RESULT))) {
                 if (done == most || !run(run, folder)) {
@@ -164,8 +166,8 @@ final class MatrixCommand implements Callable<ExitCode> {
             JavaCommand java = ClassArchive.quickJava();
             boolean isTraced = hasTraces && FaultRun.canTrace(run);
             JavaCommand traced = isTraced ? FaultRun.tracing(java) : java;
-            Evidence evidence = new FaultRun(run, folder, traced, traced, new FaultRun.Progress() {})
-                    .run(new ProxyNetwork());
+            Evidence evidence =
+                    new FaultRun(run, folder, traced, traced, new FaultRun.Progress() {}).run(new ProxyNetwork());
             List<Verdict> all = new ArrayList<>(run.coverage().checkWithRules(evidence));
             // Coverage and traces cannot be judged for each workload.
             List<Verdict> ofWholeRun = new ArrayList<>(List.of(all.getLast()));

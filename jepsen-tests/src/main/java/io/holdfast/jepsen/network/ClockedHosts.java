@@ -9,7 +9,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Starts the processes of hosts with wall clocks that can be set. Needs libfaketime (Debian package {@code faketime}). */
+/**
+ * Starts the processes of hosts with wall clocks that can be set. Needs libfaketime (Debian package {@code faketime}).
+ */
 public final class ClockedHosts implements Hosts {
     /** How long a process may use the old setting: reading the file costs it a system call. */
     public static final Duration LATENCY = Duration.ofSeconds(1);

@@ -47,7 +47,8 @@ public final class NodeUsage {
 
     /** Runs a full garbage collection, which stops all threads of the node meanwhile. */
     public static void collectGarbage(NodeProcess node) {
-        var unused = SystemCommand.jcmd(node.pid(), "GC.class_histogram"); // GC.run would start only a concurrent collection
+        var unused =
+                SystemCommand.jcmd(node.pid(), "GC.class_histogram"); // GC.run would start only a concurrent collection
     }
 
     /** Makes G1 mark the live objects, while the node continues. Needs {@link JavaCommand#likeTheLauncher}. */

@@ -158,7 +158,7 @@ public final class FaultRun {
                         spec.nodes(),
                         release.map(nodeJava::ofCheckout).orElse(nodeJava),
                         settings(),
- hosts);
+                        hosts);
                 HoldfastClient operator = HoldfastClient.builder()
                         .accessToken(HarnessToken.VALUE)
                         .allowUnencryptedToken(true) // nodes can be in network namespaces of this machine

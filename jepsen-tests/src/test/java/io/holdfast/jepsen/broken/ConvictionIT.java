@@ -69,7 +69,9 @@ class ConvictionIT {
                     variant.nodes(),
                     variant.clients(),
                     Math.min(3, variant.clients() / 3),
-                    Long.getLong("holdfast.election-timeout", 0), false, 0);
+                    Long.getLong("holdfast.election-timeout", 0),
+                    false,
+                    0);
             long began = System.nanoTime();
             Evidence evidence = new FaultRun(spec, run, java, java, new FaultRun.Progress() {}).run(new ProxyNetwork());
             List<Verdict> verdicts = new ArrayList<>(Rules.check(evidence));

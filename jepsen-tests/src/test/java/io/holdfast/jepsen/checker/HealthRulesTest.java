@@ -97,8 +97,8 @@ class HealthRulesTest {
     }
 
     private void fault(String nemesis, int from, int until) {
-        faults.add(
-                new InjectedFault(nemesis, nemesis, SECONDS.toNanos(from), SECONDS.toNanos(until), "seen", List.of(), NodeOutage.NONE));
+        faults.add(new InjectedFault(
+                nemesis, nemesis, SECONDS.toNanos(from), SECONDS.toNanos(until), "seen", List.of(), NodeOutage.NONE));
     }
 
     private List<String> problems(Checker rule) {

@@ -39,7 +39,8 @@ class LivenessTest {
                 Map.of(),
                 faults,
                 LongStream.of(served).mapToObj(at -> new Served(at * S, at * S)).toList(),
-                FinalState.UNKNOWN, HealthRecord.UNKNOWN);
+                FinalState.UNKNOWN,
+                HealthRecord.UNKNOWN);
     }
 
     private static InjectedFault fault(String nemesis, long from, long until) {
@@ -115,7 +116,8 @@ class LivenessTest {
     @ValueSource(strings = {"preferred-partition", "restart-transfer"})
     void a_node_that_stops_serving_after_a_transfer_is_reported_unless_another_fault_explains_it(String nemesis) {
         long[] always = LongStream.rangeClosed(0, END).toArray();
-        InjectedFault seen = new InjectedFault(nemesis, "fault", 10 * S, 30 * S, "it was met", List.of("n3 is silent"), NodeOutage.NONE);
+        InjectedFault seen = new InjectedFault(
+                nemesis, "fault", 10 * S, 30 * S, "it was met", List.of("n3 is silent"), NodeOutage.NONE);
 
         assertThat(new Availability()
                         .check(evidence(List.of(), List.of(seen), always))
@@ -139,7 +141,8 @@ class LivenessTest {
     void a_node_that_does_not_catch_up_is_named() {
         List<NodeState> replicas = List.of(new NodeState("n1", 5, "d"));
         FinalState after = new FinalState(List.of(), replicas, List.of(), List.of(), List.of("n1 is late"), List.of());
-        Evidence evidence = new Evidence(new RunHistory(List.of()), Map.of(), List.of(), List.of(), after, HealthRecord.UNKNOWN);
+        Evidence evidence =
+                new Evidence(new RunHistory(List.of()), Map.of(), List.of(), List.of(), after, HealthRecord.UNKNOWN);
 
         assertThat(ClusterRule.CATCH_UP.check(evidence).problems()).containsExactly("n1 is late");
     }

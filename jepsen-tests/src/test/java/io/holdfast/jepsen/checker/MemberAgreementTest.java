@@ -27,7 +27,8 @@ class MemberAgreementTest {
     private List<String> problems() {
         FinalState after = new FinalState(List.of(), List.of(), List.of(), List.of(), List.of(), seen);
         return new MemberAgreement()
-                .check(new Evidence(new RunHistory(List.of()), Map.of(), List.of(), List.of(), after, HealthRecord.UNKNOWN))
+                .check(new Evidence(
+                        new RunHistory(List.of()), Map.of(), List.of(), List.of(), after, HealthRecord.UNKNOWN))
                 .problems();
     }
 

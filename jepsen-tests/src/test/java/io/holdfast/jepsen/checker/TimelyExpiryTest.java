@@ -60,7 +60,13 @@ class TimelyExpiryTest {
                 .mapToObj(at -> new Served(at * MS, at * MS))
                 .toList();
         return new TimelyExpiry()
-                .check(new Evidence(history, Map.of(Evidence.OBSERVER, log), faults, served, FinalState.UNKNOWN, HealthRecord.UNKNOWN));
+                .check(new Evidence(
+                        history,
+                        Map.of(Evidence.OBSERVER, log),
+                        faults,
+                        served,
+                        FinalState.UNKNOWN,
+                        HealthRecord.UNKNOWN));
     }
 
     /** The lease of A ends at 7,000 ms, and B receives its grant at 12,000 ms. */
@@ -176,8 +182,8 @@ class TimelyExpiryTest {
     void lease_time_stops_while_there_is_no_leader() {
         assertThat(judge(8_000, List.of(), 6_000, 6_900, 9_600, 15_000).operations())
                 .isZero();
-        InjectedFault fault =
-                new InjectedFault("leader-kill", "killed n1", 2_000 * MS, 3_000 * MS, "it was away", List.of(), NodeOutage.NONE);
+        InjectedFault fault = new InjectedFault(
+                "leader-kill", "killed n1", 2_000 * MS, 3_000 * MS, "it was away", List.of(), NodeOutage.NONE);
         assertThat(judge(8_000, List.of(fault)).operations()).isZero();
     }
 }

@@ -107,12 +107,16 @@ class FaultRunIT {
         long seed = Long.getLong("holdfast.seed", System.nanoTime());
         System.out.println("faults: -Dholdfast.seed=" + seed);
         long electionTimeout = Long.getLong("holdfast.election-timeout", 0);
-        RunSpec spec =
-                new RunSpec(workloads, List.of(nemeses.split(" ", -1)), seconds, seed, 3, 12, 3, electionTimeout, false, 0);
+        RunSpec spec = new RunSpec(
+                workloads, List.of(nemeses.split(" ", -1)), seconds, seed, 3, 12, 3, electionTimeout, false, 0);
         Path folder = Path.of("target", "clusters", "run-" + spec.title() + "-" + System.currentTimeMillis());
         JavaCommand java = ClassArchive.quickJava();
         Evidence evidence = new FaultRun(
-                        spec, folder, isTraced ? FaultRun.tracing(java) : java, isTraced ? FaultRun.tracing(java) : java, new FaultRun.Progress() {})
+                        spec,
+                        folder,
+                        isTraced ? FaultRun.tracing(java) : java,
+                        isTraced ? FaultRun.tracing(java) : java,
+                        new FaultRun.Progress() {})
                 .run(new ProxyNetwork());
         assertThat(spec.coverage().checkWithRules(evidence)).as("%s", folder).allMatch(Verdict::valid);
         if (isTraced) {

@@ -164,7 +164,9 @@ final class BackupSender {
         public void write(byte[] from, int offset, int length) throws IOException {
             digest.update(from, offset, length);
             bytes += length;
-            send(BackupResponse.newBuilder().setData(ByteString.copyFrom(from, offset, length)).build());
+            send(BackupResponse.newBuilder()
+                    .setData(ByteString.copyFrom(from, offset, length))
+                    .build());
         }
 
         /** Waits until the client is ready, and sends a message. */

@@ -36,8 +36,8 @@ final class RandomZooKeeperCommands {
             remaining = 1 + random.nextInt(12);
             commands = 0;
             int timeoutMillis = random.nextBoolean() ? 4_000 : 40_000;
-            return command(
-                    new TreeCommand.Steps(List.of(new SessionStep.Handshake(++session, "", timeoutMillis, 0, true, false))));
+            return command(new TreeCommand.Steps(
+                    List.of(new SessionStep.Handshake(++session, "", timeoutMillis, 0, true, false))));
         }
         JuteWriter out = new JuteWriter();
         switch (random.nextInt(12)) {

@@ -50,7 +50,8 @@ final class ZooKeeperLoad implements PriceInput.PortLoad {
         commands = new long[sessions + 1];
         table.submit("zookeeper connect", sessions + 1, i -> {
             int millis = 1_000 * (i < sessions ? PriceInput.SHORT_SECONDS : PriceInput.LONG_SECONDS);
-            return encode(new TreeCommand.Steps(List.of(new SessionStep.Handshake(1L + i, "", millis, 0, true, false))));
+            return encode(
+                    new TreeCommand.Steps(List.of(new SessionStep.Handshake(1L + i, "", millis, 0, true, false))));
         });
         table.submit(
                 "zookeeper create",

@@ -18,5 +18,4 @@ public record PortCaller(
         boolean isAdministrator,
         List<String> readable,
         List<String> writable,
-        boolean areIdsBound) {
-}
+        boolean areIdsBound) {}

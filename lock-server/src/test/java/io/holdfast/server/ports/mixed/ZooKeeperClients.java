@@ -101,10 +101,10 @@ final class ZooKeeperClients implements ProtocolClients {
 
     /** Opens sessions that expire after a second. */
     void openShortSessions(int count) {
-        observer.run(new TreeCommand.Steps(
-                Stream.<SessionStep>generate(() -> new SessionStep.Handshake(++lastSession, "secret", 1_000, 0, true, false))
-                        .limit(count)
-                        .toList()));
+        observer.run(new TreeCommand.Steps(Stream.<SessionStep>generate(
+                        () -> new SessionStep.Handshake(++lastSession, "secret", 1_000, 0, true, false))
+                .limit(count)
+                .toList()));
     }
 
     private SessionStep.Result run(SessionStep step) {
@@ -205,8 +205,8 @@ final class ZooKeeperClients implements ProtocolClients {
             if (reply.status() == TreeReply.Status.REFUSED) {
                 session = ++lastSession;
                 commands = 0;
-                run(new TreeCommand.Steps(
-                        List.of(new SessionStep.Handshake(session, "secret", SharedTable.TTL * 1_000, 0, true, false))));
+                run(new TreeCommand.Steps(List.of(
+                        new SessionStep.Handshake(session, "secret", SharedTable.TTL * 1_000, 0, true, false))));
                 reply = run(new TreeCommand.OfSession(session, 1, commands++, ANYBODY, request));
             }
             assertThat(reply.error()).isNotEqualTo(KeeperError.SYSTEM_ERROR);

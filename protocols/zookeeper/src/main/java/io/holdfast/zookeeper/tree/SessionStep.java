@@ -26,8 +26,7 @@ public sealed interface SessionStep {
             long seenZxid,
             boolean isAdmitted,
             boolean isSeenAfterRestore)
-            implements SessionStep {
-    }
+            implements SessionStep {}
 
     /**
      * Renews a session.

@@ -88,8 +88,8 @@ class StoredBytesTest {
                 + " 0000000163 0000000170 00 00000001 0000000172 00000001 0000000177 78");
 
         assertThat(TreeCommand.decode(steps))
-                .isEqualTo(new TreeCommand.Steps(
-                        List.of(new SessionStep.Handshake(1, "s", 2, 3, true, false), new SessionStep.Renewal(4, 5, 6))));
+                .isEqualTo(new TreeCommand.Steps(List.of(
+                        new SessionStep.Handshake(1, "s", 2, 3, true, false), new SessionStep.Renewal(4, 5, 6))));
         assertThat(TreeCommand.decode(request))
                 .isEqualTo(new TreeCommand.OfSession(
                         1, 2, 3, new PathAccess("c", "p", false, List.of("r"), List.of("w")), "x"));

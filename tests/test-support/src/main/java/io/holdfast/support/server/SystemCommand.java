@@ -13,7 +13,8 @@ public final class SystemCommand {
     /** {@return what a diagnostic command of a running JVM printed; throws if jcmd failed} */
     public static String jcmd(long pid, String... words) {
         String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
-        return run(Stream.concat(Stream.of(jcmd, Long.toString(pid)), Stream.of(words)).toArray(String[]::new));
+        return run(Stream.concat(Stream.of(jcmd, Long.toString(pid)), Stream.of(words))
+                .toArray(String[]::new));
     }
 
     /** {@return what the command printed; throws if it failed} */
