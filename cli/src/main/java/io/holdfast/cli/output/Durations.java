@@ -4,7 +4,6 @@ import io.holdfast.client.LockRequest;
 import io.holdfast.protocol.InvisibleCharacters;
 import io.holdfast.server.text.DurationText;
 import java.time.Duration;
-import java.util.Locale;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
@@ -58,7 +57,7 @@ public final class Durations {
             return millis + "ms";
         }
         if (millis < 60_000) {
-            return String.format(Locale.ROOT, "%.1fs", Math.floor(millis / 100.0) / 10);
+            return millis / 1_000 + "." + millis / 100 % 10 + "s";
         }
         if (duration.toDays() >= 2) {
             return duration.toDays() + "d " + duration.toHoursPart() + "h";

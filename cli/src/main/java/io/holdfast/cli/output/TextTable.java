@@ -1,5 +1,6 @@
 package io.holdfast.cli.output;
 
+import com.google.common.base.CharMatcher;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -81,7 +82,9 @@ public final class TextTable {
      * combining mark}
      */
     public static int width(String text) {
-        return text.codePoints().map(TextTable::width).sum();
+        return CharMatcher.ascii().matchesAllOf(text)
+                ? text.length()
+                : text.codePoints().map(TextTable::width).sum();
     }
 
     private static int width(int c) {

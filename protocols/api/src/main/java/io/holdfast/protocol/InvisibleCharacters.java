@@ -1,5 +1,6 @@
 package io.holdfast.protocol;
 
+import com.google.common.base.CharMatcher;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -12,6 +13,7 @@ import java.util.stream.IntStream;
  * only at the start and the end.
  */
 public final class InvisibleCharacters {
+    private static final CharMatcher VISIBLE_ASCII = CharMatcher.inRange('!', '~');
     private static final int NO_BREAK_SPACE = 0xA0;
     private static final int ZERO_WIDTH_NON_JOINER = 0x200C;
     private static final int ZERO_WIDTH_JOINER = 0x200D;
@@ -82,6 +84,9 @@ public final class InvisibleCharacters {
      *     joiners at its start and end
      */
     public static String showName(String name) {
+        if (VISIBLE_ASCII.matchesAllOf(name)) {
+            return name;
+        }
         int[] all = name.codePoints().toArray();
         int start = 0;
         int end = all.length;
