@@ -260,9 +260,12 @@ class Programs(WithCluster, unittest.TestCase):
 
     def test_the_child_of_a_fork_without_hooks_takes_and_releases_its_own_lock(self):
         program = f"""if True:
-            import ctypes, holdfast, os
+            import ctypes, holdfast, os, threading
             locks = holdfast.connect(timeout=60)
             locks.leader("a")
+            # Python itself hangs in such a child if another thread has just asked for the interpreter's lock.
+            for thread in set(threading.enumerate()) - {{threading.main_thread()}}:
+                thread.join()
             if ctypes.PyDLL(None).fork() == 0:
                 with locks.lock("{self.name}", ttl=600) as held:
                     print(held.is_held, flush=True)
