@@ -126,7 +126,11 @@ public final class InvisibleCharacters {
                 || (c >= 0xFFF9 && c <= 0xFFFB);
     }
 
-    /** {@return the number and the name of a character, such as {@code U+00A0 (no-break space)}} */
+    /**
+     * {@return the number and the name of a character, such as {@code U+00A0 (no-break space)}}
+     *
+     * @param c a code point
+     */
     public static String name(int c) {
         String name = c == 0xFEFF
                 ? "byte-order mark"
