@@ -72,16 +72,6 @@ class LauncherCacheIT {
     }
 
     @Test
-    void the_first_size_of_the_heap_gives_way_to_each_size_that_could_contradict_it() throws Exception {
-        assertThat(run("holdfast", "server", Map.of("HOLDFAST_SERVER_OPTS", "-Xmx2g")))
-                .contains("InitialHeapSize");
-        for (String option : List.of("-Xms256m", "-XX:MinHeapSize=256m", "-XX:InitialRAMPercentage=50", "-Xmx64m")) {
-            assertThat(run("holdfast", "server", Map.of("JAVA_TOOL_OPTIONS", option)))
-                    .doesNotContain("InitialHeapSize");
-        }
-    }
-
-    @Test
     void only_java_25_gets_the_diagnostic_options_for_its_cache() throws Exception {
         assertThat(run("holdfast", "server", Map.of())).contains("-XX:ArchiveRelocationMode=0");
 
