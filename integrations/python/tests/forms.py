@@ -263,7 +263,7 @@ class Programs(WithCluster, unittest.TestCase):
             import ctypes, holdfast, os, threading
             locks = holdfast.connect(timeout=60)
             locks.leader("a")
-            # Python itself hangs in such a child if another thread has just asked for the interpreter's lock.
+            # The child can hang if another thread waits for the interpreter's lock at the time of the fork.
             for thread in set(threading.enumerate()) - {{threading.main_thread()}}:
                 thread.join()
             if ctypes.PyDLL(None).fork() == 0:
