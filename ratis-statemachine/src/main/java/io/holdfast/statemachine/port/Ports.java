@@ -10,9 +10,8 @@ import java.util.concurrent.ThreadLocalRandom;
 
 /** Checks and finds ports on which a node can listen. */
 public final class Ports {
-    // Processes that look for free ports at the same time need different ranges. holdfast demo uses ports above 24,000.
-    private static final int FIRST = Integer.getInteger("holdfast.free-ports.first", 12_000);
-    private static final int LAST = Integer.getInteger("holdfast.free-ports.last", 24_000);
+    private static final int FIRST = 12_000;
+    private static final int LAST = 24_000; // holdfast demo takes blocks of ports above this one
     private static final int MAX_TRIES = 1_000;
 
     // Two nodes of a cluster that has not started yet must not get the same port.
