@@ -80,13 +80,13 @@ class ClientMembersIT {
                 it -> assertThat(it.answer()).as("%s in %s", command, it).matches(expected));
     }
 
-    /** Lets each client take locks until it has sent several requests to this node. */
+    /** Lets each client take locks until it has sent several requests to this leader. */
     private void workUntilAllUse(ProtectedCluster cluster, NodeProcess node) {
         Clients.Filter ofShop = new Clients.Filter("", "shop", "", "", node.id());
         await().atMost(PATIENCE)
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(500))
-                .until(() -> {
+                .untilAsserted(() -> {
                     all("try shop/order* ttl=60", "\\d+");
                     all("release shop/order*", "ok");
                     List<String> names =
@@ -94,7 +94,8 @@ class ClientMembersIT {
                                     .filter(it -> it.requests() >= 4)
                                     .map(it -> it.origin().name() + " ")
                                     .toList();
-                    return drivers.stream()
+                    assertThat(drivers)
+                            .as("the clients of %s, while %s leads", node.id(), cluster.nodes().leader().id())
                             .allMatch(it -> names.stream().anyMatch(name -> name.contains(" " + it.pid() + " ")));
                 });
     }
