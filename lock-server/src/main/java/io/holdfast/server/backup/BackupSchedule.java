@@ -87,7 +87,7 @@ public final class BackupSchedule {
                 job.run(folder, clusterId);
                 remember(start);
             }
-        } catch (IOException | RuntimeException e) {
+        } catch (IOException | RuntimeException | Error e) {
             problem = Optional.of(e.getClass() == IOException.class ? String.valueOf(e.getMessage()) : e.toString());
         } finally {
             end(problem);

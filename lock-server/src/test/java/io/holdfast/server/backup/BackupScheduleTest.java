@@ -11,6 +11,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -119,6 +120,23 @@ class BackupScheduleTest {
         schedule.poll(CLUSTER);
         assertThat(schedule.trouble()).isEmpty();
         assertThat(stored()).hasSize(1);
+    }
+
+    @Test
+    void a_backup_that_ends_with_an_error_is_reported() {
+        BackupSchedule schedule = new BackupSchedule(
+                new BackupFolder(root.resolve("backups"), 3, 0),
+                INTERVAL,
+                (_, _) -> {
+                    throw new UnsatisfiedLinkError("no zlib");
+                },
+                task -> new FutureTask<>(task, null).run(),
+                () -> now,
+                () -> nanos);
+
+        schedule.poll(CLUSTER);
+
+        assertThat(schedule.trouble().orElseThrow().message()).contains("no zlib");
     }
 
     @Test
