@@ -87,6 +87,10 @@ class ClientMembersIT {
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(500))
                 .untilAsserted(() -> {
+                    // On a busy machine, another node can have won an election.
+                    if (!cluster.nodes().leader().id().equals(node.id())) {
+                        untilAccepted(() -> cluster.operator().admin().transferLeadership(Optional.of(node.id())));
+                    }
                     all("try shop/order* ttl=60", "\\d+");
                     all("release shop/order*", "ok");
                     List<String> names =
@@ -95,7 +99,9 @@ class ClientMembersIT {
                                     .map(it -> it.origin().name() + " ")
                                     .toList();
                     assertThat(drivers)
-                            .as("the clients of %s, while %s leads", node.id(), cluster.nodes().leader().id())
+                            .as(
+                                    "the clients of %s, while %s leads",
+                                    node.id(), cluster.nodes().leader().id())
                             .allMatch(it -> names.stream().anyMatch(name -> name.contains(" " + it.pid() + " ")));
                 });
     }
