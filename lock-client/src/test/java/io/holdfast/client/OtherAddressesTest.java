@@ -9,7 +9,6 @@ import io.holdfast.client.spi.Endpoints;
 import io.holdfast.v1.ClusterServiceGrpc;
 import io.holdfast.v1.ListMembersRequest;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -116,33 +115,6 @@ class OtherAddressesTest {
         unused = router.discovery().statusOf("n2:1", false, MAX_WAIT);
 
         assertThat(router.cluster().target()).isEqualTo("n1:1");
-    }
-
-    @Test
-    void a_client_that_has_reached_no_announced_address_tries_only_one_before_its_own_endpoint() {
-        Router router = router("outside:2");
-        var unused = router.discovery().statusOf("outside:2", false, MAX_WAIT);
-
-        assertThat(targetsAfterFailures(router)).containsExactly("n1:1", "outside:2", "n3:1", "outside:2", "n1:1");
-    }
-
-    @Test
-    void a_client_that_has_reached_an_announced_address_tries_all_in_turn() {
-        Router router = router("outside:2");
-        var unused = router.discovery().statusOf("outside:2", false, MAX_WAIT);
-        unused = router.discovery().statusOf("n1:1", false, MAX_WAIT);
-
-        assertThat(targetsAfterFailures(router)).containsExactly("n1:1", "n3:1", "outside:2", "n1:1", "n3:1");
-    }
-
-    private static List<String> targetsAfterFailures(Router router) {
-        List<String> targets = new ArrayList<>();
-        for (int i = 0; i < 5; i++) {
-            String target = router.cluster().renewalTarget();
-            targets.add(target);
-            router.cluster().skip(target);
-        }
-        return targets;
     }
 
     private Router router(String... endpoints) {

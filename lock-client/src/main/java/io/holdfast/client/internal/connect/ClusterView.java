@@ -55,9 +55,6 @@ public final class ClusterView {
     // Index of the endpoint to ask while the leader is unknown; can be beyond the end of the list.
     private volatile int next;
 
-    // Which of the announced addresses follows the configured endpoints, until the client has reached one.
-    private volatile int nextAnnounced;
-
     // When the list of members was last received or requested.
     private final AtomicLong membersSeenAt;
 
@@ -125,25 +122,7 @@ public final class ClusterView {
             leader = null;
         }
         addresses.failed(endpoint);
-        next = indexAfter(endpoint);
-    }
-
-    /**
-     * Until the client has reached an announced address, a firewall may drop the packets to all of them. A lease does
-     * not outlast an attempt at each, so the client tries only one before it returns to the configured endpoints.
-     */
-    private int indexAfter(String failed) {
-        List<String> all = endpoints;
-        int following = all.indexOf(failed) + 1;
-        int firstAnnounced = (int) all.stream().takeWhile(configured::contains).count();
-        if (addresses.hasReachedAnnounced() || firstAnnounced == 0 || firstAnnounced == all.size()) {
-            return following;
-        }
-        if (following > firstAnnounced) {
-            nextAnnounced = following - firstAnnounced;
-            return 0;
-        }
-        return following < firstAnnounced ? following : firstAnnounced + nextAnnounced % (all.size() - firstAnnounced);
+        next = endpoints.indexOf(endpoint) + 1;
     }
 
     int next() {

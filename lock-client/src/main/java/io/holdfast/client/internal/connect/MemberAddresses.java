@@ -56,11 +56,6 @@ final class MemberAddresses {
         return !idByEndpoint.isEmpty();
     }
 
-    /** {@return whether a node has answered at any address that the members announce} */
-    boolean hasReachedAnnounced() {
-        return announcedById.values().stream().anyMatch(idByEndpoint::containsKey);
-    }
-
     /** {@return the announced address of a member, unless the member has answered only at a configured endpoint} */
     Optional<String> endpointOf(String id) {
         String announced = announcedById.get(id);
