@@ -276,7 +276,7 @@ class HostsIT {
     void own_backups_and_restore() throws IOException {
         bootCluster();
         follow(bed, Procedure.BACKUP);
-        assertThat(bed.attempt("unset HOLDFAST_TLS_CA; holdfast backup plain.zip")
+        assertThat(bed.attempt("unset HOLDFAST_TLS_CA HOLDFAST_ACCESS_TOKEN_FILE; holdfast backup plain.zip")
                         .output())
                 .contains("no node answered", "its port uses TLS");
 
