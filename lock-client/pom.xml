@@ -12,7 +12,6 @@
   <description>The Java client.</description>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
     <doclint>all/protected</doclint>
     <maven.source.skip>false</maven.source.skip>
     <signatures.skip>false</signatures.skip>

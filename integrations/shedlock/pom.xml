@@ -13,8 +13,6 @@
   <description>A lock provider for ShedLock.</description>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
-    <maven.compiler.testRelease>21</maven.compiler.testRelease>
     <doclint>all/protected</doclint>
     <maven.source.skip>false</maven.source.skip>
     <signatures.skip>false</signatures.skip>

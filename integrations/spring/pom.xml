@@ -13,8 +13,6 @@
   <description>Locks and leader elections of Spring Integration, and the configuration of Spring Boot applications.</description>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
-    <maven.compiler.testRelease>21</maven.compiler.testRelease>
     <doclint>all/protected</doclint>
     <!-- Most classes start nodes and applications. -->
     <test.classes.at.once>2</test.classes.at.once>
@@ -141,88 +139,31 @@
           </archive>
         </configuration>
       </plugin>
-      <!-- The jars with which SpringBoot3IT replaces those of Spring Boot 4 and of gRPC. -->
+      <!-- The jars with which SpringBootVersionsIT replaces our versions of gRPC and protobuf. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
-            <id>spring-boot-3</id>
+            <id>versions-of-spring-boot</id>
             <phase>pre-integration-test</phase>
             <goals>
               <goal>copy</goal>
             </goals>
             <configuration>
               <skip>${maven.test.skip}</skip>
-              <outputDirectory>${project.build.directory}/spring-boot-3</outputDirectory>
+              <outputDirectory>${project.build.directory}/versions-of-spring-boot</outputDirectory>
               <stripVersion>true</stripVersion>
               <overWriteReleases>true</overWriteReleases>
               <artifactItems>
-                <artifactItem>
-                  <groupId>io.grpc</groupId>
-                  <artifactId>grpc-api</artifactId>
-                  <version>${oldest-grpc.version}</version>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>io.grpc</groupId>
-                  <artifactId>grpc-core</artifactId>
-                  <version>${oldest-grpc.version}</version>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>io.grpc</groupId>
-                  <artifactId>grpc-okhttp</artifactId>
-                  <version>${oldest-grpc.version}</version>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>io.grpc</groupId>
-                  <artifactId>grpc-protobuf</artifactId>
-                  <version>${oldest-grpc.version}</version>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>io.grpc</groupId>
-                  <artifactId>grpc-protobuf-lite</artifactId>
-                  <version>${oldest-grpc.version}</version>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>io.grpc</groupId>
-                  <artifactId>grpc-stub</artifactId>
-                  <version>${oldest-grpc.version}</version>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>io.grpc</groupId>
-                  <artifactId>grpc-util</artifactId>
-                  <version>${oldest-grpc.version}</version>
-                </artifactItem>
-                <artifactItem><groupId>org.springframework.boot</groupId><artifactId>spring-boot</artifactId><version>${spring-boot-3.version}</version></artifactItem>
-                <artifactItem><groupId>org.springframework.boot</groupId><artifactId>spring-boot-autoconfigure</artifactId><version>${spring-boot-3.version}</version></artifactItem>
-                <artifactItem><groupId>org.springframework.boot</groupId><artifactId>spring-boot-actuator</artifactId><version>${spring-boot-3.version}</version></artifactItem>
-                <artifactItem><groupId>org.springframework.boot</groupId><artifactId>spring-boot-actuator-autoconfigure</artifactId><version>${spring-boot-3.version}</version></artifactItem>
-                <artifactItem><groupId>org.springframework</groupId><artifactId>spring-aop</artifactId><version>${spring-framework-6.version}</version></artifactItem>
-                <artifactItem><groupId>org.springframework</groupId><artifactId>spring-beans</artifactId><version>${spring-framework-6.version}</version></artifactItem>
-                <artifactItem><groupId>org.springframework</groupId><artifactId>spring-context</artifactId><version>${spring-framework-6.version}</version></artifactItem>
-                <artifactItem><groupId>org.springframework</groupId><artifactId>spring-core</artifactId><version>${spring-framework-6.version}</version></artifactItem>
-                <artifactItem><groupId>org.springframework</groupId><artifactId>spring-expression</artifactId><version>${spring-framework-6.version}</version></artifactItem>
-                <artifactItem><groupId>org.springframework</groupId><artifactId>spring-jcl</artifactId><version>${spring-framework-6.version}</version></artifactItem>
-                <artifactItem><groupId>org.springframework</groupId><artifactId>spring-messaging</artifactId><version>${spring-framework-6.version}</version></artifactItem>
-                <artifactItem><groupId>org.springframework</groupId><artifactId>spring-tx</artifactId><version>${spring-framework-6.version}</version></artifactItem>
-                <artifactItem><groupId>org.springframework.integration</groupId><artifactId>spring-integration-core</artifactId><version>${spring-integration-6.version}</version></artifactItem>
-                <artifactItem><groupId>org.springframework.retry</groupId><artifactId>spring-retry</artifactId><version>${spring-retry.version}</version></artifactItem>
-                <artifactItem><groupId>io.netty</groupId><artifactId>netty-buffer</artifactId><version>${netty-of-spring-boot-3.version}</version></artifactItem>
-                <artifactItem><groupId>io.netty</groupId><artifactId>netty-codec</artifactId><version>${netty-of-spring-boot-3.version}</version></artifactItem>
-                <artifactItem><groupId>io.netty</groupId><artifactId>netty-codec-http</artifactId><version>${netty-of-spring-boot-3.version}</version></artifactItem>
-                <artifactItem><groupId>io.netty</groupId><artifactId>netty-codec-http2</artifactId><version>${netty-of-spring-boot-3.version}</version></artifactItem>
-                <artifactItem><groupId>io.netty</groupId><artifactId>netty-codec-redis</artifactId><version>${netty-of-spring-boot-3.version}</version></artifactItem>
-                <artifactItem><groupId>io.netty</groupId><artifactId>netty-codec-socks</artifactId><version>${netty-of-spring-boot-3.version}</version></artifactItem>
-                <artifactItem><groupId>io.netty</groupId><artifactId>netty-common</artifactId><version>${netty-of-spring-boot-3.version}</version></artifactItem>
-                <artifactItem><groupId>io.netty</groupId><artifactId>netty-handler</artifactId><version>${netty-of-spring-boot-3.version}</version></artifactItem>
-                <artifactItem><groupId>io.netty</groupId><artifactId>netty-handler-proxy</artifactId><version>${netty-of-spring-boot-3.version}</version></artifactItem>
-                <artifactItem><groupId>io.netty</groupId><artifactId>netty-resolver</artifactId><version>${netty-of-spring-boot-3.version}</version></artifactItem>
-                <artifactItem><groupId>io.netty</groupId><artifactId>netty-transport</artifactId><version>${netty-of-spring-boot-3.version}</version></artifactItem>
-                <artifactItem><groupId>io.netty</groupId><artifactId>netty-transport-native-unix-common</artifactId><version>${netty-of-spring-boot-3.version}</version></artifactItem>
-                <artifactItem><groupId>io.projectreactor</groupId><artifactId>reactor-core</artifactId><version>${reactor-of-spring-boot-3.version}</version></artifactItem>
-                <artifactItem><groupId>io.micrometer</groupId><artifactId>micrometer-commons</artifactId><version>${micrometer-of-spring-boot-3.version}</version></artifactItem>
-                <artifactItem><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><version>${micrometer-of-spring-boot-3.version}</version></artifactItem>
-                <artifactItem><groupId>io.micrometer</groupId><artifactId>micrometer-observation</artifactId><version>${micrometer-of-spring-boot-3.version}</version></artifactItem>
+                <artifactItem><groupId>io.grpc</groupId><artifactId>grpc-api</artifactId><version>${grpc-of-spring-boot.version}</version></artifactItem>
+                <artifactItem><groupId>io.grpc</groupId><artifactId>grpc-core</artifactId><version>${grpc-of-spring-boot.version}</version></artifactItem>
+                <artifactItem><groupId>io.grpc</groupId><artifactId>grpc-okhttp</artifactId><version>${grpc-of-spring-boot.version}</version></artifactItem>
+                <artifactItem><groupId>io.grpc</groupId><artifactId>grpc-protobuf</artifactId><version>${grpc-of-spring-boot.version}</version></artifactItem>
+                <artifactItem><groupId>io.grpc</groupId><artifactId>grpc-protobuf-lite</artifactId><version>${grpc-of-spring-boot.version}</version></artifactItem>
+                <artifactItem><groupId>io.grpc</groupId><artifactId>grpc-stub</artifactId><version>${grpc-of-spring-boot.version}</version></artifactItem>
+                <artifactItem><groupId>io.grpc</groupId><artifactId>grpc-util</artifactId><version>${grpc-of-spring-boot.version}</version></artifactItem>
+                <artifactItem><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId><version>${protobuf-of-spring-boot.version}</version></artifactItem>
               </artifactItems>
             </configuration>
           </execution>

@@ -13,7 +13,6 @@
   <description>The public .proto files, their generated classes, and the text formats that server and client share.</description>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
     <doclint>all/protected</doclint>
     <maven.source.skip>false</maven.source.skip>
     <signatures.skip>false</signatures.skip>

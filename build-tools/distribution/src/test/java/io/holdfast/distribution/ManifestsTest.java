@@ -2,10 +2,6 @@ package io.holdfast.distribution;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.introspect.Annotated;
-import com.fasterxml.jackson.databind.introspect.JacksonAnnotationIntrospector;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Service;
@@ -27,11 +23,18 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.yaml.snakeyaml.Yaml;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.cfg.MapperConfig;
+import tools.jackson.databind.introspect.Annotated;
+import tools.jackson.databind.introspect.JacksonAnnotationIntrospector;
+import tools.jackson.databind.json.JsonMapper;
 
 /** The files for containers in {@code config/}. */
 class ManifestsTest {
     private static final Path CONFIG = Checkout.file("config");
-    private static final Path LAST_RELEASE = Path.of("src", "test", "resources", "kubernetes-ab62a393.yaml");
+    private static final Path LAST_RELEASE = Path.of("src", "test", "resources", "kubernetes-83765af6.yaml");
 
     @TempDir
     Path folder;
@@ -89,8 +92,8 @@ class ManifestsTest {
             if (!object.has("spec")) {
                 continue; // a ConfigMap, whose name changes with its content
             }
-            String name = object.get("kind").asText() + " "
-                    + object.at("/metadata/name").asText();
+            String name = object.get("kind").asString() + " "
+                    + object.at("/metadata/name").asString();
             for (String field : List.of(
                     "selector",
                     "podSelector",
@@ -118,7 +121,7 @@ class ManifestsTest {
         for (Map.Entry<String, JsonNode> service : compose.get("services").properties()) {
             String name = service.getKey();
             names.add(name);
-            assertThat(service.getValue().get("volumes").valueStream().map(JsonNode::asText))
+            assertThat(service.getValue().get("volumes").valueStream().map(JsonNode::asString))
                     .containsExactly("./" + name + ".yaml:/etc/holdfast/node.yaml:ro", name + ":/var/lib/holdfast");
             assertThat(ConfigFile.load(CONFIG.resolve("compose/" + name + ".yaml"))
                             .node())
@@ -138,18 +141,21 @@ class ManifestsTest {
 
     /** {@return the objects of a class} A field that Kubernetes does not know is an error. */
     private static <T extends HasMetadata> List<T> kubernetesObjects(Class<T> type) throws IOException {
-        ObjectMapper strict = new ObjectMapper().setAnnotationIntrospector(new JacksonAnnotationIntrospector() {
-            @Override
-            public Boolean hasAnySetter(Annotated method) {
-                return false; // the classes keep unknown fields otherwise
-            }
-        });
+        ObjectMapper strict = JsonMapper.builder()
+                .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+                .annotationIntrospector(new JacksonAnnotationIntrospector() {
+                    @Override
+                    public Boolean hasAnySetter(MapperConfig<?> config, Annotated method) {
+                        return false; // the classes keep unknown fields otherwise
+                    }
+                })
+                .build();
         List<T> objects = new ArrayList<>();
         for (Object document : new Yaml().loadAll(Files.readString(CONFIG.resolve("kubernetes/holdfast.yaml")))) {
             JsonNode json = strict.valueToTree(document);
-            if (json.get("kind").asText().equals(type.getSimpleName())) {
+            if (json.get("kind").asString().equals(type.getSimpleName())) {
                 T object = strict.treeToValue(json, type);
-                assertThat(json.get("apiVersion").asText()).isEqualTo(HasMetadata.getApiVersion(type));
+                assertThat(json.get("apiVersion").asString()).isEqualTo(HasMetadata.getApiVersion(type));
                 objects.add(object);
             }
         }

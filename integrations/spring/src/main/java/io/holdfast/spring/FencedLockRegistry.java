@@ -18,19 +18,15 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.util.ClassUtils;
 
 /**
- * The locks of a Holdfast cluster, in a type that is the same with Spring Integration 6 and 7. Each instance is also a
- * {@code RenewableLockRegistry} and an {@code ExpirableLockRegistry}. Thread safe.
+ * The locks of a Holdfast cluster, each with its fencing token. Each instance is also a {@code RenewableLockRegistry}
+ * and an {@code ExpirableLockRegistry}. Thread safe.
  *
  * <p>The key of a lock is its name in the cluster. The client renews a lock until it is unlocked, so a renewal task is
  * not needed.
  */
 public abstract class FencedLockRegistry implements AutoCloseable {
-    /** An interface that only Spring Integration 7 has. */
-    static final String DISTRIBUTED_LOCK = "org.springframework.integration.support.locks.DistributedLock";
-
     private static final Logger LOG = LoggerFactory.getLogger(FencedLockRegistry.class);
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
     private static final int MAX_VALUE_BYTES = 4096;
@@ -56,19 +52,17 @@ public abstract class FencedLockRegistry implements AutoCloseable {
     }
 
     /**
-     * Creates a registry for the version of Spring Integration that the application has.
+     * Creates a registry that can publish a value with each lock.
      *
      * @param client the caller closes it, after this registry
      * @param ttl how long a lock stays locked after its process has died, 100 ms to 400 days
      * @param terms until when to renew locks. With {@link RenewalTerms#interruptingHolder}, a thread that loses its
      *     lock is interrupted
      * @param value is published with each lock, as by the leader of an election: up to 4,096 bytes; empty for none
-     * @return the registry, which can be cast to {@code LockRegistry}
+     * @return the registry, which is a {@link HoldfastLockRegistry}
      */
     public static FencedLockRegistry create(HoldfastClient client, Duration ttl, RenewalTerms terms, String value) {
-        return ClassUtils.isPresent(DISTRIBUTED_LOCK, FencedLockRegistry.class.getClassLoader())
-                ? new HoldfastLockRegistry(client, ttl, terms, value)
-                : new Integration6LockRegistry(client, ttl, terms, value);
+        return new HoldfastLockRegistry(client, ttl, terms, value);
     }
 
     /**

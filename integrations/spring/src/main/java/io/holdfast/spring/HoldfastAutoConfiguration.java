@@ -19,7 +19,6 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.context.properties.bind.BindHandler;
@@ -33,7 +32,6 @@ import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
-import org.springframework.context.annotation.Import;
 import org.springframework.core.env.Environment;
 import org.springframework.integration.leader.DefaultCandidate;
 import org.springframework.integration.support.leader.LockRegistryLeaderInitiator;
@@ -41,18 +39,12 @@ import org.springframework.integration.support.locks.LockRegistry;
 
 /**
  * Creates the client and what the libraries on the class path can use of it. Each bean can be replaced by one of the
- * application. It is compiled with Spring Boot 4, and also runs with 3.5.
+ * application.
  */
 @AutoConfiguration(
-        afterName = {
-            "org.springframework.boot.micrometer.metrics.autoconfigure.CompositeMeterRegistryAutoConfiguration",
-            "org.springframework.boot.actuate.autoconfigure.metrics.CompositeMeterRegistryAutoConfiguration"
-        })
+        afterName = "org.springframework.boot.micrometer.metrics.autoconfigure.CompositeMeterRegistryAutoConfiguration")
 @EnableConfigurationProperties(HoldfastProperties.class)
 public final class HoldfastAutoConfiguration {
-    static final String HEALTH_BEAN = "holdfastHealthIndicator";
-    static final String UNHEALTHY = "The Holdfast cluster does not answer, or refuses the credentials";
-
     private static final Logger LOG = LoggerFactory.getLogger(HoldfastAutoConfiguration.class);
 
     /** Called by Spring. */
@@ -107,11 +99,6 @@ public final class HoldfastAutoConfiguration {
         return tls.enabled();
     }
 
-    /** Asks for the members, which needs a leader, a majority of the nodes and valid credentials, but no permission. */
-    static void checkHealth(HoldfastClient client) throws InterruptedException {
-        client.admin().members();
-    }
-
     /** For applications with Micrometer. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(MeterRegistry.class)
@@ -124,29 +111,24 @@ public final class HoldfastAutoConfiguration {
         }
     }
 
-    /** For applications with the health endpoint of Spring Boot 4. */
+    /** For applications with the health endpoint of Spring Boot. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass({HealthIndicator.class, ConditionalOnEnabledHealthIndicator.class})
     static class ClusterHealth {
         @Bean
-        @ConditionalOnMissingBean(name = HEALTH_BEAN)
+        @ConditionalOnMissingBean(name = "holdfastHealthIndicator")
         @ConditionalOnEnabledHealthIndicator("holdfast")
         HealthIndicator holdfastHealthIndicator(HoldfastClient client) {
-            return new AbstractHealthIndicator(UNHEALTHY) {
+            return new AbstractHealthIndicator("The Holdfast cluster does not answer, or refuses the credentials") {
                 @Override
                 protected void doHealthCheck(Health.Builder health) throws InterruptedException {
-                    checkHealth(client);
+                    // This call needs a leader, a majority of the nodes and valid credentials, but no permission.
+                    client.admin().members();
                     health.up();
                 }
             };
         }
     }
-
-    /** For applications with the health endpoint of Spring Boot 3. */
-    @Configuration(proxyBeanMethods = false)
-    @ConditionalOnClass(name = Boot3Health.INDICATOR)
-    @Import(Boot3Health.class)
-    static class ClusterHealthInBoot3 {}
 
     /** For applications with ShedLock. */
     @Configuration(proxyBeanMethods = false)
@@ -159,22 +141,10 @@ public final class HoldfastAutoConfiguration {
         }
     }
 
-    /** For applications with Spring Integration 6. */
+    /** For applications with Spring Integration. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(LockRegistry.class)
-    @ConditionalOnMissingClass(FencedLockRegistry.DISTRIBUTED_LOCK)
-    static class Integration6 {
-        @Bean(destroyMethod = "")
-        @ConditionalOnMissingBean(LockRegistry.class)
-        Integration6LockRegistry holdfastLockRegistry(HoldfastClient client, HoldfastProperties properties) {
-            return new Integration6LockRegistry(client, properties.registry().ttl(), RenewalTerms.PLAIN, "");
-        }
-    }
-
-    /** For applications with Spring Integration 7. */
-    @Configuration(proxyBeanMethods = false)
-    @ConditionalOnClass(name = FencedLockRegistry.DISTRIBUTED_LOCK)
-    static class Integration7 {
+    static class Registry {
         @Bean(destroyMethod = "")
         @ConditionalOnMissingBean(LockRegistry.class)
         HoldfastLockRegistry holdfastLockRegistry(HoldfastClient client, HoldfastProperties properties) {
@@ -194,9 +164,9 @@ public final class HoldfastAutoConfiguration {
          * beans.
          */
         @Bean(defaultCandidate = false, destroyMethod = "")
-        FencedLockRegistry holdfastLeaderLocks(HoldfastClient client, HoldfastProperties properties) {
+        HoldfastLockRegistry holdfastLeaderLocks(HoldfastClient client, HoldfastProperties properties) {
             String value = properties.leader().value();
-            return FencedLockRegistry.create(
+            return new HoldfastLockRegistry(
                     client,
                     properties.registry().ttl(),
                     RenewalTerms.PLAIN.interruptingHolder(),
@@ -207,10 +177,9 @@ public final class HoldfastAutoConfiguration {
         @Bean
         @ConditionalOnMissingBean
         LockRegistryLeaderInitiator holdfastLeaderInitiator(
-                @Qualifier("holdfastLeaderLocks") FencedLockRegistry locks, HoldfastProperties properties) {
+                @Qualifier("holdfastLeaderLocks") HoldfastLockRegistry locks, HoldfastProperties properties) {
             return new LockRegistryLeaderInitiator(
-                    (LockRegistry<?>) locks,
-                    new DefaultCandidate(candidateId, properties.leader().role()));
+                    locks, new DefaultCandidate(candidateId, properties.leader().role()));
         }
     }
 }

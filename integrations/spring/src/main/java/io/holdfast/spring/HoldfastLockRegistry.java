@@ -7,7 +7,7 @@ import org.springframework.integration.support.locks.ExpirableLockRegistry;
 import org.springframework.integration.support.locks.RenewableLockRegistry;
 
 /**
- * The locks of a Holdfast cluster as a lock registry of Spring Integration 7. Thread safe.
+ * The locks of a Holdfast cluster as a lock registry of Spring Integration. Thread safe.
  *
  * <p>The key of a lock is its name in the cluster. The client renews a lock until it is unlocked, so a renewal task is
  * not needed.

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(300)
-@Tag("extended") // CI has the same application in ProductionSetupIT and SpringBoot3IT
+@Tag("extended") // CI has the same application in ProductionSetupIT and SpringBootVersionsIT
 class ShopApplicationIT {
     @Test
     void the_application_runs_its_jobs_and_leads_on_a_real_cluster(@TempDir Path folder) {

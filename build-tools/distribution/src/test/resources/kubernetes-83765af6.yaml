@@ -3,6 +3,8 @@
 #
 #   kubectl apply --namespace holdfast --filename holdfast.yaml
 #
+# The pods of a new cluster wait until you begin it with "holdfast new-cluster", as that page shows.
+#
 # This file is the output of: helm template holdfast config/helm/holdfast --namespace holdfast --set redis.enabled=true
 ---
 # Source: holdfast/templates/network-policy.yaml
@@ -49,7 +51,7 @@ spec:
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: holdfast
+  name: holdfast-config-eccbf46302
   labels: {"app.kubernetes.io/instance":"holdfast","app.kubernetes.io/name":"holdfast"}
 data:
   holdfast-0.yaml: |
@@ -80,6 +82,10 @@ data:
       raft: required
     access:
       tokens: /etc/holdfast/access/tokens
+      # The commands in the pods need no token. The key of the nodes gives access to the Raft port in any case.
+      member-certificates: admin
+      # For the probes of Kubernetes. The network policy says which pods reach this port.
+      open-to-everybody: [metrics]
   holdfast-1.yaml: |
     cluster: "prod"
     node: holdfast-1
@@ -108,6 +114,10 @@ data:
       raft: required
     access:
       tokens: /etc/holdfast/access/tokens
+      # The commands in the pods need no token. The key of the nodes gives access to the Raft port in any case.
+      member-certificates: admin
+      # For the probes of Kubernetes. The network policy says which pods reach this port.
+      open-to-everybody: [metrics]
   holdfast-2.yaml: |
     cluster: "prod"
     node: holdfast-2
@@ -136,6 +146,10 @@ data:
       raft: required
     access:
       tokens: /etc/holdfast/access/tokens
+      # The commands in the pods need no token. The key of the nodes gives access to the Raft port in any case.
+      member-certificates: admin
+      # For the probes of Kubernetes. The network policy says which pods reach this port.
+      open-to-everybody: [metrics]
 
 ---
 # Source: holdfast/templates/services.yaml
@@ -187,9 +201,7 @@ spec:
     matchLabels: { app.kubernetes.io/name: holdfast, app.kubernetes.io/instance: "holdfast" }
   template:
     metadata:
-      # A node reads its configuration at its start, so a change of the checksum restarts the nodes.
       labels: {"app.kubernetes.io/instance":"holdfast","app.kubernetes.io/name":"holdfast"}
-      annotations: {"checksum/config":"b242d7436ed7f61f4d0c69e5695fd8047892ef98d093b469bee54aeacc386db3"}
     spec:
       terminationGracePeriodSeconds: 30
       affinity:
@@ -217,7 +229,7 @@ spec:
         - name: tmp
           emptyDir: {}
         - name: config
-          configMap: { name: holdfast }
+          configMap: { name: holdfast-config-eccbf46302 }
       containers:
         - name: holdfast
           args: ["server", "--config", "/etc/holdfast/config/$(POD_NAME).yaml"]
@@ -244,7 +256,6 @@ spec:
             - { name: HOLDFAST_TLS_CA, value: /etc/holdfast/tls/ca.crt }
             - { name: HOLDFAST_TLS_CERTIFICATE, value: /etc/holdfast/tls/tls.crt }
             - { name: HOLDFAST_TLS_KEY, value: /etc/holdfast/tls/tls.key }
-            - { name: HOLDFAST_ACCESS_TOKEN_FILE, value: /etc/holdfast/access/tokens }
           ports:
             - { name: client, containerPort: 7401 }
             - { name: http, containerPort: 7431 }

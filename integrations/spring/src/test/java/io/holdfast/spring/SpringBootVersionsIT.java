@@ -21,13 +21,13 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Compiles the example of the manual with Spring Boot 3.5, and runs it with the classes that Spring Boot 4 gets. The
- * client runs with the oldest gRPC that it supports.
+ * Runs the example of the manual with the versions of gRPC and protobuf that the parent POM of Spring Boot selects. They
+ * differ from those with which the client is compiled.
  */
 @Timeout(300)
-class SpringBoot3IT {
-    /** The build copies the jars of Spring Boot 3 and of that gRPC into this folder. */
-    private static final Path BOOT_3 = Path.of("target/spring-boot-3");
+class SpringBootVersionsIT {
+    /** The build copies the jars of these versions into this folder. */
+    private static final Path JARS = Path.of("target/versions-of-spring-boot");
 
     @TempDir
     Path folder;
@@ -35,9 +35,8 @@ class SpringBoot3IT {
     @Test
     void jobs_locks_elections_health_and_metrics_work() throws Exception {
         JavaCommand java = compiled(
-                "spring|micrometer|reactor|netty|grpc",
                 "src/test/java/io/holdfast/spring/example/ShopApplication.java",
-                "src/test/resources/boot3/Report.java");
+                "src/test/resources/versions/Report.java");
         Path log = folder.resolve("shop.log");
         try (RealHoldfast holdfast = RealHoldfast.start()) {
             Process shop = new ProcessBuilder(java.running(
@@ -53,7 +52,7 @@ class SpringBoot3IT {
                 awaitOutput(
                         shop,
                         log,
-                        "Spring Boot 3.5.",
+                        "protobuf 4.",
                         "executed under a lock",
                         "measured by holdfast.client.acquire",
                         "health UP",
@@ -79,21 +78,6 @@ class SpringBoot3IT {
         }
     }
 
-    @Test
-    void lock_testing_runs_a_real_node_with_the_netty_of_spring_boot_3() throws Exception {
-        JavaCommand java = compiled("netty", "src/test/resources/boot3/NodeInATest.java");
-        Path log = folder.resolve("test.log");
-        Process test = new ProcessBuilder(java.running("NodeInATest"))
-                .redirectErrorStream(true)
-                .redirectOutput(log.toFile())
-                .start();
-        try {
-            awaitOutput(test, log, "Netty 4.1.", "Granted");
-        } finally {
-            test.destroyForcibly().waitFor();
-        }
-    }
-
     private static void awaitOutput(Process shop, Path log, String... texts) throws IOException {
         await().atMost(Duration.ofMinutes(2)).untilAsserted(() -> {
             if (shop.isAlive()) {
@@ -103,17 +87,17 @@ class SpringBoot3IT {
         assertThat(Files.readString(log)).contains(texts);
     }
 
-    /** Compiles sources with the jars in {@link #BOOT_3} for these libraries, which a pattern names. */
-    private JavaCommand compiled(String libraries, String... sources) throws IOException {
+    /** Compiles sources with the jars in {@link #JARS} in place of ours. */
+    private JavaCommand compiled(String... sources) throws IOException {
         JavaCommand java = JavaCommand.likeThisJvm();
         Path classes = Files.createDirectory(folder.resolve("classes"));
-        Predicate<Path> isReplaced = it -> String.valueOf(it.getFileName()).matches("(" + libraries + ")-.*");
+        Predicate<Path> isReplaced = it -> String.valueOf(it.getFileName()).matches("(grpc|protobuf)-.*");
         String classPath;
-        try (Stream<Path> boot3 = Files.list(BOOT_3.toAbsolutePath())) {
+        try (Stream<Path> jars = Files.list(JARS.toAbsolutePath())) {
             Stream<Path> others = Stream.of(java.classPath().split(File.pathSeparator, -1))
                     .map(Path::of)
                     .filter(isReplaced.negate());
-            classPath = Stream.concat(boot3.filter(isReplaced), others)
+            classPath = Stream.concat(jars, others)
                     .map(Path::toString)
                     .collect(Collectors.joining(File.pathSeparator));
         }

@@ -1,20 +1,23 @@
+import com.google.protobuf.RuntimeVersion;
 import io.holdfast.spring.example.ShopApplication;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.concurrent.locks.Lock;
 import org.springframework.boot.SpringApplication;
-import org.springframework.boot.SpringBootVersion;
-import org.springframework.boot.actuate.health.HealthEndpoint;
+import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.integration.support.locks.ExpirableLockRegistry;
 import org.springframework.integration.support.locks.RenewableLockRegistry;
 
-/** Runs the example of the manual, and uses the starter through the types of Spring Boot 3. */
+/** Runs the example of the manual, and uses the starter through the types of Spring. */
 public class Report {
     public static void main(String[] args) throws Exception {
-        ConfigurableApplicationContext shop = SpringApplication.run(ShopApplication.class, args);
-        System.out.println("Spring Boot " + SpringBootVersion.getVersion());
+        SpringApplication application = new SpringApplication(ShopApplication.class);
+        application.addInitializers(it -> it.getBeanFactory().registerSingleton("meters", new SimpleMeterRegistry()));
+        ConfigurableApplicationContext shop = application.run(args);
+        System.out.println("protobuf " + RuntimeVersion.MAJOR + "." + RuntimeVersion.MINOR);
 
-        ExpirableLockRegistry locks = shop.getBean(ExpirableLockRegistry.class);
+        ExpirableLockRegistry<?> locks = shop.getBean(ExpirableLockRegistry.class);
         Lock lock = locks.obtain("orders/42");
         lock.lock();
         locks.expireUnusedOlderThan(0);
@@ -31,8 +34,8 @@ public class Report {
         // Each line of the input asks for the health.
         do {
             System.out.println("health "
-                    + shop.getBean(HealthEndpoint.class)
-                            .healthForPath("holdfast")
+                    + shop.getBean("holdfastHealthIndicator", HealthIndicator.class)
+                            .health()
                             .getStatus());
         } while (System.in.read() >= 0);
     }
