@@ -141,7 +141,8 @@
     <!-- The parent POM of Spring Boot selects these versions for the client. SpringBootVersionsIT runs it with them. -->
     <grpc-of-spring-boot.version>1.84.1</grpc-of-spring-boot.version>
     <protobuf-of-spring-boot.version>4.36.2</protobuf-of-spring-boot.version>
-    <openapi-generator.version>7.29.0</openapi-generator.version>
+    <!-- The parent POM of 7.29.0 does not resolve. -->
+    <openapi-generator.version>7.27.0</openapi-generator.version>
 
     <!-- Databases for the tests of the storage guards. `holdfast guard` also uses the PostgreSQL driver. -->
     <postgresql.version>42.7.15</postgresql.version>
