@@ -22,6 +22,9 @@ import io.holdfast.server.node.TestNode;
 import io.holdfast.v1.AccessServiceGrpc;
 import io.holdfast.v1.ClusterServiceGrpc;
 import io.holdfast.v1.InspectServiceGrpc;
+import io.holdfast.v1.Job;
+import io.holdfast.v1.JobRun;
+import io.holdfast.v1.JobServiceGrpc;
 import io.holdfast.v1.Limit;
 import io.holdfast.v1.LockServiceGrpc;
 import io.holdfast.v1.SessionServiceGrpc;
@@ -57,6 +60,7 @@ final class NodeProbe implements AutoCloseable {
             "waited_ms",
             "lease_remaining_ms",
             "wait_remaining_ms",
+            "last_used_wall_time_ms",
             "usual",
             "highest");
 
@@ -240,7 +244,25 @@ final class NodeProbe implements AutoCloseable {
                 lines.add("seen by a script in " + part + " = " + redis(SHOP_TOKEN, "GET shop/" + part + "/seen"));
             }
         }
+        if (level >= 13) {
+            call(JobServiceGrpc.getListJobsMethod(), "max_runs: 20")
+                    .getJobsList()
+                    .forEach(job -> addJob(lines, job));
+        }
         return lines;
+    }
+
+    /** Leaves out the state of the job and the duration of a run under way, because both change with the time. */
+    private static void addJob(List<String> lines, Job job) {
+        String path = "job " + job.getName();
+        add(lines, path + ".expected_every_ms", job.getExpectedEveryMs());
+        add(lines, path + ".skipped", job.getSkipped());
+        add(lines, path + ".runs", job.getRunsList());
+        add(lines, path + ".last_success", job.getLastSuccess());
+        add(
+                lines,
+                path + ".running",
+                job.getRunningList().stream().map(JobRun::getToken).toList());
     }
 
     private static void add(List<String> lines, String path, Object value) {

@@ -49,7 +49,7 @@ class ReleasedClusterIT {
     }
 
     @ParameterizedTest
-    @CsvSource({"da7de071, 11, 1", "da7de071, 11, 2", "ab62a393, 12, 1", "ab62a393, 12, 2"})
+    @CsvSource({"da7de071, 11, 1", "ab62a393, 12, 2", "83765af6, 13, 1", "83765af6, 13, 2"})
     void two_of_three_folders_open_completely_and_the_third_node_follows(String release, int level, int down)
             throws Exception {
         Path files = Path.of("src", "test", "resources", "released", release + "-cluster");
@@ -70,7 +70,7 @@ class ReleasedClusterIT {
         assertThat(follower.missing(written)).isEmpty();
         assertThat(status(follower).getFeatureLevel())
                 .as("a silent member may be of the last release")
-                .isEqualTo(12);
+                .isEqualTo(FeatureLevel.OLDEST_SERVED);
 
         start(files, level, down);
 

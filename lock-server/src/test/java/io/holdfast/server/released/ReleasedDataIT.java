@@ -42,7 +42,8 @@ class ReleasedDataIT {
                 arguments("dac917ba", 9),
                 arguments("3b8c5cdb", 10),
                 arguments("da7de071", 11),
-                arguments("ab62a393", 12));
+                arguments("ab62a393", 12),
+                arguments("83765af6", 13));
     }
 
     @ParameterizedTest
@@ -161,6 +162,13 @@ class ReleasedDataIT {
             assertThatThrownBy(() -> probe.call(LockServiceGrpc.getListLocksMethod(), ""))
                     .hasMessageContaining("UNAUTHENTICATED");
             assertThat(probe.redis(NodeProbe.SHOP_TOKEN, "SET other x")).startsWith("-NOPERM");
+            if (level >= 13) {
+                for (String part : NodeProbe.PARTS) {
+                    probe.authenticate(ReleasedDataWriter.formerToken(part));
+                    assertThatThrownBy(() -> probe.call(LockServiceGrpc.getListLocksMethod(), ""))
+                            .hasMessageContaining("UNAUTHENTICATED");
+                }
+            }
             probe.authenticate(NodeProbe.ADMIN_TOKEN);
         }
 

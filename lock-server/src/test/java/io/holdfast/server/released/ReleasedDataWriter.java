@@ -10,6 +10,7 @@ import com.google.protobuf.TextFormat;
 import io.holdfast.v1.AccessServiceGrpc;
 import io.holdfast.v1.AcquireResponse;
 import io.holdfast.v1.ClusterServiceGrpc;
+import io.holdfast.v1.JobServiceGrpc;
 import io.holdfast.v1.LockServiceGrpc;
 import io.holdfast.v1.SessionServiceGrpc;
 import java.io.IOException;
@@ -196,6 +197,44 @@ public final class ReleasedDataWriter {
             assertThat(acquire(part + "/of-second", waitOf(part, 1)).hasWaiting())
                     .isTrue();
         }
+        if (level >= 13) {
+            runJob(part + "/good-job", "result: SUCCESS");
+            runJob(part + "/bad-job", "result: SUCCESS");
+            runJob(part + "/bad-job", "result: EXIT_CODE code: 3");
+            node.call(
+                    JobServiceGrpc.getReportJobMethod(),
+                    "name: '%s/good-job' result: SKIPPED job {host: 'cron@b'} %s",
+                    part,
+                    tag());
+            hold(part + "/running-job", "owner {id: 'run'} job {host: 'cron@a'} " + DAY);
+            node.call(
+                    JobServiceGrpc.getExpectJobMethod(),
+                    "name: '%s/awaited-job' expected_every_ms: 3600000 %s",
+                    part,
+                    tag());
+            addPrincipal("backup-of-" + part, "permission: BACKUP", "backup-token-of-" + part);
+            addPrincipal("former-of-" + part, "permission: ADMIN", formerToken(part));
+            node.call(AccessServiceGrpc.getChangeAccessMethod(), "delete_principal: 'former-of-%s'", part);
+        }
+    }
+
+    /** {@return the token of a principal that was deleted in a part} */
+    static String formerToken(String part) {
+        return "former-token-of-" + part;
+    }
+
+    private void runJob(String name, String result) throws IOException {
+        String owner = "run-" + requests;
+        long token = hold(name, "owner {id: '" + owner + "'} job {host: 'cron@a' expected_every_ms: 86400000} " + DAY);
+        node.call(
+                JobServiceGrpc.getReportJobMethod(),
+                "name: '%s' owner_id: '%s' token: %d %s %s",
+                name,
+                owner,
+                token,
+                result,
+                tag());
+        node.call(LockServiceGrpc.getReleaseMethod(), "name: '%s' owner {id: '%s'} %s", name, owner, tag());
     }
 
     private static int transaction(String part, int number) {
