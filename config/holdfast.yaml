@@ -160,7 +160,7 @@ upgrade:
   # The highest feature level that this node permits. When all members know and permit a higher level, the leader raises
   # it, and older versions can no longer read the log. To be able to go back after an upgrade, set this to the present
   # level ('holdfast cluster status -o json' shows it) on at least one node before the upgrade. Remove it later.
-  # Default: 13. Allowed: 12 to 13.
+  # Default: 14. Allowed: 13 to 14.
   max-feature-level:
 
 grpc:

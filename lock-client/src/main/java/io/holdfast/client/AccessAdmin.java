@@ -88,7 +88,7 @@ public final class AccessAdmin {
     /**
      * Lists the valid tokens in the files of the nodes.
      *
-     * @return the tokens, sorted by id; none below feature level 13
+     * @return the tokens, sorted by id
      * @throws HoldfastException if no leader answers in time
      * @throws InterruptedException if the thread is interrupted
      */

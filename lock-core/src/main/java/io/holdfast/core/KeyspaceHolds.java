@@ -5,10 +5,10 @@ import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.KeyspaceQueues;
 import io.holdfast.core.keyspace.StoreShare;
 import io.holdfast.core.model.EndReason;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.ReplayLevels;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -81,7 +81,7 @@ final class KeyspaceHolds implements KeyspaceLocks {
         // Without a holder, the lock is reserved for the first waiter, which waits for other locks too.
         LeaseState lease = holder != null ? holder.lease : Objects.requireNonNull(lock.queue.first()).lease;
         long remaining = lease.remainingNanos(state.clockNanos());
-        if (holder != null && holder.notice != null && state.featureLevel() >= FeatureLevel.REFUSED_RENEWALS) {
+        if (holder != null && holder.notice != null && state.featureLevel() >= ReplayLevels.REFUSED_RENEWALS) {
             remaining = Math.min(remaining, holder.notice.deadlineNanos() - state.clockNanos());
         }
         return Optional.of(new OtherOwner(
@@ -194,6 +194,6 @@ final class KeyspaceHolds implements KeyspaceLocks {
         if (hold == null || !hold.lease.keyspace().equals(keyspace)) {
             return null;
         }
-        return hold.notice != null && state.featureLevel() >= FeatureLevel.REFUSED_RENEWALS ? null : hold;
+        return hold.notice != null && state.featureLevel() >= ReplayLevels.REFUSED_RENEWALS ? null : hold;
     }
 }

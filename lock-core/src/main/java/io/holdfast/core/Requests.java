@@ -4,7 +4,6 @@ import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.model.EndReason;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.FinishedRequest;
 import io.holdfast.core.model.HeapSizes;
@@ -205,7 +204,7 @@ final class Requests {
                     Objects.requireNonNull(hold.notice).deadlineNanos());
         }
         if (!hold.isExpired(state.clockNanos())) {
-            if (keyspace != null && state.featureLevel() >= FeatureLevel.REFUSED_RENEWALS) {
+            if (keyspace != null && state.featureLevel() >= ReplayLevels.REFUSED_RENEWALS) {
                 keyspace.holdEnded(hold.name()); // a key has no place for a notice, so its renewal must fail
             }
             return new Outcome.Revoking(hold.view(state.clockNanos()));

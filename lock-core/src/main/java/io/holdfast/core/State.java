@@ -24,7 +24,6 @@ import io.holdfast.core.keyspace.StoreShare.Use;
 import io.holdfast.core.model.ClientOrigin;
 import io.holdfast.core.model.CountsByName;
 import io.holdfast.core.model.EndReason;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HeapSizes;
 import io.holdfast.core.model.Limit;
@@ -358,7 +357,7 @@ final class State {
         if (reachesShares && !keepsRoom) {
             startShares();
         }
-        if (before < FeatureLevel.REFUSED_RENEWALS && featureLevel >= FeatureLevel.REFUSED_RENEWALS) {
+        if (before < ReplayLevels.REFUSED_RENEWALS && featureLevel >= ReplayLevels.REFUSED_RENEWALS) {
             deleteRevokedKeys();
         }
         return featureLevel;
@@ -463,7 +462,7 @@ final class State {
      * new client gets the name meanwhile, because both would believe that they hold the same lock.
      */
     Optional<Lock> lockSpelled(LockName name) {
-        if (featureLevel < FeatureLevel.PATHS_EXCLUDE_NAMES) {
+        if (featureLevel < ReplayLevels.PATHS_EXCLUDE_NAMES) {
             return Optional.empty();
         }
         for (Map.Entry<String, HostedKeyspace> keyspace : keyspaces.entrySet()) {

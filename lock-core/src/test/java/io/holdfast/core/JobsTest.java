@@ -13,11 +13,11 @@ import io.holdfast.core.jobs.JobKeyspace;
 import io.holdfast.core.jobs.JobRecord;
 import io.holdfast.core.jobs.RecordedRun;
 import io.holdfast.core.jobs.RunEnd;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.Limit;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.core.model.RequestIdentity;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -197,7 +197,7 @@ final class JobsTest {
     @Test
     void a_store_below_level_13_records_nothing() {
         store = new TestStore();
-        store.run(new Command.RaiseFeatureLevel(FeatureLevel.OLDEST_SERVED));
+        store.run(new Command.RaiseFeatureLevel(ReplayLevels.JOBS - 1));
 
         assertThat(new Start("report", "shop").sent.answer).isInstanceOf(Outcome.FeatureLevelTooLow.class);
         assertThat(store.run(command(new JobCommand.Expect(new LockName("report"), "", 1_000))))

@@ -9,7 +9,7 @@ import java.util.Optional;
 /** Says which nodes keep a cluster below the feature level of this version. */
 final class UpgradeCheck {
     /** The highest feature level of this version. */
-    static final int NEWEST_LEVEL = 13;
+    static final int NEWEST_LEVEL = 14;
 
     private UpgradeCheck() {}
 

@@ -11,7 +11,6 @@ import io.holdfast.cli.output.JsonObject;
 import io.holdfast.cli.output.LockJson;
 import io.holdfast.cli.output.LockText;
 import io.holdfast.cli.output.Printer;
-import io.holdfast.client.ClusterStatus;
 import io.holdfast.client.Holder;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
@@ -21,7 +20,6 @@ import io.holdfast.client.Revocation;
 import io.holdfast.client.SessionKeys;
 import io.holdfast.client.TokenCheck;
 import io.holdfast.core.model.Bounds;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.protocol.InvisibleCharacters;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -126,10 +124,6 @@ public final class RevokeCommand extends ClientCommand {
                             + " which has these nodes or keys:" + list(sessionKeys.orElseThrow())
                             + "\nAdd --end-session to end them all");
         }
-        if (chosenGrace == null
-                && holder.filter(RevokeCommand::hasOtherProtocol).isPresent()) {
-            requireRefusedRenewals(client);
-        }
         Duration grace = chosenGrace != null
                 ? chosenGrace
                 : holder.map(it -> defaultGrace(it).orElseThrow(() -> needsGrace(it)))
@@ -179,24 +173,6 @@ public final class RevokeCommand extends ClientCommand {
     /** {@return whether no renewal of a holder shows a notice, so that only the end of its session tells it} */
     private static boolean hasSession(Holder holder) {
         return holder.ownerLabel().equals(ETCD_LABEL) || holder.ownerLabel().equals(ZOOKEEPER_LABEL);
-    }
-
-    private static boolean hasOtherProtocol(Holder holder) {
-        return hasSession(holder) || holder.ownerLabel().equals(REDIS_LABEL);
-    }
-
-    private static void requireRefusedRenewals(HoldfastClient client) throws InterruptedException {
-        int level = client.clusterStatus(false).nodes().stream()
-                .mapToInt(ClusterStatus.Node::featureLevel)
-                .max()
-                .orElse(0);
-        if (level == FeatureLevel.REFUSED_RENEWALS - 1) {
-            throw CommandFailure.usage(
-                    "grace",
-                    "nothing was changed; at feature level " + level + ", this holder can learn of the revocation after"
-                            + " its successor has started. Stop its process, finish the upgrade, or accept that by"
-                            + " adding --grace");
-        }
     }
 
     private SessionKeys readSessionKeys(HoldfastClient client, long ifToken) throws InterruptedException {

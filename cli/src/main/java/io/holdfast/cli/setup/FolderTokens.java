@@ -8,7 +8,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.cli.output.Printer;
 import io.holdfast.cli.process.SecretFiles;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.protocol.AccessTokenLines;
 import io.holdfast.protocol.InvisibleCharacters;
 import io.holdfast.server.access.AccessTokens;
@@ -174,8 +173,8 @@ final class FolderTokens {
      */
     byte[] packForHosts(Map<String, String> keys, Optional<String> ofMetrics) throws IOException {
         if (!doHostsGetHashes()) {
-            Printer.note("warning: the hosts get the tokens in " + file + " in clear text. When the cluster has feature"
-                    + " level " + FeatureLevel.ACCESS_REPORTS + ", run 'holdfast init --harden'");
+            Printer.note("warning: the hosts get the tokens in " + file
+                    + " in clear text. To give them only hashes, run" + " 'holdfast init --harden'");
             return bytesOf(linesOf(file).stream()
                     .filter(it -> !it.startsWith("removed "))
                     .toList());

@@ -2,7 +2,6 @@ package io.holdfast.cli.setup;
 
 import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.client.HoldfastException;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.ServerConfig;
 import java.io.IOException;
@@ -11,18 +10,16 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.stream.Collectors;
 
 /** Asks the running cluster whether {@code holdfast init --harden} is safe. */
 final class HardeningCheck {
     private HardeningCheck() {}
 
-    /** Refuses the command unless the cluster is upgraded, and has the members of the folder. */
+    /** Refuses the command unless the cluster has the members of the folder. */
     static void require(Path tls, List<ServerConfig> present, List<ServerConfig> gone)
             throws IOException, InterruptedException {
         RunningMembers running = runningMembers(tls, present.getFirst());
-        requireUpgraded(running);
         requireSameMembers(running, present, gone);
     }
 
@@ -35,27 +32,25 @@ final class HardeningCheck {
                 new ServerConfig(config.file(), config.members(), config.protocolPorts(), values, config.warnings()));
     }
 
-    /** Below this level, an old node would keep accepting the withdrawn tokens, and could install no later file. */
-    private static void requireUpgraded(RunningMembers running) throws IOException, InterruptedException {
-        Optional<String> problem = running.whyLevelIsUnconfirmed(FeatureLevel.ACCESS_REPORTS);
-        if (problem.isPresent()) {
-            throw CommandFailure.usage(
-                    "harden",
-                    "nothing was changed, because --harden needs feature level " + FeatureLevel.ACCESS_REPORTS
-                            + ", and " + problem.get());
-        }
-    }
-
     /**
-     * A hardened file lets each host of the folder add itself, unless the cluster has recorded its removal. Below
-     * {@link FeatureLevel#ACCESS_REPORTS}, it has recorded none.
+     * A hardened file lets each host of the folder add itself, unless the cluster has recorded its removal. Data from
+     * before feature level 13 has no such records.
      */
     private static void requireSameMembers(RunningMembers running, List<ServerConfig> present, List<ServerConfig> gone)
             throws IOException, InterruptedException {
         String refusal = "nothing was changed, because ";
+        if (running.areAllStopped()) {
+            throw CommandFailure.usage(
+                    "harden", refusal + "no node accepts connections from this machine. Start the nodes");
+        }
         List<String> members;
         try {
             members = running.idsInCluster();
+        } catch (HoldfastException.Denied e) {
+            throw CommandFailure.usage(
+                    "harden",
+                    refusal + "the nodes do not accept the first token in access-tokens. If you have changed that file"
+                            + " or hardened its folder, first run 'holdfast init', and 'holdfast setup' on the hosts");
         } catch (HoldfastException e) {
             throw CommandFailure.usage("harden", refusal + "the cluster has not named its members: " + e.getMessage());
         }

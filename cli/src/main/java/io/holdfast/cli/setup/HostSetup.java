@@ -7,7 +7,6 @@ import io.holdfast.cli.output.Printer;
 import io.holdfast.cli.output.ShellWords;
 import io.holdfast.cli.process.SecretFiles;
 import io.holdfast.cli.process.TemporaryFolder;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.protocol.Pem;
 import io.holdfast.server.access.AccessTokens;
 import io.holdfast.server.config.ConfigException;
@@ -126,7 +125,6 @@ final class HostSetup {
                 }
                 if (before.isPresent()) {
                     requireSameNode(before.get(), config, title);
-                    requireUpgradedMembers(before.get(), config, title);
                 }
                 requireSameAuthority(config, title);
                 Optional<Path> tokens = replacedBy(config, config.get(ConfigKeys.ACCESS_TOKENS));
@@ -263,34 +261,6 @@ final class HostSetup {
                                 + " that command, and use its new file. If it is new, first run 'holdfast setup' on the other hosts");
             }
         }
-    }
-
-    /** During an upgrade, the other members can still need the token that this node would lose. */
-    private static void requireUpgradedMembers(ServerConfig before, ServerConfig draft, String title)
-            throws IOException, InterruptedException {
-        if (!hasUsableToken(before)
-                || hasUsableToken(draft)
-                || draft.get(ConfigKeys.ACCESS_TOKENS).isEmpty()) {
-            return;
-        }
-        // A stopped cluster cannot confirm its level, but its hosts can need their files for a restore.
-        RunningMembers withToken = new RunningMembers(before);
-        if (withToken.areAllStopped()) {
-            return;
-        }
-        // The setup of another host can have withdrawn the token. Upgraded nodes accept the certificate alone.
-        Optional<String> problem = withToken.whyLevelIsUnconfirmed(FeatureLevel.ACCESS_REPORTS);
-        if (problem.isPresent()
-                && new RunningMembers(draft)
-                        .whyLevelIsUnconfirmed(FeatureLevel.ACCESS_REPORTS)
-                        .isPresent()) {
-            throw refusal(title + " needs feature level " + FeatureLevel.ACCESS_REPORTS + ", and " + problem.get());
-        }
-    }
-
-    private static boolean hasUsableToken(ServerConfig config) throws IOException {
-        Optional<Path> file = config.get(ConfigKeys.ACCESS_TOKENS).filter(Files::exists);
-        return file.isPresent() && !FolderTokens.tokensIn(file.get()).isEmpty();
     }
 
     private static void warnIfOpened(ServerConfig before, ServerConfig after, String title) {

@@ -17,7 +17,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 
 /** Asks the members in a configuration. The node's own credentials are enough, so the host's file needs no others. */
 final class RunningMembers {
@@ -84,42 +83,6 @@ final class RunningMembers {
         } catch (HoldfastException e) {
             return Optional.empty();
         }
-    }
-
-    /** {@return why no member confirms that the cluster has a feature level, and what to do; empty if one does} */
-    Optional<String> whyLevelIsUnconfirmed(int level) throws IOException, InterruptedException {
-        if (areAllStopped()) {
-            return Optional.of("no node accepts connections from this machine. Start the nodes");
-        }
-        Predicate<ClusterStatus.Node> confirms = it -> it.featureLevel() >= level;
-        Predicate<ClusterStatus.Node> isOld = it -> it.isReachable() && it.featureLevelKnown() < level;
-        List<ClusterStatus.Node> nodes;
-        try (HoldfastClient client = client()) {
-            nodes = askUntil(
-                    client, all -> all.stream().anyMatch(confirms.or(isOld)) || (anyDenies(all) && isNoneLate(all)));
-        } catch (HoldfastException e) {
-            return Optional.of("the nodes cannot be asked: " + e.getMessage());
-        }
-        if (nodes.stream().anyMatch(confirms)) {
-            return Optional.empty();
-        }
-        Optional<ClusterStatus.Node> old = nodes.stream().filter(isOld).findFirst();
-        if (old.isPresent()) {
-            return Optional.of(old.get().id() + " allows only level "
-                    + old.get().featureLevelKnown() + ". First finish the upgrade");
-        }
-        if (anyDenies(nodes)) {
-            return Optional.of("the nodes do not accept the first token in access-tokens. If you have changed that"
-                    + " file or hardened its folder, first run 'holdfast init', and 'holdfast setup' on the hosts");
-        }
-        String silent = nodes.stream()
-                .filter(it -> !it.isReachable())
-                .map(ClusterStatus.Node::endpoint)
-                .collect(Collectors.joining(", "));
-        return Optional.of("no node has confirmed it within " + MAX_WAIT.toSeconds() + " s"
-                + (silent.isEmpty() ? "" : " (no answer from " + silent + ")")
-                + ". The level rises when all members run this version. Remove a dead member first, with"
-                + " 'holdfast cluster remove'");
     }
 
     /** {@return the ids of the members, as the leader knows them} */

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.holdfast.cli.CommandLineRun;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.server.access.AccessTokens;
 import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.node.Node;
@@ -80,16 +79,9 @@ class ReleasedFolderIT {
         }
         assertThat(CommandLineRun.of(remove).err()).contains("holdfast init --harden");
         assertThat(CommandLineRun.of(harden).err()).contains("nothing was changed", "no node accepts connections");
-        Path third = folder.resolve("host-3/node.yaml");
-        String upgraded = Files.readString(third);
-        Files.writeString(third, upgraded + "upgrade: { max-feature-level: 12 }\n");
         for (int host = 1; host <= 3; host++) {
             start(host);
         }
-        assertThat(CommandLineRun.of(harden).err()).contains("nothing was changed", "n3 allows only level 12");
-        nodes.removeLast().close();
-        Files.writeString(third, upgraded);
-        start(3);
 
         eventually(() -> assertThat(asOperator("auth", "list").out()).contains("in clear text"));
         assertThat(CommandLineRun.of("init", "--dir", path("operator"), "--harden", "--remove", "n3")
@@ -112,11 +104,6 @@ class ReleasedFolderIT {
                 .hasSameElementsAs(exposed.stream().map(AccessTokens::hash).toList());
         assertThat(folder.resolve("operator/ops-token.before")).hasContent(exposed.getLast());
         assertThat(folder.resolve("host-1/node.yaml")).content().contains("file: in-data-folder");
-
-        // The second host can still confirm the level after the cluster has withdrawn its token.
-        RunningMembers ofSecond = new RunningMembers(ConfigFile.load(folder.resolve("host-2/node.yaml")));
-        eventually(() -> assertThat(ofSecond.whyLevelIsUnconfirmed(FeatureLevel.ACCESS_REPORTS))
-                .isPresent());
         setup(2);
 
         eventually(() -> succeeds(harden));
@@ -127,10 +114,8 @@ class ReleasedFolderIT {
 
     @Test
     @Tag("slow")
-    void hardening_invites_no_host_that_was_removed_before_the_upgrade() throws Exception {
+    void hardening_invites_no_host_that_was_removed_before() throws Exception {
         installWithFreePorts();
-        Path third = folder.resolve("host-3/node.yaml");
-        Files.writeString(third, Files.readString(third) + "upgrade: { max-feature-level: 12 }\n");
         for (int host = 1; host <= 3; host++) {
             start(host);
         }

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.holdfast.support.Checkout;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 
@@ -38,10 +37,9 @@ public final class LastRelease {
         return Path.of(require("packages"));
     }
 
-    /** {@return the folder with the built packages of a checkout} In 0.7.0, their module is at the root. */
+    /** {@return the folder with the built packages of a checkout} */
     public static Path packagesOf(Path checkout) {
-        Path folder = checkout.resolve("build-tools/distribution/target");
-        return Files.isDirectory(folder) ? folder : checkout.resolve("distribution/target");
+        return checkout.resolve("build-tools/distribution/target");
     }
 
     private static String require(String argument) {

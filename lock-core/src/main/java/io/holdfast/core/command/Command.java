@@ -3,7 +3,6 @@ package io.holdfast.core.command;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.ClientOrigin;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.HoldTerms;
@@ -26,7 +25,7 @@ public sealed interface Command {
      */
     default int featureLevel() {
         if (plain() instanceof Acquire it && it.job.isPresent()) {
-            return FeatureLevel.JOBS;
+            return ReplayLevels.JOBS;
         }
         if (wantedTtlNanos() > Bounds.MAX_TTL_BELOW_LEVEL_9_NANOS) {
             return ReplayLevels.LONG_LEASES;

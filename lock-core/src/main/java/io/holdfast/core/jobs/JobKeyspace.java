@@ -12,10 +12,10 @@ import io.holdfast.core.keyspace.KeyspaceType;
 import io.holdfast.core.keyspace.StoreShare;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.EndReason;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.ReplayLevels;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -40,7 +40,7 @@ public final class JobKeyspace implements HostedKeyspace {
 
         @Override
         public int featureLevel() {
-            return FeatureLevel.JOBS;
+            return ReplayLevels.JOBS;
         }
 
         @Override

@@ -196,5 +196,20 @@ public final class ReplayLevels {
     /** From this feature level on, a Redis script sees a TTL that makes its library try again without a message. */
     public static final int LIMITED_REDIS_SLEEPS = 12;
 
+    /** From this feature level on, nodes report withdrawn access and the use of tokens to the cluster. */
+    public static final int ACCESS_REPORTS = 13;
+
+    /**
+     * From this feature level on, a revocation ends the renewals of a Redis key, an etcd lease or a ZooKeeper session
+     * at once, and other clients wait for the grace period.
+     */
+    public static final int REFUSED_RENEWALS = 13;
+
+    /** From this feature level on, the ZooKeeper path {@code /a} and the lock {@code /a} are never in use together. */
+    public static final int PATHS_EXCLUDE_NAMES = 13;
+
+    /** From this feature level on, the store records the runs of jobs. */
+    public static final int JOBS = 13;
+
     private ReplayLevels() {}
 }

@@ -15,7 +15,6 @@ import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.KeyspaceType;
 import io.holdfast.core.keyspace.LeaseRights;
 import io.holdfast.core.model.Bytes;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.internal.v1.AccessReport;
@@ -301,7 +300,7 @@ public final class AccessKeyspace implements HostedKeyspace {
         AccessReport report = parse(AccessReport.parser(), parts[2]);
         long now = Long.parseLong(parts[0]);
         // All nodes of a restored cluster have at least the version that restored it, whatever the backup's level is.
-        if (locks.featureLevel() < FeatureLevel.ACCESS_REPORTS && !report.hasRestore()) {
+        if (locks.featureLevel() < ReplayLevels.ACCESS_REPORTS && !report.hasRestore()) {
             return UNKNOWN_CHANGE;
         }
         if (report.hasRestore()

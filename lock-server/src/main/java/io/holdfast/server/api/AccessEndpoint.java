@@ -5,7 +5,6 @@ import io.grpc.stub.StreamObserver;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.Bounds;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.LockName;
 import io.holdfast.server.access.AccessKeyspace;
 import io.holdfast.server.access.CallProperties;
@@ -107,12 +106,6 @@ final class AccessEndpoint extends AccessServiceGrpc.AccessServiceImplBase {
             case CHANGE_NOT_SET -> fields.require(false, "change", "missing", "one of the fields of the request");
         }
         fields.done();
-        int level = store.featureLevel().value();
-        if (level < FeatureLevel.BACKUP_PERMISSION
-                && request.getSetPermissions().getPermissionsList().stream()
-                        .anyMatch(it -> it.getPermission() == AccessRule.Permission.BACKUP)) {
-            throw ResponseMapper.failure(new Outcome.FeatureLevelTooLow(FeatureLevel.BACKUP_PERMISSION, level));
-        }
         byte[] secret = new byte[SECRET_BYTES];
         random.nextBytes(secret);
         return new Command.OnKeyspace(

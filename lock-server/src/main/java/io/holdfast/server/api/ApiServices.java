@@ -39,9 +39,7 @@ public final class ApiServices {
             WatchHub watchers,
             ClientLimits limits) {
         Runnable onTooLarge = limits.counts(ClientLimits.Port.CLIENT).tooLarge()::increment;
-        CommandMapper commands = new CommandMapper(
-                () -> store.featureLevel().leaseTimeNanos(),
-                () -> store.featureLevel().value());
+        CommandMapper commands = new CommandMapper(() -> store.featureLevel().leaseTimeNanos());
         ResponseMapper responses = new ResponseMapper(identity.nodeId(), cluster::clusterId);
         sessions = new SessionEndpoint(store, router, reads, commands, responses, config);
         backups = new BackupSender(identity.nodeId(), operations, BACKUP_TIMEOUT);

@@ -9,8 +9,8 @@ import io.holdfast.core.jobs.JobKeyspace;
 import io.holdfast.core.jobs.JobRecord;
 import io.holdfast.core.jobs.RecordedRun;
 import io.holdfast.core.model.Bounds;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.server.access.CallProperties;
 import io.holdfast.server.access.Caller;
 import io.holdfast.server.api.convert.JobMapper;
@@ -55,8 +55,8 @@ final class JobEndpoint extends JobServiceGrpc.JobServiceImplBase {
     /** The result of a read. Below the level of jobs, an empty list would say that no job has failed. */
     private record Read(int featureLevel, List<Found> jobs) {
         List<Found> requireLevel() {
-            if (featureLevel < FeatureLevel.JOBS) {
-                throw ResponseMapper.failure(new Outcome.FeatureLevelTooLow(FeatureLevel.JOBS, featureLevel));
+            if (featureLevel < ReplayLevels.JOBS) {
+                throw ResponseMapper.failure(new Outcome.FeatureLevelTooLow(ReplayLevels.JOBS, featureLevel));
             }
             return jobs;
         }

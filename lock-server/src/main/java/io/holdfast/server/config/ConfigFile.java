@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -134,32 +133,13 @@ public final class ConfigFile {
         refuseUnknownOpenPorts();
         List<String> known = new ArrayList<>();
         keys.forEach(key -> known.add(key.name()));
-        known.addAll(new TreeSet<>(ConfigKeys.OLD_NAMES.values()));
         known.add(ConfigKeys.MEMBERS);
         top.refuseUnknownKeys(known);
         return members;
     }
 
     private <T> void readValue(ConfigKey<T> key) {
-        readWithEitherName(key).or(key::defaultValue).ifPresent(value -> values.put(key.name(), resolve(key, value)));
-    }
-
-    /** Reads a key that can also have an old name. If the file has both names, their values must be equal. */
-    private <T> Optional<T> readWithEitherName(ConfigKey<T> key) {
-        Optional<T> value = top.read(key);
-        String oldName = ConfigKeys.OLD_NAMES.get(key);
-        if (oldName == null) {
-            return value;
-        }
-        Optional<T> oldValue = top.read(key.withName(oldName));
-        if (value.isPresent() && oldValue.isPresent() && !value.equals(oldValue)) {
-            top.report(
-                    top.lineOf(key.name()),
-                    key.name(),
-                    "is " + kind(top.find(key.name()).orElseThrow()) + ", but its old name " + oldName + " is "
-                            + kind(top.find(oldName).orElseThrow()) + "; remove one of the two");
-        }
-        return value.or(() -> oldValue);
+        top.read(key).or(key::defaultValue).ifPresent(value -> values.put(key.name(), resolve(key, value)));
     }
 
     private Path backupFolder(Path named) {

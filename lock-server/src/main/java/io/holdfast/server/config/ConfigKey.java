@@ -26,10 +26,6 @@ public record ConfigKey<T>(
         return parser.apply(defaultText);
     }
 
-    ConfigKey<T> withName(String other) {
-        return new ConfigKey<>(other, defaultText, limit, explanation, parser, hint);
-    }
-
     @Override
     public String toString() {
         return name;

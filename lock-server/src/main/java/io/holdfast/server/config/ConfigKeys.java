@@ -187,10 +187,6 @@ public final class ConfigKeys {
             How long a request that was forwarded to the leader can get no byte of its answer, in addition to its wait
             time, before it is answered with OUTCOME_UNKNOWN. Its own deadline can be shorter."""));
 
-    /** The earlier names of renamed keys. A file can use either name. */
-    static final Map<ConfigKey<?>, String> OLD_NAMES =
-            Map.of(LEADER_WAIT, "grpc.leader-wait", FORWARD_TIMEOUT, "grpc.forward-timeout");
-
     public static final ConfigKey<Integer> MAX_PAGE_SIZE = add(count("reads.max-page-size", "1000", 1, 10_000, """
             Maximum number of locks in one answer of ListLocks, and of sessions in one of ListSessions."""));
 

@@ -52,9 +52,8 @@ record ApiRequests(HttpSite site, HttpConnection connection) {
     }
 
     private static RequestForm parse(HttpRoute route, byte[] body, QueryStringDecoder uri) {
-        RequestForm form = MessageJson.read(route.request(), body);
-        form.readQueryOfPost(uri.rawQuery());
-        return form;
+        RequestForm.refuseQueryOfPost(uri.rawQuery());
+        return MessageJson.read(route.request(), body);
     }
 
     /**

@@ -44,9 +44,6 @@ final class RequestForm {
     private static final long DEFAULT_TTL_MILLIS = Bounds.USUAL_TTL_NANOS / 1_000_000;
     private static final int MAX_SHOWN_CHARS = 64;
 
-    /** A client that also calls nodes of 0.7.0 sends this, because those report a refusal with status 200 otherwise. */
-    private static final String STRICT = "strict";
-
     /** For a number in quotes. The time to convert a number grows with the square of its length. */
     private static final int MAX_NUMBER_CHARS = 100;
 
@@ -54,9 +51,6 @@ final class RequestForm {
     private static final int MAX_CHECKED_VALUES = 2_000;
 
     private final Message.Builder message;
-
-    /** Whether the request uses nothing but the JSON mapping of protobuf. */
-    private boolean isPlain = true;
 
     /** The client's names by the paths that the API uses, such as {@code mode} by {@code terms.mode}. */
     private final Map<String, String> names = new HashMap<>();
@@ -73,10 +67,6 @@ final class RequestForm {
      */
     RequestForm(Message prototype, ObjectNode json) {
         message = prototype.newBuilderForType();
-        JsonNode strict = json.remove(STRICT);
-        if (strict != null) {
-            checkStrict(strict.isTextual() ? strict.asText() : strict.toString());
-        }
         try {
             JsonMapping.read(expand(prototype.getDescriptorForType(), json, "", ""), message);
         } catch (InvalidProtocolBufferException e) {
@@ -84,7 +74,6 @@ final class RequestForm {
             throw ApiException.because(ErrorReason.INVALID_FIELD, "the request is not valid: " + e.getMessage());
         }
         if (needsTtl() && !names.containsKey("ttl_ms")) {
-            isPlain = false;
             message.setField(message.getDescriptorForType().findFieldByName("ttl_ms"), DEFAULT_TTL_MILLIS);
         }
     }
@@ -93,33 +82,10 @@ final class RequestForm {
         return message;
     }
 
-    /**
-     * Reads the query of a POST, which can contain only {@code strict}. A parameter such as {@code ttl=1h} would have
-     * no effect, so it is refused. A plain request can have any query, because existing clients may rely on that.
-     */
-    void readQueryOfPost(String query) {
-        if (query.isEmpty()) {
-            return;
-        }
-        List<String> others = new ArrayList<>();
-        for (String parameter : query.split("[&;]", -1)) {
-            String[] parts = parameter.split("=", 2);
-            if (parts[0].equalsIgnoreCase(STRICT)) {
-                checkStrict(parts.length == 2 ? parts[1] : "");
-            } else if (!parameter.isEmpty()) {
-                others.add(cut(parts[0]));
-            }
-        }
-        if (!isPlain && !others.isEmpty()) {
-            throw invalid(others.getFirst(), "in the URL", "a field of the body");
-        }
-    }
-
-    /** Checks the parameter {@code strict}, which can be in the body and in the URL. */
-    private void checkStrict(String value) {
-        isPlain = false;
-        if (!List.of("true", "").contains(value)) {
-            throw invalid(STRICT, cut(value), "true or absent, because a refusal always has status 409");
+    /** Refuses a parameter in the URL of a POST, because one such as {@code ttl=1h} would have no effect. */
+    static void refuseQueryOfPost(String query) {
+        if (!query.isEmpty()) {
+            throw invalid(cut(query.split("[&;=]", 2)[0]), "in the URL", "a field of the body");
         }
     }
 
@@ -171,7 +137,6 @@ final class RequestForm {
         Optional<FieldDescriptor> plain = find(type, key);
         Optional<FieldDescriptor> millis =
                 plain.or(() -> find(type, key + "Ms")).or(() -> find(type, key + "_ms"));
-        isPlain &= plain.isPresent();
         if (plain.isPresent()) {
             set(full, plain.get(), path, name, value);
         } else if (millis.isPresent() && isDuration(millis.get())) {
@@ -249,7 +214,6 @@ final class RequestForm {
         if (!value.isTextual()) {
             throw invalid(name, shown(value), "a text, or an object with " + fields(type));
         }
-        isPlain = false;
         ObjectNode full = JsonNodeFactory.instance.objectNode();
         set(full, type.findFieldByName(isOwner ? "id" : "name"), path + ".", name, value);
         return full;

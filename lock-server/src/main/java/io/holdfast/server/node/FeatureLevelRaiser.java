@@ -215,9 +215,7 @@ final class FeatureLevelRaiser {
     private CompletionStage<Boolean> raise(int level, int firstStoreMib) {
         int storeMib = firstStoreMib > Limit.STORE_MIB.usual() ? firstStoreMib : 0;
         return store.submit(new Command.RaiseFeatureLevel(level, storeMib)).handle((answer, failure) -> {
-            if (failure == null) {
-                LOG.info("The cluster has feature level {} from log index {}", level, answer.appliedIndex());
-            } else {
+            if (failure != null) {
                 LOG.debug("The feature level was not raised; the next attempt follows", failure);
             }
             return failure == null;

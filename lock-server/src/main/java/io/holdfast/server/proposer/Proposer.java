@@ -554,6 +554,9 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
     }
 
     private void updateFeatureLevel(LockTable table) {
+        if (table.featureLevel() > level.value && table.featureLevel() >= FeatureLevel.OLDEST_SERVED) {
+            LOG.info("The cluster has feature level {} at log index {}", table.featureLevel(), table.appliedIndex());
+        }
         level = new Level(table.featureLevel(), table.commandLevels(), table.appliedIndex(), table.clockNanos());
     }
 

@@ -54,9 +54,9 @@ public final class AccessReports implements BindableService {
         this.router = router;
     }
 
-    /** {@return whether all members understand reports} */
+    /** {@return whether the cluster serves, and therefore applies reports} */
     boolean arePossible() {
-        return store.featureLevel().value() >= FeatureLevel.ACCESS_REPORTS;
+        return store.featureLevel().value() >= FeatureLevel.OLDEST_SERVED;
     }
 
     /**
@@ -66,9 +66,7 @@ public final class AccessReports implements BindableService {
     public CompletionStage<?> beforeRemovalOf(String nodeId) {
         List<Cluster.Member> members = cluster.view().members();
         Set<String> staying = hostsOf(members.stream().filter(it -> !it.id().equals(nodeId)));
-        if (!arePossible()
-                || staying.isEmpty()
-                || members.stream().noneMatch(it -> it.id().equals(nodeId))) {
+        if (staying.isEmpty() || members.stream().noneMatch(it -> it.id().equals(nodeId))) {
             return CompletableFuture.completedFuture(AccessReportReply.getDefaultInstance());
         }
         return submit(AccessReport.newBuilder()

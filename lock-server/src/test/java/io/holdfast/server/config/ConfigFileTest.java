@@ -54,35 +54,6 @@ class ConfigFileTest {
         assertThat(config.values()).hasSize(ConfigKeys.all(ProtocolPorts.ALL).size());
     }
 
-    @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "requests: {leader-wait: 7s, forward-timeout: 3s}",
-                "grpc: {leader-wait: 7s, forward-timeout: 3s}",
-                "grpc: {leader-wait: 7s}\nrequests: {forward-timeout: 3s}",
-                "grpc: {leader-wait: 7000ms, forward-timeout: 3s}\nrequests: {leader-wait: 7s, forward-timeout: }"
-            })
-    void a_renamed_key_has_both_names(String keys) throws Exception {
-        ServerConfig config = load(MINIMAL + keys + "\n");
-
-        assertThat(config.get(ConfigKeys.LEADER_WAIT)).isEqualTo(Duration.ofSeconds(7));
-        assertThat(config.get(ConfigKeys.FORWARD_TIMEOUT)).isEqualTo(Duration.ofSeconds(3));
-        assertThat(config.warnings()).isEmpty();
-    }
-
-    @Test
-    void different_values_for_the_two_names_of_a_key_are_refused() throws IOException {
-        assertThat(messages(MINIMAL + """
-                    grpc: {leader-wait: 2s, forward-timeout: 3s}
-                    requests: {leader-wait: 7s, forward-timeout: 10s}
-                    """))
-                .containsExactly(
-                        "requests.leader-wait is \"7s\", but its old name grpc.leader-wait is \"2s\"; remove one of"
-                                + " the two",
-                        "requests.forward-timeout is \"10s\", but its old name grpc.forward-timeout is \"3s\"; remove"
-                                + " one of the two");
-    }
-
     @Test
     void members_can_have_the_same_priority() throws Exception {
         String text = MINIMAL.replace("    raft:", "    priority: 7\n    raft:");
@@ -381,8 +352,6 @@ class ConfigFileTest {
                 "grpc: {max-connections: lots}       | grpc.max-connections is \"lots\"; it must be 1 to 1000000",
                 "grpc: {max-calls-per-connection: 0} | grpc.max-calls-per-connection is \"0\"; it must be 1 to 1000000",
                 "requests: {leader-wait: 31s}        | requests.leader-wait is \"31s\"; it must be 0s to 30s",
-                "grpc: {leader-wait: 31s}            | grpc.leader-wait is \"31s\"; it must be 0s to 30s",
-                "grpc: {forward-timeout: 31s}        | grpc.forward-timeout is \"31s\"; it must be 100ms to 30s",
                 "reads: {max-page-size: 0}           | reads.max-page-size is \"0\"; it must be 1 to 10000",
                 "reads: {max-waiters: 0}             | reads.max-waiters is \"0\"; it must be 1 to 100000",
                 "bind: {client: here}                | bind.client is \"here\"; it must be host:port",
@@ -431,7 +400,7 @@ class ConfigFileTest {
     void quantities_are_read_as_people_write_them() throws Exception {
         ServerConfig config = load(MINIMAL + """
             snapshot: {log-bytes: 64 MIB, interval: 1m30s}
-            grpc: {leader-wait: PT10S, forward-timeout: 10 S}
+            requests: {leader-wait: PT10S, forward-timeout: 10 S}
             """);
 
         assertThat(config.get(ConfigKeys.SNAPSHOT_LOG_BYTES)).isEqualTo(64L << 20);

@@ -92,13 +92,13 @@ class ReadyConfigurationsTest {
     void the_reference_keeps_the_released_keys_for_scripts_that_edit_a_copy(@TempDir Path folder) throws Exception {
         String text = Files.readString(CONFIG.resolve("holdfast.yaml"))
                 .replaceAll("(?m)^(  leader-wait:|  forward-timeout:).*", "$1 7s")
-                .replaceAll("(?m)^(  max-feature-level:).*", "$1 12");
+                .replaceAll("(?m)^(  max-feature-level:).*", "$1 13");
 
         ServerConfig config = ConfigFile.load(Files.writeString(folder.resolve("copy.yaml"), text));
 
         assertThat(config.get(ConfigKeys.LEADER_WAIT)).hasSeconds(7);
         assertThat(config.get(ConfigKeys.FORWARD_TIMEOUT)).hasSeconds(7);
-        assertThat(config.get(ConfigKeys.MAX_FEATURE_LEVEL)).isEqualTo(12);
+        assertThat(config.get(ConfigKeys.MAX_FEATURE_LEVEL)).isEqualTo(13);
     }
 
     /**

@@ -123,8 +123,7 @@ class HttpTypingTest {
                 "'owner': '' | owner | owner is ",
                 "'owner': 7 | owner | it must be a text, or an object",
                 "'ttl': '1s' | owner | owner is missing; it must be an id or a sessionId",
-                "'owner': 'x', 'strict': 1 | strict | strict is 1; it must be true or absent",
-                "'owner': 'x', 'strict': false | strict | a refusal always has status 409",
+                "'owner': 'x', 'strict': true | strict | strict",
             })
     void an_error_names_the_field_as_it_was_written(String fields, String field, String detail) throws IOException {
         Answer answer = post("lock/acquire", "{'name': 'invalid', " + fields + "}");
@@ -148,10 +147,7 @@ class HttpTypingTest {
         String other = "{'name': 'strict', 'owner': 'y'";
         String token = post("lock/acquire", mine).at("/granted/token");
 
-        assertRefused(post("lock/acquire", other + "}"), "HELD");
-        assertThat(post("lock/acquire?strict=false", other + "}").status()).isEqualTo(400);
-        assertRefused(post("lock/acquire?strict", other + "}"), "HELD");
-        Answer held = post("lock/acquire", other + ", 'strict': true}");
+        Answer held = post("lock/acquire", other + "}");
         assertRefused(held, "HELD");
         assertThat(held.at("/answer/notGranted/holder/owner/id")).isEqualTo("x");
         assertRefused(post("lock/acquire", mine), "OWNER_BUSY");
@@ -187,18 +183,14 @@ class HttpTypingTest {
     }
 
     @Test
-    void a_parameter_in_the_url_of_a_post_is_refused_unless_the_request_is_plain() throws IOException {
+    void a_parameter_in_the_url_of_a_post_is_refused() throws IOException {
         String plain = "{'name': 'query', 'owner': {'id': 'x'}, 'ttlMs': 3600000}";
 
         assertThat(post("lock/acquire?ttl=1h", "{'name': 'query', 'owner': {'id': 'x'}}")
                         .at("/detail"))
                 .startsWith("ttl is in the URL; it must be a field of the body");
-        assertThat(post("lock/acquire?stric=true", plain.replace("{'id': 'x'}", "'x'"))
-                        .status())
-                .isEqualTo(400);
-        assertThat(post("lock/acquire?strict=true&mode=shared", plain).status()).isEqualTo(400);
-        assertThat(post("lock/acquire?x=100%", plain).at("/granted/name")).isEqualTo("query");
-        assertRefused(post("lock/acquire?Strict=true", plain), "OWNER_BUSY");
+        assertThat(post("lock/acquire?x=100%", plain).status()).isEqualTo(400);
+        assertThat(post("lock/acquire", plain).at("/granted/name")).isEqualTo("query");
     }
 
     @Test

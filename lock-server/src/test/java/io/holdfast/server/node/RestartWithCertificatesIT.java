@@ -149,7 +149,7 @@ class RestartWithCertificatesIT {
         String id = members.get(node).id();
         Path file = Files.writeString(
                 root.resolve(id + ".yaml"),
-                ConfigText.of("test", id, root.resolve(id), members) + "grpc: { leader-wait: 30s }\n"
+                ConfigText.of("test", id, root.resolve(id), members) + "requests: { leader-wait: 30s }\n"
                         + "tls: { certificate: node.pem, key: node.key, ca: ca.pem, client-ca: ca.pem }\n");
         running.put(node, Node.start(ConfigFile.load(file), reason -> {}));
     }

@@ -127,7 +127,7 @@ class RestartedNodeIT {
         // A cluster that has had a principal knows its permissions only with a leader.
         change("{'setPermissions': {'name': 'ops', 'permissions': [{'permission': 'ADMIN'}]}}");
         stopAll();
-        start(0, "grpc: {leader-wait: 30s}\n");
+        start(0, "requests: {leader-wait: 30s}\n");
 
         try (Socket socket =
                 new Socket(redisPorts.get(0).host(), redisPorts.get(0).port())) {

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Command;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.Limits;
@@ -250,7 +249,7 @@ class KeysAndLocksTest {
 
     @Test
     void a_key_from_a_backup_gets_a_new_token_at_its_first_change() {
-        RedisTable restored = new RedisTable(FeatureLevel.REFUSED_RENEWALS - 1); // a revoked key can still change
+        RedisTable restored = new RedisTable(ReplayLevels.REFUSED_RENEWALS - 1); // a revoked key can still change
         var revoked = new FencingToken(restored.number("HOLDFAST.LOCK", "revoked", "me", "PX", "9000"));
         var taken = new FencingToken(restored.number("HOLDFAST.LOCK", "taken", "worker-1", "PX", "9000"));
         restored.run("SET", "locked", "me");

@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.ClientOrigin;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.HoldTerms;
@@ -40,7 +39,6 @@ import io.holdfast.v1.Terms;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -59,16 +57,13 @@ public final class CommandMapper {
     private static final long NANOS_PER_MILLI = 1_000_000;
 
     private final LongSupplier leaseTimeNanos;
-    private final IntSupplier featureLevel;
 
     /**
      * Creates a mapper.
      *
      * @param leaseTimeNanos the present lease time, for requests that do not say when they were issued
-     * @param featureLevel the present level of the store
      */
-    public CommandMapper(LongSupplier leaseTimeNanos, IntSupplier featureLevel) {
-        this.featureLevel = featureLevel;
+    public CommandMapper(LongSupplier leaseTimeNanos) {
         this.leaseTimeNanos = leaseTimeNanos;
     }
 
@@ -100,10 +95,7 @@ public final class CommandMapper {
                 request.getAllowDeadlock(),
                 principal(request.getOwner(), from),
                 transactionId(request.getTransactionId(), request.getOwner(), request.getAllowDeadlock()),
-                // No job fails because of its record.
-                request.hasJob() && featureLevel.getAsInt() >= FeatureLevel.JOBS
-                        ? Optional.of(JobMapper.terms(request.getJob()))
-                        : Optional.empty());
+                request.hasJob() ? Optional.of(JobMapper.terms(request.getJob())) : Optional.empty());
     }
 
     public Command.AcquireAll acquireAll(AcquireAllRequest request, RequestProperties from) {

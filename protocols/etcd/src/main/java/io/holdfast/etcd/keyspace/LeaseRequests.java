@@ -1,6 +1,6 @@
 package io.holdfast.etcd.keyspace;
 
-import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.etcd.v1.EmptyResponse;
 import io.holdfast.etcd.v1.LeaseId;
 import io.holdfast.etcd.v1.LeaseLeasesResponse;
@@ -99,7 +99,7 @@ final class LeaseRequests {
         long end = lease.hasRevokedAtNanos() ? Math.min(nanos, lease.getRevokedAtNanos()) : nanos;
         return lease.toBuilder()
                 .setRevokedAtNanos(end)
-                .setIsEnding(featureLevel >= FeatureLevel.REFUSED_RENEWALS)
+                .setIsEnding(featureLevel >= ReplayLevels.REFUSED_RENEWALS)
                 .setDeadlineNanos(Math.min(end, lease.getDeadlineNanos()))
                 .build();
     }

@@ -3,7 +3,6 @@ package io.holdfast.zookeeper.tree;
 import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.UnsavedRecords;
 import io.holdfast.core.model.Bytes;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.zookeeper.tree.SessionStep.Result;
 import java.util.ArrayList;
@@ -149,7 +148,7 @@ final class TreeSessions {
      * expires at the deadline. The deadline can be later than the timeout, because a client counts that only from now.
      */
     void revoke(TreeSession session, long deadlineNanos) {
-        boolean isExtended = locks.featureLevel() >= FeatureLevel.REFUSED_RENEWALS && !session.secret.isEmpty();
+        boolean isExtended = locks.featureLevel() >= ReplayLevels.REFUSED_RENEWALS && !session.secret.isEmpty();
         session.secret = "";
         move(session, ++session.handshakes); // no connection has this number
         byDeadline.remove(session);

@@ -10,7 +10,6 @@ import io.holdfast.core.keyspace.StoreShare;
 import io.holdfast.core.keyspace.StoreShare.Use;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.Bytes;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
@@ -439,7 +438,7 @@ final class TreeWrites {
     /** Refuses a lock while another protocol uses its whole path as a name. No gate can wait for that other lock. */
     private void requireUnusedPath(LockName lock) {
         String path = "/" + lock.value();
-        if (update.hasLevel(FeatureLevel.PATHS_EXCLUDE_NAMES)
+        if (update.hasLevel(ReplayLevels.PATHS_EXCLUDE_NAMES)
                 && Bounds.name(path).isEmpty()) {
             require(locks.queues().isOpenTo(new LockName(path), HoldMode.EXCLUSIVE), KeeperError.BAD_ARGUMENTS);
         }

@@ -126,7 +126,7 @@ class PortContractIT {
     void start(@TempDir Path folder) {
         String tls = usesCertificates() ? RealCluster.WITH_CLIENT_CERTIFICATES : "";
         // On a busy machine, a node that starts needs more than the default to catch up.
-        three = start(folder.resolve("three"), 3, tls + "grpc:\n  leader-wait: 30s\n");
+        three = start(folder.resolve("three"), 3, tls + "requests:\n  leader-wait: 30s\n");
         single = start(folder.resolve("single"), 1, tls + "audit:\n  file: audit.log\n");
         rateLimited = start(
                 folder.resolve("limited"),
