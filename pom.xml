@@ -97,8 +97,7 @@
     <test.logging>${build-tools}/logback-test.xml</test.logging>
 
     <jspecify.version>1.0.1</jspecify.version>
-    <!-- 3.3.1 stops a node if its two threads write the list of members at once, which 3.3.0 only logs. -->
-    <ratis.version>3.3.0</ratis.version>
+    <ratis.version>3.3.1</ratis.version>
     <!-- Nodes send each other the files of RocksDB. A new major version needs a test that the last release opens them. -->
     <rocksdb.version>11.14.0</rocksdb.version>
     <grpc.version>1.86.0</grpc.version>

@@ -79,12 +79,6 @@ record ClusterRule(String name, ToIntFunction<Evidence> count, Function<Evidence
     static final Checker FAULTS_TOOK_EFFECT =
             new ClusterRule("faults-took-effect", evidence -> evidence.faults().size(), ClusterRule::withoutEffect);
 
-    /**
-     * Ratis 3.3.0 writes the list of members on two threads through one temporary file. If both write at the same time,
-     * one logs an error. The file is checked at the next start.
-     */
-    private static final String TWO_WRITERS = "RaftStorage: Failed writing configuration";
-
     /** A node logs this as an error when it is removed, which the nemesis {@code resize} does on purpose. */
     private static final String REMOVED = "This node was removed from cluster";
 
@@ -166,7 +160,6 @@ record ClusterRule(String name, ToIntFunction<Evidence> count, Function<Evidence
         return hadBadDisk
                 ? List.of()
                 : evidence.after().complaints().stream()
-                        .filter(complaint -> !complaint.contains(TWO_WRITERS))
                         .filter(complaint -> !(wasResized && complaint.contains(REMOVED)))
                         .toList();
     }

@@ -228,7 +228,7 @@ public final class LockStateMachine extends BaseStateMachine {
             reloads.begin(getServer().join().getDivision(getGroupId()));
             opened.checkInstalled();
             loadTable(opened);
-            // This thread may have applied an older list of members after Ratis saved that of the snapshot.
+            // Only this thread writes the file with the members while the node runs.
             ReceivedMembers.recover(GroupFolder.of(Objects.requireNonNull(config)), snapshots.index());
         } catch (IOException e) {
             throw stop("The snapshot from the leader cannot be used: " + e.getMessage(), e);

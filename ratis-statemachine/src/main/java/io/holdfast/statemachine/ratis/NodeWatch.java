@@ -77,11 +77,7 @@ final class NodeWatch {
     private void check(RaftServer.Division division) throws IOException {
         DivisionInfo info = division.getInfo();
         metaGuard.setLogStart(division.getRaftLog().getStartIndex());
-        metaLag.poll(
-                        info.getCurrentTerm(),
-                        division.getRaftLog().loadMetadata().getTerm(),
-                        division.getRaftConf().getLogEntryIndex(),
-                        info.getLastAppliedIndex())
+        metaLag.poll(info.getCurrentTerm(), division.getRaftLog().loadMetadata().getTerm())
                 .ifPresent(stateMachine::fail);
         TermIndex last = division.getRaftLog().getLastEntryTermIndex();
         disk = diskGuard.check(

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Makes a second snapshot of the leader wait until the first one is loaded.
  *
- * <p>Ratis 3.3.0 can receive the next snapshot while it still loads the previous one, but then forgets that there is
+ * <p>Ratis 3.3.1 can receive the next snapshot while it still loads the previous one, but then forgets that there is
  * another ({@code StateMachineUpdater}). The node would have the state of the first snapshot and a log that starts
  * after the second.
  */

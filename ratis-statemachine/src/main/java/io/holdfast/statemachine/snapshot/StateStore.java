@@ -99,7 +99,7 @@ public final class StateStore implements AutoCloseable {
      * Repairs the folder with the checkpoints if the node crashed while Ratis replaced it.
      *
      * <p>Ratis renames the old folder, moves the received one to its place and then deletes the old one
-     * ({@code SnapshotManager} of Ratis 3.3.0).
+     * ({@code SnapshotManager} of Ratis 3.3.1).
      */
     private static void recoverReplacedFolder(Path root) throws IOException {
         if (Files.notExists(root)) {

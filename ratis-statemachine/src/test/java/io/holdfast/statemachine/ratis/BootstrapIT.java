@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.holdfast.statemachine.ratis.Replicas.Replica;
+import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
+import io.holdfast.statemachine.ratis.config.RaftSettings;
 import io.holdfast.statemachine.ratis.members.MembershipResult;
 import io.holdfast.statemachine.ratis.members.RemovedException;
 import java.io.IOException;
@@ -29,6 +31,21 @@ class BootstrapIT {
     @AfterEach
     void stop() {
         clusters.forEach(Replicas::close);
+    }
+
+    @Test
+    void the_members_can_be_corrected_before_the_first_election() throws IOException {
+        Replicas replicas = of(1);
+        RaftNodeConfig alone = replicas.config("n1");
+        RaftNodeConfig wrong = Replicas.config(
+                alone.cluster(), "n1", List.of(alone.self(), Replicas.members(2).getLast()), alone.folder());
+        RaftNode.startUnchecked(wrong, new LockStateMachine(new Recorder(), new Recorder()), RaftSettings.group(wrong))
+                .close();
+
+        replicas.start("n1");
+
+        replicas.commit(acquire("a", "x"));
+        assertThat(replicas.leader().node().members()).hasSize(1);
     }
 
     @Test

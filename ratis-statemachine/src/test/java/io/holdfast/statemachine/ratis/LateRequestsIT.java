@@ -62,13 +62,13 @@ import org.junit.platform.commons.support.ReflectionSupport;
 class LateRequestsIT {
     private static final String ID = "late";
 
-    /** Where Ratis 3.3.0 has released its lock, and has not confirmed the entries yet. */
+    /** Where Ratis 3.3.1 has released its lock, and has not confirmed the entries yet. */
     private static final String AFTER_TERM_CHECK = "RaftServerImpl.appendEntries.logComplete";
 
-    /** Where Ratis 3.3.0 has received a piece, and has changed nothing yet. */
+    /** Where Ratis 3.3.1 has received a piece, and has changed nothing yet. */
     private static final String BEFORE_PIECE = "RaftServerImpl.installSnapshot";
 
-    /** Where Ratis 3.3.0 is already a follower, but has not finished its start. */
+    /** Where Ratis 3.3.1 is already a follower, but has not finished its start. */
     private static final String DURING_START = "RaftServerImpl.startComplete";
 
     private final List<RaftNodeConfig.Member> nodes = Stream.concat(

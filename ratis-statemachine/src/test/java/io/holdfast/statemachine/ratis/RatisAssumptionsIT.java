@@ -53,10 +53,10 @@ class RatisAssumptionsIT {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final String ID = "follower-of-a-test";
 
-    /** Where Ratis 3.3.0 starts the thread that writes its log. */
+    /** Where Ratis 3.3.1 starts the thread that writes its log. */
     private static final String LOG_WRITER = "SegmentedRaftLogWorker.runWorker";
 
-    /** Where Ratis 3.3.0 waits for the log, once it has decided whether a request is new. */
+    /** Where Ratis 3.3.1 waits for the log, once it has decided whether a request is new. */
     private static final String WAITS_FOR_LOG = "RaftServerImpl.appendEntries.logComplete";
 
     private final CountDownLatch disk = new CountDownLatch(1);

@@ -375,7 +375,7 @@ public final class RaftPeer {
     private void store(Message.Append append) {
         long first = append.previousIndex() + 1;
         if (!writing.add(first)) {
-            // Ratis 3.3.0 recognizes a repeated request by its first index alone.
+            // Ratis 3.3.1 recognizes a repeated request by its first index alone.
             disk.afterAll(() -> confirm(append));
             return;
         }

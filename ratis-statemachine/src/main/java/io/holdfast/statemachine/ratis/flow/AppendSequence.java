@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A request with entries is repeated unchanged until the follower has answered it, and no other request with one of
  * its entries is created meanwhile. Ratis recognizes a repeated request by the index of its first entry alone (Ratis
- * 3.3.0, {@code NavigableIndices.alreadyExists}): while the first request still waits for the disk, a longer one with
+ * 3.3.1, {@code NavigableIndices.alreadyExists}): while the first request still waits for the disk, a longer one with
  * the same first entry is confirmed although the follower has not stored the additional entries.
  *
  * @param <Q> the type of the requests

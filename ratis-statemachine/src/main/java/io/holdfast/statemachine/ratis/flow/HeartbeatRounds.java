@@ -27,7 +27,7 @@ import org.apache.ratis.server.RaftServer;
  *
  * <p>A round is confirmed when a majority has accepted requests of the leader's term that were sent after the round
  * began. Each of these nodes had not voted in a later term by then, so no other leader can have committed anything
- * before the round ({@code jepsen-tests/spec/Reads.tla}). No clock is involved. The read index of Ratis 3.3.0 cannot be
+ * before the round ({@code jepsen-tests/spec/Reads.tla}). No clock is involved. The read index of Ratis 3.3.1 cannot be
  * used, because it also counts replies from before the read.
  *
  * <p>The majority is that of the present members. A round can therefore reach it without a further reply, if a member

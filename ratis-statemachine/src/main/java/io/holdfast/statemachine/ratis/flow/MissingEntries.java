@@ -12,7 +12,7 @@ import org.apache.ratis.server.raftlog.RaftLogIOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the log entries that a follower needs next. The rules are those of {@code LogAppenderBase} in Ratis 3.3.0,
+ * Reads the log entries that a follower needs next. The rules are those of {@code LogAppenderBase} in Ratis 3.3.1,
  * which has one size limit for all requests.
  */
 public final class MissingEntries {

@@ -15,8 +15,8 @@ import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 
 /**
- * Reads {@code raft-meta.conf}, in which Ratis stores the newest applied list of members. If Ratis cannot read this
- * file, it only logs that and uses the members of the first start.
+ * Reads {@code raft-meta.conf}, in which Ratis stores the newest applied list of members. The file has no checksum, and
+ * Ratis accepts many kinds of damage in it.
  */
 public final class ConfigurationFile {
     public static final String FILE = "raft-meta.conf";

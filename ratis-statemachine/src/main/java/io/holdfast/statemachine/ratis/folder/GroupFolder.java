@@ -41,6 +41,11 @@ public record GroupFolder(Path root) {
         return current().resolve(ConfigurationFile.FILE);
     }
 
+    /** {@return the file in which Ratis keeps the members of a start, until it has applied a list of members} */
+    Path firstMembers() {
+        return current().resolve("raft-meta.bootstrap");
+    }
+
     /** Returns whether the folder has no data, because this node has never opened its log. */
     public boolean isEmpty() throws IOException {
         return isEmpty(current()) && isEmpty(root.resolve("sm"));

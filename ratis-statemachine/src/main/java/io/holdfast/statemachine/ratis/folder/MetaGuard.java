@@ -99,7 +99,7 @@ public final class MetaGuard {
     }
 
     /**
-     * Replaces files that a full disk has emptied: if Ratis 3.3.0 cannot write a new file, it replaces the old one with
+     * Replaces files that a full disk has emptied: if Ratis 3.3.1 cannot write a new file, it replaces the old one with
      * an empty file.
      */
     private static void repairEmptyFiles(GroupFolder folder, Optional<MetaSeal> seal, LogCheck.Extent log)

@@ -7,8 +7,8 @@ import java.util.Optional;
 import java.util.function.LongSupplier;
 
 /**
- * Detects that Ratis could not write the term or the members to the disk. Ratis only logs such a failure, and continues
- * with the values in memory or never becomes a candidate again.
+ * Detects that Ratis could not write the term to the disk. Ratis only logs such a failure, and continues with the term
+ * in memory or never becomes a candidate again.
  *
  * <p>A slow disk is not a failure. While Ratis writes, its temporary file exists, and it deletes this file when it
  * gives up. For one thread.
@@ -20,9 +20,8 @@ public final class MetaLag {
     private final GroupFolder folder;
     private final LongSupplier nanoTime;
 
-    private Optional<String> lag = Optional.empty();
+    private boolean isLagging;
     private long sinceNanos;
-    private long writtenIndex = -1;
 
     public MetaLag(GroupFolder folder, LongSupplier nanoTime) {
         this.folder = folder;
@@ -30,42 +29,21 @@ public final class MetaLag {
     }
 
     /**
-     * Compares the values in the memory of Ratis with those on the disk.
+     * Compares the term in the memory of Ratis with that on the disk.
      *
      * @param term the current term
      * @param writtenTerm the term on the disk
-     * @param configurationIndex log index of the newest list of members
-     * @param appliedIndex log index of the last applied entry. Ratis writes a list of members when it applies its entry
-     * @return a message if a value has not been on the disk for several seconds; otherwise empty
+     * @return a message if the term has not been on the disk for several seconds; otherwise empty
      */
-    public Optional<String> poll(long term, long writtenTerm, long configurationIndex, long appliedIndex) {
-        Optional<String> now = Optional.empty();
-        if (isBeingWritten(folder.meta()) || isBeingWritten(folder.configuration())) {
-            now = Optional.empty();
-        } else if (writtenTerm < term) {
-            now = Optional.of(notWritten("The term", folder.meta()));
-        } else if (configurationIndex <= appliedIndex && !isWritten(configurationIndex)) {
-            now = Optional.of(notWritten("The list of members", folder.configuration()));
-        }
-        if (!now.equals(lag)) {
-            lag = now;
+    public Optional<String> poll(long term, long writtenTerm) {
+        Path file = folder.meta();
+        boolean wasLagging = isLagging;
+        isLagging = writtenTerm < term && !Files.isRegularFile(file.resolveSibling(file.getFileName() + ".tmp"));
+        if (!wasLagging) {
             sinceNanos = nanoTime.getAsLong();
         }
-        return nanoTime.getAsLong() - sinceNanos >= FAILURE_DELAY.toNanos() ? lag : Optional.empty();
-    }
-
-    private static boolean isBeingWritten(Path file) {
-        return Files.isRegularFile(file.resolveSibling(file.getFileName() + ".tmp"));
-    }
-
-    private boolean isWritten(long index) {
-        if (index > writtenIndex) {
-            writtenIndex = ConfigurationFile.index(folder.configuration());
-        }
-        return index <= writtenIndex;
-    }
-
-    private static String notWritten(String what, Path file) {
-        return what + " cannot be written to " + file + ". The log messages of Raft contain the cause";
+        return isLagging && nanoTime.getAsLong() - sinceNanos >= FAILURE_DELAY.toNanos()
+                ? Optional.of("The term cannot be written to " + file + ". The log messages of Raft contain the cause")
+                : Optional.empty();
     }
 }

@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The members that came with a snapshot from a leader, in one file for each snapshot. They repair the
- * {@link ConfigurationFile}, which Ratis writes only after it has installed the snapshot, and which the applying thread
- * can write at the same time.
+ * The members that came with a snapshot from a leader, in one file for each snapshot. They are saved before the
+ * snapshot is installed. The applying thread copies them to the {@link ConfigurationFile} when it loads the snapshot,
+ * and after a crash the next start does that.
  */
 public final class ReceivedMembers {
     private static final Logger LOG = LoggerFactory.getLogger(ReceivedMembers.class);
@@ -54,7 +54,10 @@ public final class ReceivedMembers {
         if (Files.exists(file)) {
             byte[] members = read(file);
             if (needs(folder, ConfigurationFile.parse(file, members).getIndex())) {
-                LOG.warn("{} is outdated or cannot be read. Replacing it by {}", folder.configuration(), file);
+                LOG.info(
+                        "Saving the members of the snapshot at log index {} in {}",
+                        snapshotIndex,
+                        folder.configuration());
                 Folders.write(folder.configuration(), members);
             }
         }

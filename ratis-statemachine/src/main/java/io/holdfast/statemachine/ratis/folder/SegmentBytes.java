@@ -10,7 +10,7 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 
 /**
- * Reads the records in a log file of Ratis 3.3.0. The file consists of a header, consecutive records, and zeros that
+ * Reads the records in a log file of Ratis 3.3.1. The file consists of a header, consecutive records, and zeros that
  * Ratis has allocated in advance.
  *
  * <p>It is stricter than the reader of Ratis: a record is invalid if its size field is longer than necessary, or its

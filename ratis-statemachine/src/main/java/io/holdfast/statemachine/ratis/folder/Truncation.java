@@ -39,7 +39,7 @@ public record Truncation(Path current, long index) {
     /**
      * Creates the mark before Ratis changes a file.
      *
-     * @return a future whose {@code get()} deletes the mark. Ratis 3.3.0 calls it after its last step, and before it
+     * @return a future whose {@code get()} deletes the mark. Ratis 3.3.1 calls it after its last step, and before it
      *     writes another entry ({@code SegmentedRaftLogWorker.TruncateLog})
      */
     public CompletableFuture<@Nullable Void> begin() {

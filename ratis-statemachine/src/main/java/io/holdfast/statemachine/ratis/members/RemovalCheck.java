@@ -92,7 +92,9 @@ public final class RemovalCheck {
 
     /** {@return why Ratis has closed the log of this node. This can take seconds} */
     public String whyClosed() {
-        return saveIfRemoved() ? reason() : "Ratis has closed the log of this node";
+        return saveIfRemoved()
+                ? reason()
+                : "Ratis has closed the log of this node; an earlier error in the log messages names the cause";
     }
 
     private String reason() {

@@ -42,6 +42,12 @@ interface LocalLog {
     void useMembers(LogEntryProto entry) throws IOException;
 
     /**
+     * Makes Ratis use the members of a snapshot that it has just installed, in place of all lists from their index on.
+     * It writes no file.
+     */
+    void useMembersOfSnapshot(LogEntryProto members) throws IOException;
+
+    /**
      * Deletes the entries and lists of members from this index on. The result waits for the disk. A failure stops the
      * node.
      */
@@ -100,6 +106,17 @@ interface LocalLog {
             @Override
             public void useMembers(LogEntryProto entry) throws IOException {
                 changeMembers("setRaftConf", LogEntryProto.class, entry);
+            }
+
+            @Override
+            public void useMembersOfSnapshot(LogEntryProto members) throws IOException {
+                changeMembers("truncate", long.class, members.getIndex());
+                useMembers(members);
+                server.getDivision(groupId)
+                        .getStateMachine()
+                        .event()
+                        .notifyConfigurationChanged(
+                                members.getTerm(), members.getIndex(), members.getConfigurationEntry());
             }
 
             @Override

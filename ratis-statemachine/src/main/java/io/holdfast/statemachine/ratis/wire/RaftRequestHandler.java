@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
  * Passes requests of other nodes to Ratis and returns its replies. Thread safe.
  *
  * <p>These are all requests that reach Ratis. It never checks their recipient or the id of their cluster, so
- * {@link PeerCheck} does that first. The list says what Ratis 3.3.0 does with a request that arrives late.
+ * {@link PeerCheck} does that first. The list says what Ratis 3.3.1 does with a request that arrives late.
  *
  * <ul>
  *   <li>{@code AppendEntries}: it checks the term before any change, but stores the entries after it has released its

@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  *   <li>Ratis fails if two threads append entries at the same time.
- *   <li>Ratis 3.3.0 confirms entries at once if it has them in memory ({@code SegmentedRaftLog.appendImpl}), even if
+ *   <li>Ratis 3.3.1 confirms entries at once if it has them in memory ({@code SegmentedRaftLog.appendImpl}), even if
  *       they are still being written, or could not be written. They can be from an earlier request, or from the time
  *       when this node was the leader. Therefore this class checks that they are on the disk.
  *   <li>If Ratis receives a piece of a snapshot that is not the next one, it refuses it, but also assumes from then on
@@ -59,9 +59,13 @@ import org.slf4j.LoggerFactory;
  *       former leader ({@code ServerImplUtils.effectiveCommitIndex}). Therefore this class lowers the commit index of
  *       such a request to its last entry.
  *   <li>Ratis takes the members from every piece of a snapshot, even if it refuses the piece because of its term.
- *       Therefore this class checks the term itself, and removes members that are older than those of this node. It
- *       passes them on only with the last piece, because an unfinished transfer must not replace the members of the
- *       present log.
+ *       Therefore this class checks the term itself, and removes the members from each piece. It makes Ratis use them
+ *       only after the last piece, because an unfinished transfer must not replace the members of the present log, and
+ *       only if they are not older than those of this node.
+ *   <li>Ratis would also write the members of a piece to its file, which the applying thread can write at the same
+ *       time. One of the two writes then fails, and a failure on the applying thread closes the node. Therefore this
+ *       class saves them in another file, and only the applying thread copies them from there, when it loads the
+ *       snapshot.
  * </ul>
  */
 final class ReplicationGate {
@@ -291,12 +295,16 @@ final class ReplicationGate {
         forgetTransfer(); // until Ratis has stored it
         hasPieces = true;
         long stored = storedIndex();
-        InstallSnapshotRequestProto usable = withUsableMembers(request);
-        if (usable.hasLastRaftConfigurationLogEntryProto()) {
-            folders.saveMembers(piece.getTermIndex().getIndex(), usable.getLastRaftConfigurationLogEntryProto());
+        LogEntryProto members = usableMembers(request);
+        if (members != null) {
+            folders.saveMembers(piece.getTermIndex().getIndex(), members);
         }
-        InstallSnapshotReplyProto reply = ratis.installSnapshot(usable);
+        InstallSnapshotReplyProto reply = ratis.installSnapshot(
+                request.toBuilder().clearLastRaftConfigurationLogEntryProto().build());
         if (piece.getDone() && reply.getResult() == InstallSnapshotResult.SUCCESS) {
+            if (members != null) {
+                local.useMembersOfSnapshot(members);
+            }
             installedIndex = piece.getTermIndex().getIndex();
             storedAtInstallation = stored;
             isSnapshotForced = false;
@@ -328,10 +336,13 @@ final class ReplicationGate {
         }
     }
 
-    /** A piece contains the leader's newest members at the time of sending, not those at the index of the snapshot. */
-    private InstallSnapshotRequestProto withUsableMembers(InstallSnapshotRequestProto request) throws IOException {
+    /**
+     * {@return the members that replace those of this node if the piece completes the snapshot; null if they stay} A
+     * piece contains the leader's newest members at the time of sending, not those at the index of the snapshot.
+     */
+    private @Nullable LogEntryProto usableMembers(InstallSnapshotRequestProto request) throws IOException {
         if (!request.hasLastRaftConfigurationLogEntryProto()) {
-            return request;
+            return null;
         }
         LogEntryProto members = request.getLastRaftConfigurationLogEntryProto();
         long snapshotIndex = request.getSnapshotChunk().getTermIndex().getIndex();
@@ -339,17 +350,15 @@ final class ReplicationGate {
         if (!request.getSnapshotChunk().getDone()
                 || local.commitIndex() >= snapshotIndex
                 || (own > members.getIndex() && local.termAt(own) == request.getLeaderTerm())) {
-            return request.toBuilder().clearLastRaftConfigurationLogEntryProto().build();
+            return null;
         }
         if (members.getIndex() > snapshotIndex && !local.hasMembersAt(snapshotIndex)) {
             // With their own index, Ratis would drop them when the entries after the snapshot arrive, and return to
             // the members from before the snapshot. No leader has other members at that index, because a snapshot
             // always ends with an entry of commands.
-            return request.toBuilder()
-                    .setLastRaftConfigurationLogEntryProto(members.toBuilder().setIndex(snapshotIndex))
-                    .build();
+            return members.toBuilder().setIndex(snapshotIndex).build();
         }
-        return request;
+        return members;
     }
 
     private InstallSnapshotReplyProto refuseOldTerm(InstallSnapshotRequestProto request, long term) {

@@ -55,10 +55,9 @@ class ReplicationGateTest {
         public InstallSnapshotReplyProto installSnapshot(InstallSnapshotRequestProto request) {
             SnapshotChunkProto piece = request.getSnapshotChunk();
             calls.add(piece.getRequestId() + piece.getRequestIndex());
-            if (request.hasLastRaftConfigurationLogEntryProto()) {
-                calls.add("members "
-                        + request.getLastRaftConfigurationLogEntryProto().getIndex());
-            }
+            assertThat(request.hasLastRaftConfigurationLogEntryProto())
+                    .as("Ratis would write the members on this thread")
+                    .isFalse();
             return InstallSnapshotReplyProto.newBuilder()
                     .setRequestIndex(piece.getRequestIndex())
                     .setResult(InstallSnapshotResult.SUCCESS)
@@ -116,6 +115,11 @@ class ReplicationGateTest {
         @Override
         public void useMembers(LogEntryProto entry) {
             throw new AssertionError("no request of these tests contradicts the log");
+        }
+
+        @Override
+        public void useMembersOfSnapshot(LogEntryProto members) {
+            calls.add("members " + members.getIndex());
         }
 
         @Override
