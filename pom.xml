@@ -168,8 +168,6 @@
     <hazelcast.version>5.3.8</hazelcast.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jmh.version>1.37</jmh.version>
-    <xchart.version>4.0.4</xchart.version>
-    <batik.version>1.20</batik.version>
 
     <!-- Further versions for the tests of the Redis port. .ci/install-tools reads these lines. -->
     <current-redis.version>8.8.0</current-redis.version>

@@ -4,7 +4,6 @@ import io.holdfast.bench.load.BenchResult;
 import io.holdfast.bench.load.BenchWorkload;
 import io.holdfast.bench.load.Sizes;
 import io.holdfast.bench.report.JsonLines;
-import io.holdfast.bench.report.Plots;
 import io.holdfast.bench.report.ResultFile;
 import io.holdfast.bench.report.ResultFormat;
 import io.holdfast.bench.report.RoundSummary;
@@ -62,11 +61,9 @@ import picocli.CommandLine.Option;
             "A JVM compiles code during its first minutes of load. So each load runs until the compilers of servers and"
                     + " callers use less than 5 %% of a core for 10 s (warmUpSeconds); neverQuiet is 1 if --max-warm came first."
                     + " compilerCpuPercent is their part of serverCpuPercent. Only Linux shows the compilers.",
-            "For Holdfast, W1 and W2 also report the log entries for each lock (entriesPerPair) and the inverse"
-                    + " (pairsPerEntry).",
             "",
-            "No other programs should run at the same time. DIR gets results.jsonl, summary.jsonl, tables.md and plots. The"
-                    + " summary includes earlier rounds in DIR if only --rounds differs, so a long comparison can be made in parts.",
+            "No other programs should run at the same time. DIR keeps the figures of each round in results.jsonl. The"
+                    + " printed result includes earlier rounds in DIR if only --rounds differs, so a long comparison can be made in parts.",
             "With -o json: system, workload (W1 to W15), clients, rounds, then medians (pairsPerSecond, p50Ms, p99Ms …), each also with"
                     + " Least and Most if there were several rounds.",
             "",
@@ -326,11 +323,6 @@ final class CompareCommand implements Callable<Integer> {
                 .map(line -> JsonLines.read(line, BenchResult.class))
                 .toList());
         List<String> lines = summaries.stream().map(JsonLines::summary).toList();
-        Files.write(out.resolve("summary.jsonl"), lines);
-        Files.writeString(out.resolve("tables.md"), Tables.of(summaries) + "\n");
         System.out.println(format.isJson() ? String.join("\n", lines) : Tables.of(summaries));
-        for (Path plot : Plots.write(summaries, out)) {
-            System.err.println("plot: " + plot);
-        }
     }
 }

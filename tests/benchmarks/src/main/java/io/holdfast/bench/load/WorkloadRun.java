@@ -111,7 +111,6 @@ public final class WorkloadRun {
         try (ClosedLoop loop = pairs(HOT_CLIENTS, (caller, round) -> "w2/hot")) {
             warmUp();
             onMeasure.run();
-            EntryMeter entries = new EntryMeter(system);
             CpuMeter cpu = new CpuMeter(system);
             LoadInterval interval = loop.measure(sizes.seconds());
             Map<String, Double> figures = interval.figures("pairsPerSecond");
@@ -121,7 +120,6 @@ public final class WorkloadRun {
             }
             figures.put("unfairness", interval.unfairness());
             cpu.addTo(figures);
-            entries.addTo(figures, interval);
             warmUp.addTo(figures);
             tell(BenchWorkload.ONE_LOCK, HOT_CLIENTS, figures);
         }
@@ -131,12 +129,10 @@ public final class WorkloadRun {
         try (ClosedLoop loop = pairs(clients, names)) {
             warmUp();
             onMeasure.run();
-            EntryMeter entries = new EntryMeter(system);
             CpuMeter cpu = new CpuMeter(system);
             LoadInterval interval = loop.measure(sizes.seconds());
             Map<String, Double> figures = interval.figures("pairsPerSecond");
             cpu.addTo(figures);
-            entries.addTo(figures, interval);
             warmUp.addTo(figures);
             return figures;
         }

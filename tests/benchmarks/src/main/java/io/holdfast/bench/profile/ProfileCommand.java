@@ -11,7 +11,6 @@ import io.holdfast.bench.report.ResultFormat;
 import io.holdfast.bench.system.LockSystem;
 import io.holdfast.bench.system.SystemChoice;
 import io.holdfast.bench.system.SystemType;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -35,7 +34,7 @@ import picocli.CommandLine.Option;
                     + " and some of these with other clients. For each load it shows the costs of a lock that is acquired and released,"
                     + " all nodes together, and the five largest causes. These figures change little if other programs run"
                     + " at the same time; the number of locks a second does. Needs Linux and a JDK, and ss of iproute2 to count the messages between the nodes.",
-            "DIR gets profile.jsonl with the 40 largest causes, and the recordings of the JDK Flight Recorder.",
+            "With -o json, it shows the 40 largest causes. DIR gets the recordings of the JDK Flight Recorder.",
             "",
             "Examples:",
             "  holdfast-bench profile",
@@ -97,15 +96,11 @@ public final class ProfileCommand implements Callable<Integer> {
             System.err.println("holdfast-bench: 'profile' reads /proc/PID/schedstat, which only Linux has");
             return 2;
         }
-        List<String> lines = new ArrayList<>();
         for (SystemChoice system : systems) {
             for (LoadProfile profile : profiles(system)) {
-                String line = JsonLines.write(profile);
-                lines.add(line);
-                System.out.println(format.isJson() ? line : profile.text());
+                System.out.println(format.isJson() ? JsonLines.write(profile) : profile.text());
             }
         }
-        Files.write(out.resolve("profile.jsonl"), lines);
         return 0;
     }
 

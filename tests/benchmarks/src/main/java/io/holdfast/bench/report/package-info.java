@@ -1,4 +1,4 @@
-/** The results as tables, JSON and plots. */
+/** The results as tables or as JSON. */
 @NullMarked
 package io.holdfast.bench.report;
 

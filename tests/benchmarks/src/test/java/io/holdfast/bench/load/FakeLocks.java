@@ -7,14 +7,11 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 
 /** Locks in this process. A test can make leases end too early, and can pause the service. */
 final class FakeLocks implements LockSystem, LockSystem.Leases, LockSystem.Replicated {
-    static final int ENTRIES_PER_LOCK = 1_000;
 
     private final Map<String, Semaphore> locks = new ConcurrentHashMap<>();
-    private final AtomicLong entries = new AtomicLong();
     private final long earlyMillis;
 
     // Nobody is served before that moment, by the nanoTime clock.
@@ -44,7 +41,6 @@ final class FakeLocks implements LockSystem, LockSystem.Leases, LockSystem.Repli
 
             @Override
             public void release(String name, Object hold) {
-                entries.addAndGet(ENTRIES_PER_LOCK);
                 lock(name).release();
             }
         };
@@ -72,7 +68,7 @@ final class FakeLocks implements LockSystem, LockSystem.Leases, LockSystem.Repli
 
     @Override
     public long entries() {
-        return entries.get();
+        return 0;
     }
 
     @Override

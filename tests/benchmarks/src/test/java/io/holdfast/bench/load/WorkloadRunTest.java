@@ -28,11 +28,6 @@ class WorkloadRunTest {
         assertThat(results).allSatisfy(result -> {
             assertThat(result.values().get("pairsPerSecond")).isPositive();
             assertThat(result.values().get("errors")).isZero();
-            // The two rates are measured in slightly different intervals, and the machine can stall.
-            assertThat(result.values().get("entriesPerPair"))
-                    .isBetween(FakeLocks.ENTRIES_PER_LOCK / 100.0, FakeLocks.ENTRIES_PER_LOCK * 100.0);
-            assertThat(result.values().get("pairsPerEntry"))
-                    .isEqualTo(1 / result.values().getOrDefault("entriesPerPair", 0.0));
         });
     }
 

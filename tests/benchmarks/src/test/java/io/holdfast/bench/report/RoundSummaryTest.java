@@ -4,14 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.bench.load.BenchResult;
 import io.holdfast.bench.report.RoundSummary.Spread;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 class RoundSummaryTest {
     private static final List<RoundSummary> SUMMARIES = RoundSummary.of(
@@ -42,16 +37,5 @@ class RoundSummaryTest {
                         "| system   | clients | pairsPerSecond  |",
                         "| etcd     | 1       | 200 (190 – 250) |",
                         "| holdfast | 1       | 300             |");
-    }
-
-    @Test
-    void each_system_has_a_colour_of_its_own_in_the_plots(@TempDir Path folder) throws IOException {
-        assertThat(Plots.write(SUMMARIES, folder)).contains(folder.resolve("w1-pairs.svg"));
-        String plot = Files.readString(folder.resolve("w1-pairs.svg"));
-        assertThat(Pattern.compile("stroke-linecap:round; stroke-opacity:[0-9.]+; stroke-width:2")
-                        .matcher(plot)
-                        .results()
-                        .count())
-                .isGreaterThanOrEqualTo(2);
     }
 }
