@@ -24,8 +24,11 @@ for (const form of ["require", "cjs", "esm"] as const) {
       locks.lockAll(["${name}/a", "${name}/b"], { ttlMs: ${ttlMs} })
         .then(() => locks.lease("${name}", { ttlMs: ${ttlMs}, value: "done" }))`;
     const stdin = { contents, resolveDir: "." };
+    // As for each CommonJS package, a bundle in the format of ES modules needs `require` for the modules of Node.js.
+    const js = `import { createRequire } from "node:module"; const require = createRequire(import.meta.url);`;
+    const banner = form === "esm" ? { js } : {};
     const bundle = (format: "cjs" | "esm") =>
-      buildSync({ stdin, bundle: true, minify: true, platform: "node", format, write: false });
+      buildSync({ stdin, banner, bundle: true, minify: true, platform: "node", format, write: false });
     const input = form === "require" ? contents : bundle(form).outputFiles[0]!.text;
     execFileSync(process.execPath, [`--input-type=${form === "esm" ? "module" : "commonjs"}`], { input });
     for (const part of ["a", "b"]) assert.equal(await other.get(`${name}/${part}`), null);

@@ -60,7 +60,7 @@ class ClientRuntimesIT {
                 tar -C $from/node -c --exclude=./target --exclude=./node_modules . | tar -x -C source
                 cd app
                 echo {} >package.json
-                npm install --silent --no-audit --no-fund ../source jest@29.6.3
+                npm install --silent --no-audit --no-fund ../source jest@30.5.2
                 cp $from/node/test/jest/* .
                 npx --no-install jest
                 echo 'import { connect } from "holdfast"; connect().lock("a").then((it) => it.token + it.token)' >a.ts
