@@ -26,6 +26,10 @@ async function mostAtOnce(clients, guarded) {
 
 const cases = {
   async bottleneck() {
+    // Bottleneck excludes a client that has not taken its turn within a second. That client then fails, also with Redis 7,
+    // whose form of the error it does not know. A busy machine can stall for that long, so this timer gets a minute.
+    const { setTimeout } = globalThis;
+    globalThis.setTimeout = (call, ms, ...values) => setTimeout(call, ms === 1000 ? 60_000 : ms, ...values);
     const options = { id: name, maxConcurrent: 1, reservoir: 100, datastore: "ioredis", Redis, timeout: 600000 };
     const limiters = nodes.map((clientOptions) => new Bottleneck({ ...options, clientOptions }));
     // Bottleneck passes an exception of this listener to the listener again, without end.

@@ -3,6 +3,7 @@ package io.holdfast.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
+import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
@@ -105,7 +106,9 @@ class DiagnosisTest {
 
     @Test
     void a_lock_that_is_closed_after_its_client_says_that_it_stays_locked() throws Exception {
-        Logger log = (Logger) LoggerFactory.getLogger(HeldLock.class);
+        Logger log = (Logger) await("the start of logging")
+                .pollInSameThread()
+                .until(() -> LoggerFactory.getLogger(HeldLock.class), Logger.class::isInstance);
         Level before = log.getLevel();
         ListAppender<ILoggingEvent> lines = new ListAppender<>();
         lines.start();

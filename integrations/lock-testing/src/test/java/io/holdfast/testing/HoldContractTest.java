@@ -38,7 +38,10 @@ class HoldContractTest {
     void start() {
         // Otherwise each loss logs a line. While another test initializes logging, the logger is a substitute.
         await().until(() -> LoggerFactory.getILoggerFactory() instanceof LoggerContext);
-        ((Logger) LoggerFactory.getLogger("io.holdfast")).setLevel(Level.ERROR);
+        ((Logger) await("the start of logging")
+                        .pollInSameThread()
+                        .until(() -> LoggerFactory.getLogger("io.holdfast"), Logger.class::isInstance))
+                .setLevel(Level.ERROR);
         holder.start();
     }
 

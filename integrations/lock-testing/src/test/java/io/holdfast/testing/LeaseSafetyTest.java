@@ -22,7 +22,10 @@ class LeaseSafetyTest {
     static void silence() {
         // While another test initializes logging, the logger is a substitute.
         await().until(() -> LoggerFactory.getILoggerFactory() instanceof LoggerContext);
-        ((Logger) LoggerFactory.getLogger("io.holdfast.client")).setLevel(Level.ERROR);
+        ((Logger) await("the start of logging")
+                        .pollInSameThread()
+                        .until(() -> LoggerFactory.getLogger("io.holdfast.client"), Logger.class::isInstance))
+                .setLevel(Level.ERROR);
     }
 
     @Test

@@ -15,16 +15,16 @@ import io.holdfast.support.Checkout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Short runs of {@code holdfast-faults}. The folder of a run is kept if it breaks a rule. */
 @Tag("faults")
-@Order(1) // it takes longest
+@Isolated // nodes that wait for the processor break the rules availability and catch-up
 class FaultRunIT {
     private static final int SECONDS = 20;
 

@@ -38,7 +38,9 @@ class StalledOutputTest {
     private final ClientLimits limits =
             new ClientLimits(Optional.empty(), Optional.empty(), 1 << 20, TIMEOUT, System::nanoTime);
     private final BlockingQueue<Channel> accepted = new LinkedBlockingQueue<>();
-    private final Logger log = (Logger) LoggerFactory.getLogger(StalledOutput.class);
+    private final Logger log = (Logger) await("the start of logging")
+            .pollInSameThread()
+            .until(() -> LoggerFactory.getLogger(StalledOutput.class), Logger.class::isInstance);
     private final ListAppender<ILoggingEvent> lines = new ListAppender<>();
     private final List<Socket> sockets = new ArrayList<>();
     private final Channel server = new ServerBootstrap()

@@ -193,7 +193,9 @@ class ForegroundNodeIT {
                 StandardOpenOption.APPEND);
         PrintStream errors = new PrintStream(err, true, UTF_8);
 
-        Logger log = (Logger) LoggerFactory.getLogger(ForegroundNode.class);
+        Logger log = (Logger) await("the start of logging")
+                .pollInSameThread()
+                .until(() -> LoggerFactory.getLogger(ForegroundNode.class), Logger.class::isInstance);
         ListAppender<ILoggingEvent> lines = new ListAppender<>();
         lines.start();
         log.addAppender(lines);

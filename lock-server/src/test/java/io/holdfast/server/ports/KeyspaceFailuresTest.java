@@ -35,7 +35,9 @@ class KeyspaceFailuresTest {
         appender.start();
         // While another test initializes logging, the logger is a substitute.
         await().until(() -> LoggerFactory.getILoggerFactory() instanceof LoggerContext);
-        Logger logger = (Logger) LoggerFactory.getLogger(KeyspaceFailures.class);
+        Logger logger = (Logger) await("the start of logging")
+                .pollInSameThread()
+                .until(() -> LoggerFactory.getLogger(KeyspaceFailures.class), Logger.class::isInstance);
         logger.addAppender(appender);
         try {
             fail("etcd", "first");

@@ -22,7 +22,9 @@ class MemberLogIT {
 
     @Test
     void the_log_names_a_member_that_is_silent_removed_and_added_again(@TempDir Path folder) throws Exception {
-        Logger log = (Logger) LoggerFactory.getLogger(MemberLog.class);
+        Logger log = (Logger) await("the start of logging")
+                .pollInSameThread()
+                .until(() -> LoggerFactory.getLogger(MemberLog.class), Logger.class::isInstance);
         AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
             @Override
             protected void append(ILoggingEvent event) {
