@@ -91,7 +91,7 @@ record ApiRequests(HttpSite site, HttpConnection connection) {
             HttpHeaders headers, HttpRoute route, RequestForm form, CallOrigin origin, Executor connectionThread) {
         Message.Builder message = form.message();
         ApiExchange started = exchange(connection.channel(), headers, route, form, origin);
-        FieldDescriptor wait = JsonMapping.field(message.getDescriptorForType(), "wait_ms");
+        FieldDescriptor wait = message.getDescriptorForType().findFieldByName("wait_ms");
         boolean waits = started instanceof HttpEventStream || (wait != null && message.hasField(wait));
         Message request = message.build();
         connectionThread.execute(() -> connection.adopt(started, waits));

@@ -35,7 +35,7 @@ final class IdempotencyKey {
      * @return the key of the request; empty if it needs none
      */
     static Optional<String> apply(String path, Message.Builder request, String key) {
-        FieldDescriptor tag = JsonMapping.field(request.getDescriptorForType(), "tag");
+        FieldDescriptor tag = request.getDescriptorForType().findFieldByName("tag");
         if (tag == null || request.hasField(tag)) {
             return Optional.empty();
         }

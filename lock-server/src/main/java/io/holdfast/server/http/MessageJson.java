@@ -13,8 +13,10 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.util.RawValue;
+import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageOrBuilder;
+import com.google.protobuf.util.JsonFormat;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.v1.ErrorReason;
 import java.io.IOException;
@@ -47,12 +49,18 @@ final class MessageJson {
                     .build())
             .build();
 
+    /** Unset numbers, texts and booleans appear too, so that clients need no defaults. */
+    private static final JsonFormat.Printer PRINTER =
+            JsonFormat.printer().includingDefaultValueFields().omittingInsignificantWhitespace();
+
     private MessageJson() {}
 
     static String write(MessageOrBuilder message) {
-        StringBuilder json = new StringBuilder(512);
-        JsonMapping.write(message, json);
-        return json.toString();
+        try {
+            return PRINTER.print(message);
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalStateException("only a field of the type Any can fail, and the API has none", e);
+        }
     }
 
     /**

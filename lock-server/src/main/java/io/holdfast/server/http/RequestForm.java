@@ -10,6 +10,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
+import com.google.protobuf.util.JsonFormat;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.Bounds.Violation;
 import io.holdfast.server.error.ApiException;
@@ -68,7 +69,11 @@ final class RequestForm {
     RequestForm(Message prototype, ObjectNode json) {
         message = prototype.newBuilderForType();
         try {
-            JsonMapping.read(expand(prototype.getDescriptorForType(), json, "", ""), message);
+            JsonFormat.parser()
+                    .merge(
+                            expand(prototype.getDescriptorForType(), json, "", "")
+                                    .toString(),
+                            message);
         } catch (InvalidProtocolBufferException e) {
             scalars.stream().limit(MAX_CHECKED_VALUES).forEach(RequestForm::check);
             throw ApiException.because(ErrorReason.INVALID_FIELD, "the request is not valid: " + e.getMessage());
@@ -144,14 +149,16 @@ final class RequestForm {
         } else if (key.equals("owner") && type.equals(RenewRequest.getDescriptor())) {
             set(full, type.findFieldByName("owner_id"), path, name, ownerId(name, value));
         } else {
-            return JsonMapping.field(type, "terms") != null
+            return type.findFieldByName("terms") != null
                     && add(full.withObjectProperty("terms"), Terms.getDescriptor(), path + "terms.", key, name, value);
         }
         return true;
     }
 
     private static Optional<FieldDescriptor> find(Descriptor type, String key) {
-        return Optional.ofNullable(JsonMapping.field(type, key));
+        return type.getFields().stream()
+                .filter(it -> it.getJsonName().equals(key) || it.getName().equals(key))
+                .findFirst();
     }
 
     private static boolean isDuration(FieldDescriptor field) {
@@ -260,7 +267,7 @@ final class RequestForm {
         ObjectNode alone = JsonNodeFactory.instance.objectNode();
         alone.set(field.getName(), field.isRepeated() ? alone.arrayNode().add(scalar.value()) : scalar.value());
         try {
-            JsonMapping.read(alone, DynamicMessage.newBuilder(field.getContainingType()));
+            JsonFormat.parser().merge(alone.toString(), DynamicMessage.newBuilder(field.getContainingType()));
         } catch (InvalidProtocolBufferException e) {
             throw invalid(scalar.name(), shown(scalar.value()), allowed(field));
         }
