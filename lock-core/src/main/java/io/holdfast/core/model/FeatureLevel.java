@@ -11,5 +11,8 @@ public final class FeatureLevel {
     /** From this feature level on, a job can have a schedule, and another name than its lock. */
     public static final int SCHEDULED_JOBS = 14;
 
+    /** From this feature level on, Redis clients have all commands of Redis 7.0 for their five types of values. */
+    public static final int ALL_REDIS_COMMANDS = 14;
+
     private FeatureLevel() {}
 }

@@ -47,7 +47,7 @@ final class ApplyFuzzer {
     private long deferred;
     private long commands;
 
-    /** The labels of the holders that were seen in a snapshot, which name their protocols. */
+    /** The labels of the holders that were seen after an entry, which name their protocols. */
     private final SortedSet<String> holders = new TreeSet<>();
 
     private ApplyFuzzer(long seed) {
@@ -111,9 +111,8 @@ final class ApplyFuzzer {
                 if (!restored.limits().equals(table.limits())) {
                     fail("the snapshot has another use of the limits");
                 }
-                table.locks("", "", 1_000, 0)
-                        .forEach(lock -> lock.holders().forEach(hold -> holders.add(hold.label())));
             }
+            table.locks("", "", 1_000, 0).forEach(lock -> lock.holders().forEach(hold -> holders.add(hold.label())));
         }
         System.out.println("passed: seed " + seed + ", " + commands + " commands, " + refused + " refused, " + deferred
                 + " deferred, slowest entry " + slowestNanos / 1_000_000 + " ms, state " + table.digest() + ", replies "

@@ -198,6 +198,48 @@ final class RandomCommands {
             bzpopmax K W
             """.lines().toList();
 
+    /** The commands of feature level 14, with more placeholders: L bound of names, E end of a sorted set. */
+    static final List<String> REMAINING_TEMPLATES = """
+            setrange K N V
+            incrbyfloat K F
+            incrbyfloat K N
+            lcs K K
+            lcs K K len
+            lcs K K idx minmatchlen N withmatchlen
+            hincrbyfloat K V F
+            hrandfield K 99 withvalues
+            hrandfield K 0 O
+            linsert K before V V
+            linsert K AFTER V V
+            lpos K V
+            lpos K V rank N count N
+            lpos K V maxlen N count 0
+            zadd K 0 V 0 V 0 V
+            zrandmember K 99 withscores
+            zrandmember K 0
+            zlexcount K L L
+            zrangebylex K L L
+            zrevrangebylex K L L
+            zrangebylex K - + limit N N
+            zrange K L L bylex O
+            zremrangebylex K L L
+            zrangestore K K N N
+            zrangestore K K B B byscore O
+            zrangestore K K L L bylex
+            zunion 2 K K withscores
+            zunion N K K O
+            zinter 2 K K weights F F withscores
+            zdiff 2 K K withscores
+            zunionstore K 3 K K K weights F N 2 aggregate E
+            zinterstore K 2 K K weights N F
+            zinterstore K 1 K aggregate E
+            zdiffstore K 2 K K
+            zintercard 2 K K limit N
+            zmpop 2 K K E
+            zmpop N K E count N
+            bzmpop W 2 K K E count N
+            """.lines().toList();
+
     /** Commands whose reply is in any order in Redis. */
     static final List<String> UNORDERED =
             List.of("keys", "smembers", "spop", "srandmember", "sinter", "sunion", "sdiff", "sscan");
@@ -256,6 +298,15 @@ final class RandomCommands {
         return this;
     }
 
+    /** Adds the commands of feature level 14, and so many others that they meet values of their types. */
+    RandomCommands withRemainingCommands() {
+        for (int i = 0; i < 5; i++) {
+            templates.addAll(REMAINING_TEMPLATES);
+            templates.addAll(List.of("set K V", "rpush K V V V", "hset K V N", "zadd K F V F V", "zadd K N V N V"));
+        }
+        return this;
+    }
+
     /** Adds the conditional commands of a server, so often that they meet strings. H is a digest. */
     RandomCommands withConditionsOf(ComparedServer server) {
         for (int added = 0;
@@ -308,6 +359,8 @@ final class RandomCommands {
                         case "S" -> pick(SIDES);
                         case "D" -> pick(DATABASES);
                         case "W" -> pick(TIMEOUTS);
+                        case "L" -> pick(new String[] {"-", "-", "+", "+", "[a", "(a", "[owner-1", "(read", "[", "x"});
+                        case "E" -> pick(new String[] {"min", "MAX", "max", "sum"});
                         case "H" -> digest();
                         default -> word;
                     });

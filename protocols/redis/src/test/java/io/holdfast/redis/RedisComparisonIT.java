@@ -73,6 +73,10 @@ class RedisComparisonIT {
             for (long seed = firstSeed; seed < firstSeed + sequences && differences.size() < 10; seed++) {
                 RandomCommands random =
                         new RandomCommands(seed, scripts).withLaterCommands().withConditionsOf(server);
+                // Later servers have other texts and orders for some of these commands.
+                if (server == ComparedServer.REDIS_7 && seed % 2 == 0) {
+                    random = random.withRemainingCommands();
+                }
                 List<List<String>> commands = new ArrayList<>();
                 while (commands.size() < COMMANDS) {
                     List<String> command = random.next();
@@ -272,6 +276,9 @@ class RedisComparisonIT {
 
     private static String compareServers(int seed, List<String> scripts, int redisPort, int port) throws IOException {
         RandomCommands random = new RandomCommands(seed, scripts).withLaterCommands();
+        if (seed % 3 == 0) {
+            random = random.withRemainingCommands();
+        }
         Random choice = new Random(seed);
         try (RespConnection expected = new RespConnection(redisPort);
                 RespConnection actual = new RespConnection(port)) {
@@ -304,6 +311,29 @@ class RedisComparisonIT {
             expected.call("RESET");
             actual.call("RESET");
             return difference;
+        }
+    }
+
+    @Test
+    void each_command_of_redis_7_for_the_five_types_exists_with_the_same_arity() throws Exception {
+        try (RedisServer redis = ComparedServer.REDIS_7.start(folder);
+                RespConnection connection = new RespConnection(redis.port())) {
+            for (String type : List.of("string", "hash", "list", "set", "sortedset")) {
+                var names = (RedisReply.Array) connection.call("ACL", "CAT", type);
+                assertThat(names.items()).as(type).hasSizeGreaterThan(10);
+                for (RedisReply item : names.items()) {
+                    String name = ((RedisReply.Bulk) item).value();
+                    var info = (RedisReply.Array) connection.call("COMMAND", "INFO", name);
+                    RedisReply arity =
+                            ((RedisReply.Array) info.items().getFirst()).items().get(1);
+                    // SORT works on several types, and can read any key through its patterns.
+                    if (!name.startsWith("sort")) {
+                        assertThat(CommandTable.COMMANDS.get(name))
+                                .as(name)
+                                .returns(arity, it -> new RedisReply.Int(it.arity()));
+                    }
+                }
+            }
         }
     }
 

@@ -29,7 +29,7 @@ public final class BlockingCommands {
     public static final String LEAVE = "holdfast.leave";
 
     private static final List<String> NAMES =
-            List.of("blpop", "brpop", "blmove", "brpoplpush", "blmpop", "bzpopmin", "bzpopmax");
+            List.of("blpop", "brpop", "blmove", "brpoplpush", "blmpop", "bzpopmin", "bzpopmax", "bzmpop");
 
     /** A waiter is removed without a budget, so its keys are limited. */
     private static final int MAX_KEYS = 128;
@@ -74,6 +74,12 @@ public final class BlockingCommands {
             request.endWait(arguments.get(1));
             return RedisReply.OK;
         });
+    }
+
+    /** Adds the commands of feature level 14. */
+    static void addRemainingTo(Map<String, RedisCommand> commands) {
+        CommandTable.add(commands, "bzmpop", -5, Kind.WRITE, 0, 0, BlockingCommands::takeNow);
+        CommandTable.add(commands, "zmpop", -4, Kind.WRITE, 0, 0, BlockingCommands::takeNow);
     }
 
     /** {@return whether a command with a name in lower case can wait} */
@@ -122,18 +128,18 @@ public final class BlockingCommands {
                         timeout(command.getLast()),
                         (request, key) -> ListCommands.move(request, key, command.get(2), fromLeft, toLeft));
             }
-            default -> parseMultiplePop(command, name.equals("blmpop") ? 2 : 1);
+            default -> parseMultiplePop(command, name.startsWith("b") ? 2 : 1, name.endsWith("zmpop"));
         };
     }
 
-    private static Pop parseMultiplePop(List<String> command, int countIndex) {
+    private static Pop parseMultiplePop(List<String> command, int countIndex, boolean isSorted) {
         long keys = RedisNumbers.integer(command.get(countIndex)).orElse(0);
         if (keys < 1) {
             throw new CommandException("ERR numkeys should be greater than 0");
         }
         CommandTable.checkSyntax(keys < command.size() - countIndex - 1);
         int side = countIndex + 1 + (int) keys;
-        boolean isLeft = ListCommands.isLeft(command.get(side));
+        boolean isLeft = isSorted ? isLowest(command.get(side)) : ListCommands.isLeft(command.get(side));
         List<String> options = command.subList(side + 1, command.size());
         CommandTable.checkSyntax(options.isEmpty()
                 || (options.size() > 1
@@ -146,10 +152,19 @@ public final class BlockingCommands {
         CommandTable.checkSyntax(options.size() <= 2);
         return new Pop(
                 command.subList(countIndex + 1, side),
-                false,
+                isSorted,
                 countIndex == 2 ? timeout(command.get(1)) : 0,
                 (request, key) -> new RedisReply.Array(List.of(
-                        new RedisReply.Bulk(key), RedisReply.strings(ListCommands.take(request, key, isLeft, count)))));
+                        new RedisReply.Bulk(key),
+                        isSorted
+                                ? SortedSetCommands.popPairs(request, key, !isLeft, count)
+                                : RedisReply.strings(ListCommands.take(request, key, isLeft, count)))));
+    }
+
+    private static boolean isLowest(String argument) {
+        String side = CommandTable.lowerCase(argument);
+        CommandTable.checkSyntax(side.equals("min") || side.equals("max"));
+        return side.equals("min");
     }
 
     private static long timeout(String argument) {
@@ -181,7 +196,8 @@ public final class BlockingCommands {
         String id = arguments.get(1);
         long ticket = integerArgument(arguments.get(2));
         List<String> command = arguments.subList(3, arguments.size());
-        RedisCommand found = CommandTable.COMMANDS.get(CommandTable.lowerCase(command.getFirst()));
+        RedisCommand found =
+                CommandTable.find(CommandTable.lowerCase(command.getFirst()), request.rules.featureLevel());
         CommandTable.checkSyntax(found != null && contains(found.name()) && found.accepts(command.size()));
         Pop pop = parse(command);
         if (pop.keys.size() > MAX_KEYS) {

@@ -1,5 +1,6 @@
 package io.holdfast.redis.keyspace;
 
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.redis.keyspace.RedisCommand.Handler;
 import io.holdfast.redis.keyspace.RedisCommand.Kind;
@@ -53,6 +54,9 @@ public final class CommandTable {
     /** The commands below {@link ReplayLevels#REDIS_VALUE_CONDITIONS}. */
     private static final SortedMap<String, RedisCommand> FOR_LIBRARIES = commandsForLibraries();
 
+    /** The commands below {@link FeatureLevel#ALL_REDIS_COMMANDS}. */
+    private static final SortedMap<String, RedisCommand> WITH_CONDITIONS = commandsWithConditions();
+
     /** The commands of the newest feature level, by name. */
     public static final SortedMap<String, RedisCommand> COMMANDS = allCommands();
 
@@ -63,6 +67,17 @@ public final class CommandTable {
     }
 
     private static SortedMap<String, RedisCommand> allCommands() {
+        TreeMap<String, RedisCommand> commands = new TreeMap<>(WITH_CONDITIONS);
+        StringCommands.addRemainingTo(commands);
+        HashCommands.addRemainingTo(commands);
+        ListCommands.addRemainingTo(commands);
+        BlockingCommands.addRemainingTo(commands);
+        SortedSetCommands.addRemainingTo(commands);
+        SortedSetOperations.addTo(commands);
+        return Collections.unmodifiableSortedMap(commands);
+    }
+
+    private static SortedMap<String, RedisCommand> commandsWithConditions() {
         TreeMap<String, RedisCommand> commands = new TreeMap<>(FOR_LIBRARIES);
         StringCommands.addConditionalTo(commands);
         return Collections.unmodifiableSortedMap(commands);
@@ -109,7 +124,7 @@ public final class CommandTable {
     /** {@return the command with a name in lower case; null if a feature level does not have it} */
     static @Nullable RedisCommand find(String name, int featureLevel) {
         if (featureLevel >= ReplayLevels.REDIS_VALUE_CONDITIONS) {
-            return COMMANDS.get(name);
+            return (featureLevel >= FeatureLevel.ALL_REDIS_COMMANDS ? COMMANDS : WITH_CONDITIONS).get(name);
         }
         return (featureLevel >= ReplayLevels.REDIS_LIBRARIES ? FOR_LIBRARIES : BASIC).get(name);
     }

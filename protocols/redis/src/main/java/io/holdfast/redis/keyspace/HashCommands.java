@@ -5,6 +5,7 @@ import static io.holdfast.redis.value.RedisNumbers.integerArgument;
 import io.holdfast.redis.keyspace.RedisCommand.Kind;
 import io.holdfast.redis.keyspace.store.StoredValue.Hash;
 import io.holdfast.redis.value.CommandException;
+import io.holdfast.redis.value.LongDouble;
 import io.holdfast.redis.value.RedisNumbers;
 import io.holdfast.redis.value.RedisReply;
 import java.util.ArrayList;
@@ -139,5 +140,38 @@ final class HashCommands {
         request.write(arguments.get(1), Hash.class, Hash::new).put(arguments.get(2), Long.toString(sum));
         request.announce('h', "hincrby", arguments.get(1));
         return new RedisReply.Int(sum);
+    }
+
+    /** Adds the commands of feature level 14. */
+    static void addRemainingTo(Map<String, RedisCommand> commands) {
+        CommandTable.add(commands, "hincrbyfloat", 4, Kind.GROW, HashCommands::incrementByFloat);
+        CommandTable.add(commands, "hrandfield", -2, Kind.READ, HashCommands::randomFields);
+    }
+
+    private static RedisReply incrementByFloat(RedisRequest request, List<String> arguments) {
+        request.budget().chargeWork(RedisNumbers.workOfReading(arguments.get(3)));
+        if (Double.isInfinite(LongDouble.check(arguments.get(3), StringCommands.NO_FLOAT))) {
+            throw new CommandException("ERR value is NaN or Infinity");
+        }
+        String old = field(request, arguments.get(1), arguments.get(2));
+        String sum = StringCommands.addFloats(
+                request, old == null ? "0" : old, "ERR hash value is not a float", arguments.get(3));
+        request.write(arguments.get(1), Hash.class, Hash::new).put(arguments.get(2), sum);
+        request.announce('h', "hincrbyfloat", arguments.get(1));
+        return new RedisReply.Bulk(sum);
+    }
+
+    private static RedisReply randomFields(RedisRequest request, List<String> arguments) {
+        long count = SetCommands.sampleSize(arguments);
+        boolean withValues = SetCommands.hasSampleOption(arguments, "withvalues");
+        List<String> chosen = new ArrayList<>();
+        for (var field : SetCommands.sample(request, fields(request, arguments).entrySet(), count)) {
+            chosen.addAll(withValues ? List.of(field.getKey(), field.getValue()) : List.of(field.getKey()));
+        }
+        request.chargeElements(chosen.size());
+        if (arguments.size() == 2) {
+            return SetCommands.firstOf(chosen);
+        }
+        return withValues ? new RedisReply.Pairs(RedisReply.strings(chosen).items()) : RedisReply.strings(chosen);
     }
 }

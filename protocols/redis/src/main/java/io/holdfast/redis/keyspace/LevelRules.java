@@ -1,5 +1,6 @@
 package io.holdfast.redis.keyspace;
 
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.redis.keyspace.library.LibrarySleeps;
 import io.holdfast.redis.script.LuaDialect;
@@ -62,6 +63,11 @@ record LevelRules(int featureLevel) {
     /** {@return whether {@code SET} can compare the value of its key} */
     boolean hasValueConditions() {
         return featureLevel >= ReplayLevels.REDIS_VALUE_CONDITIONS;
+    }
+
+    /** {@return whether {@code ZRANGE} has the option {@code BYLEX}} */
+    boolean hasNameRanges() {
+        return featureLevel >= FeatureLevel.ALL_REDIS_COMMANDS;
     }
 
     LuaDialect dialect() {

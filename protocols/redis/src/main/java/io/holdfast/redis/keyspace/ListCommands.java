@@ -229,4 +229,81 @@ final class ListCommands {
         request.announce('l', "lrem", arguments.get(1));
         return new RedisReply.Int(removed);
     }
+
+    /** Adds the commands of feature level 14. */
+    static void addRemainingTo(Map<String, RedisCommand> commands) {
+        CommandTable.add(commands, "linsert", 5, Kind.GROW, ListCommands::insert);
+        CommandTable.add(commands, "lpos", -3, Kind.READ, ListCommands::positions);
+    }
+
+    private static RedisReply insert(RedisRequest request, List<String> arguments) {
+        int offset = List.of("before", "after").indexOf(CommandTable.lowerCase(arguments.get(2)));
+        CommandTable.checkSyntax(offset >= 0);
+        List<String> items = items(request, arguments);
+        chargeSearch(request, items.size(), arguments.get(3));
+        int pivot = items.indexOf(arguments.get(3));
+        if (pivot < 0) {
+            return new RedisReply.Int(items.isEmpty() ? 0 : -1);
+        }
+        Sequence list = request.write(arguments.get(1), Sequence.class, Sequence::new);
+        list.addAll(pivot + offset, List.of(arguments.get(4)));
+        request.announce('l', "linsert", arguments.get(1));
+        return new RedisReply.Int(list.size());
+    }
+
+    private static void chargeSearch(RedisRequest request, long items, String wanted) {
+        request.countWork(items);
+        request.budget().chargeScan(items * wanted.length());
+    }
+
+    private static RedisReply positions(RedisRequest request, List<String> arguments) {
+        long rank = 1;
+        long count = -1;
+        long maxLength = 0;
+        for (int i = 3; i < arguments.size(); i += 2) {
+            CommandTable.checkSyntax(i + 1 < arguments.size());
+            String value = arguments.get(i + 1);
+            switch (CommandTable.lowerCase(arguments.get(i))) {
+                case "rank" -> rank = rank(value);
+                case "count" -> count = notNegative(value, "COUNT");
+                case "maxlen" -> maxLength = notNegative(value, "MAXLEN");
+                default -> throw new CommandException("ERR syntax error");
+            }
+        }
+        List<String> items = items(request, arguments);
+        int searched = (int) (maxLength == 0 ? items.size() : Math.min(maxLength, items.size()));
+        chargeSearch(request, searched, arguments.get(2));
+        long wanted = count == 0 ? Long.MAX_VALUE : Math.abs(count);
+        long skipped = rank > 0 ? rank - 1 : -(rank + 1);
+        List<RedisReply> found = new ArrayList<>();
+        for (int i = 0; i < searched && found.size() < wanted; i++) {
+            int index = rank > 0 ? i : items.size() - 1 - i;
+            if (items.get(index).equals(arguments.get(2)) && skipped-- <= 0) {
+                request.chargeElements(1);
+                found.add(new RedisReply.Int(index));
+            }
+        }
+        if (count >= 0) {
+            return new RedisReply.Array(found);
+        }
+        return found.isEmpty() ? RedisReply.NULL : found.getFirst();
+    }
+
+    private static long rank(String argument) {
+        long rank = integerArgument(argument);
+        if (rank == 0) {
+            throw new CommandException("ERR RANK can't be zero: use 1 to start from the first match, 2 from the second"
+                    + " ... or use negative to start from the end of the list");
+        }
+        return rank;
+    }
+
+    /** {@return the value of an option that must be a whole number, 0 or greater} */
+    static long notNegative(String argument, String option) {
+        long value = RedisNumbers.integer(argument).orElse(-1);
+        if (value < 0) {
+            throw new CommandException("ERR " + option + " can't be negative");
+        }
+        return value;
+    }
 }

@@ -153,7 +153,7 @@ final class SetCommands {
         CommandTable.checkSyntax(arguments.size() <= 3);
         boolean isSingle = arguments.size() == 2;
         long count = isSingle ? 1 : ListCommands.positiveArgument(arguments.get(2));
-        List<String> chosen = choose(request, read(request, arguments.get(1)), count);
+        List<String> chosen = choose(request, read(request, arguments.get(1)).members, count);
         chosen.forEach(member -> request.budget().chargeWork(WORK_PER_LOOKUP + member.length() / 8));
         remove(request, arguments.get(1), chosen, "spop");
         return isSingle ? firstOf(chosen) : reply(request, chosen);
@@ -161,34 +161,52 @@ final class SetCommands {
 
     private static RedisReply randomMembers(RedisRequest request, List<String> arguments) {
         CommandTable.checkSyntax(arguments.size() <= 3);
+        long count = sampleSize(arguments);
+        List<String> chosen = sample(request, read(request, arguments.get(1)).members, count);
+        return arguments.size() == 2 ? firstOf(chosen) : RedisReply.strings(chosen);
+    }
+
+    /** {@return the count in a command for random elements, which follows its key} */
+    static long sampleSize(List<String> arguments) {
         long count = arguments.size() == 2 ? 1 : integerArgument(arguments.get(2));
         if (count == Long.MIN_VALUE) {
             throw new CommandException(
                     "ERR value is out of range, value must between " + -Long.MAX_VALUE + " and " + Long.MAX_VALUE);
         }
-        PlainSet set = read(request, arguments.get(1));
-        if (count >= 0 || set.size() == 0) {
-            List<String> chosen = choose(request, set, Math.max(0, count));
-            return arguments.size() == 2 ? firstOf(chosen) : RedisReply.strings(chosen);
+        return count;
+    }
+
+    /** {@return whether a command for random elements ends with its only option, which follows the count} */
+    static boolean hasSampleOption(List<String> arguments, String option) {
+        CommandTable.checkSyntax(arguments.size() <= 3
+                || (arguments.size() == 4
+                        && CommandTable.lowerCase(arguments.getLast()).equals(option)));
+        return arguments.size() == 4;
+    }
+
+    /** {@return random elements} With a negative count, an element can occur several times. */
+    static <T> List<T> sample(RedisRequest request, Collection<T> elements, long count) {
+        if (count >= 0 || elements.isEmpty()) {
+            return choose(request, elements, Math.max(0, count));
         }
         request.chargeElements(-count);
-        List<String> all = choose(request, set, set.size());
-        List<String> repeating = new ArrayList<>();
+        List<T> all = choose(request, elements, elements.size());
+        List<T> repeating = new ArrayList<>();
         while (repeating.size() < -count) {
             request.budget().chargeWork(1);
             repeating.add(all.get(Math.floorMod(request.nextRandom(), all.size())));
         }
-        return RedisReply.strings(repeating);
+        return repeating;
     }
 
-    private static RedisReply firstOf(List<String> members) {
+    static RedisReply firstOf(List<String> members) {
         return members.isEmpty() ? RedisReply.NULL : new RedisReply.Bulk(members.getFirst());
     }
 
     /** {@return different members that look randomly chosen, and are the same on every node} */
-    private static List<String> choose(RedisRequest request, PlainSet set, long count) {
-        request.chargeElements(set.size());
-        List<String> members = new ArrayList<>(set.members);
+    private static <T> List<T> choose(RedisRequest request, Collection<T> all, long count) {
+        request.chargeElements(all.size());
+        List<T> members = new ArrayList<>(all);
         if (count >= members.size()) {
             return members;
         }
@@ -239,10 +257,7 @@ final class SetCommands {
         for (int i = end; i < arguments.size(); i += 2) {
             CommandTable.checkSyntax(
                     CommandTable.lowerCase(arguments.get(i)).equals("limit") && i + 1 < arguments.size());
-            limit = RedisNumbers.integer(arguments.get(i + 1)).orElse(-1);
-            if (limit < 0) {
-                throw new CommandException("ERR LIMIT can't be negative");
-            }
+            limit = ListCommands.notNegative(arguments.get(i + 1), "LIMIT");
         }
         int size = combine(request, Operation.INTERSECTION, arguments.subList(2, end))
                 .size();

@@ -8,6 +8,7 @@ import io.holdfast.redis.keyspace.RedisCommand.Kind;
 import io.holdfast.redis.keyspace.store.StoredValue.SortedSet;
 import io.holdfast.redis.keyspace.store.StoredValue.SortedSet.Member;
 import io.holdfast.redis.value.CommandException;
+import io.holdfast.redis.value.NameRange;
 import io.holdfast.redis.value.RedisNumbers;
 import io.holdfast.redis.value.RedisReply;
 import java.util.ArrayList;
@@ -71,29 +72,25 @@ final class SortedSetCommands {
         CommandTable.add(commands, "zrank", 3, Kind.READ, (request, arguments) -> rank(request, arguments, false));
         CommandTable.add(commands, "zrevrank", 3, Kind.READ, (request, arguments) -> rank(request, arguments, true));
         CommandTable.add(
-                commands,
-                "zrange",
-                -4,
-                Kind.READ,
-                (request, arguments) -> range(request, arguments, false, false, true));
+                commands, "zrange", -4, Kind.READ, (request, arguments) -> range(request, arguments, null, false));
         CommandTable.add(
                 commands,
                 "zrevrange",
                 -4,
                 Kind.READ,
-                (request, arguments) -> range(request, arguments, false, true, false));
+                (request, arguments) -> range(request, arguments, Order.RANK, true));
         CommandTable.add(
                 commands,
                 "zrangebyscore",
                 -4,
                 Kind.READ,
-                (request, arguments) -> range(request, arguments, true, false, false));
+                (request, arguments) -> range(request, arguments, Order.SCORE, false));
         CommandTable.add(
                 commands,
                 "zrevrangebyscore",
                 -4,
                 Kind.READ,
-                (request, arguments) -> range(request, arguments, true, true, false));
+                (request, arguments) -> range(request, arguments, Order.SCORE, true));
         CommandTable.add(commands, "zremrangebyscore", 4, Kind.WRITE, (request, arguments) -> {
             ScoreRange range = ScoreRange.of(arguments.get(2), arguments.get(3));
             return remove(request, arguments, range.select(request, members(request, arguments)));
@@ -269,54 +266,89 @@ final class SortedSetCommands {
                 .stream().skip(range.from()).limit(range.to() - range.from()).toList();
     }
 
+    /** What the two bounds of a range are. */
+    private enum Order {
+        RANK,
+        SCORE,
+        NAME
+    }
+
+    private record Selection(List<Member> members, boolean withScores) {}
+
     private static RedisReply range(
+            RedisRequest request, List<String> arguments, @Nullable Order order, boolean reverse) {
+        Selection found = select(request, arguments, order, reverse, true);
+        return reply(request, found.members, found.withScores);
+    }
+
+    /**
+     * Finds the members for {@code ZRANGE} and its relatives.
+     *
+     * @param fixedOrder null if options choose the order and the direction
+     */
+    private static Selection select(
             RedisRequest request,
             List<String> arguments,
-            boolean scoreRange,
+            @Nullable Order fixedOrder,
             boolean reverseRange,
-            boolean moreOptions) {
-        boolean byScore = scoreRange;
+            boolean allowsScores) {
+        Order order = fixedOrder;
         boolean reverse = reverseRange;
         boolean withScores = false;
         long offset = 0;
         long limit = -1;
         for (int i = 4; i < arguments.size(); i++) {
             String option = CommandTable.lowerCase(arguments.get(i));
-            if (option.equals("withscores")) {
+            if (option.equals("withscores") && allowsScores) {
                 withScores = true;
             } else if (option.equals("limit") && i + 2 < arguments.size()) {
                 offset = integerArgument(arguments.get(++i));
                 limit = integerArgument(arguments.get(++i));
-            } else if (option.equals("rev") && moreOptions && !reverse) {
+            } else if (option.equals("rev") && fixedOrder == null && !reverse) {
                 reverse = true;
-            } else if (option.equals("byscore") && moreOptions && !byScore) {
-                byScore = true;
-            } else if (option.equals("bylex") && moreOptions && !byScore) {
-                throw new CommandException("ERR Holdfast does not support the option BYLEX");
+            } else if (option.equals("byscore") && order == null) {
+                order = Order.SCORE;
+            } else if (option.equals("bylex") && order == null) {
+                if (!request.rules.hasNameRanges()) {
+                    throw new CommandException("ERR Holdfast does not support the option BYLEX");
+                }
+                order = Order.NAME;
             } else {
                 throw new CommandException("ERR syntax error");
             }
         }
-        if (limit != -1 && !byScore) {
-            throw new CommandException(
-                    "ERR syntax error, LIMIT is only supported in combination with either BYSCORE or BYLEX");
-        }
-        List<Member> found;
-        if (byScore) {
-            ScoreRange range = ScoreRange.of(arguments.get(reverse ? 3 : 2), arguments.get(reverse ? 2 : 3));
-            List<Member> selected = range.select(request, members(request, arguments));
-            found = (reverse ? selected.reversed() : selected)
-                    .stream()
-                            .skip(offset < 0 ? selected.size() : offset)
-                            .limit(limit < 0 ? Long.MAX_VALUE : limit)
-                            .toList();
-        } else {
+        if (order == null || order == Order.RANK) {
+            if (limit != -1) {
+                throw new CommandException(
+                        "ERR syntax error, LIMIT is only supported in combination with either BYSCORE or BYLEX");
+            }
             long first = integerArgument(arguments.get(2));
             long last = integerArgument(arguments.get(3));
-            found = byRank(request, members(request, arguments), first, last, reverse);
+            return new Selection(byRank(request, members(request, arguments), first, last, reverse), withScores);
         }
-        request.chargeElements((withScores ? 2L : 1L) * found.size());
-        return withScores ? new RedisReply.Pairs(withScores(found)) : RedisReply.strings(names(found));
+        if (withScores && order == Order.NAME) {
+            throw new CommandException("ERR syntax error, WITHSCORES not supported in combination with BYLEX");
+        }
+        String min = arguments.get(reverse ? 3 : 2);
+        String max = arguments.get(reverse ? 2 : 3);
+        List<Member> selected;
+        if (order == Order.NAME) {
+            selected = byName(request, arguments, new NameRange(min, max), reverse);
+        } else {
+            selected = ScoreRange.of(min, max).select(request, members(request, arguments));
+            selected = reverse ? selected.reversed() : selected;
+        }
+        return new Selection(
+                selected.stream()
+                        .skip(offset < 0 ? selected.size() : offset)
+                        .limit(limit < 0 ? Long.MAX_VALUE : limit)
+                        .toList(),
+                withScores);
+    }
+
+    static RedisReply reply(RedisRequest request, List<Member> members, boolean withScores) {
+        request.chargeElements((withScores ? 2L : 1L) * members.size());
+        return withScores ? new RedisReply.Pairs(withScores(members)) : RedisReply.strings(names(members));
     }
 
     private static List<String> names(List<Member> members) {
@@ -344,5 +376,82 @@ final class SortedSetCommands {
         remove(request, arguments, popped);
         List<RedisReply> items = withScores(popped);
         return single ? new RedisReply.Array(items) : new RedisReply.Pairs(items);
+    }
+
+    /** Removes members for {@code ZMPOP}, whose reply has a list for each, also in RESP2. */
+    static RedisReply popPairs(RedisRequest request, String key, boolean highest, long count) {
+        List<String> command = List.of(highest ? "zpopmax" : "zpopmin", key);
+        List<Member> popped = byRank(request, members(request, command), 0, count - 1, highest);
+        request.chargeElements(3L * popped.size());
+        remove(request, command, popped);
+        return new RedisReply.Array(popped.stream()
+                .map(it -> new RedisReply.Array(withScores(List.of(it))))
+                .toList());
+    }
+
+    /** Adds the commands of feature level 14. */
+    static void addRemainingTo(Map<String, RedisCommand> commands) {
+        CommandTable.add(
+                commands,
+                "zrangebylex",
+                -4,
+                Kind.READ,
+                (request, arguments) -> range(request, arguments, Order.NAME, false));
+        CommandTable.add(
+                commands,
+                "zrevrangebylex",
+                -4,
+                Kind.READ,
+                (request, arguments) -> range(request, arguments, Order.NAME, true));
+        CommandTable.add(
+                commands,
+                "zlexcount",
+                4,
+                Kind.READ,
+                (request, arguments) ->
+                        new RedisReply.Int(byName(request, arguments).size()));
+        CommandTable.add(
+                commands,
+                "zremrangebylex",
+                4,
+                Kind.WRITE,
+                (request, arguments) -> remove(request, arguments, byName(request, arguments)));
+        CommandTable.add(commands, "zrangestore", -5, Kind.GROW, 1, 2, (request, arguments) -> {
+            SortedSet result = new SortedSet();
+            for (Member member : select(request, arguments.subList(1, arguments.size()), null, false, false).members) {
+                request.budget().chargeWork(4 * WORK_PER_REMOVAL + member.name().length() / 4);
+                result.put(member.name(), member.score());
+            }
+            return store(request, arguments, result);
+        });
+        CommandTable.add(commands, "zrandmember", -2, Kind.READ, (request, arguments) -> {
+            long count = SetCommands.sampleSize(arguments);
+            boolean withScores = SetCommands.hasSampleOption(arguments, "withscores");
+            List<Member> chosen =
+                    SetCommands.sample(request, members(request, arguments).descendingSet(), count);
+            return arguments.size() == 2 ? SetCommands.firstOf(names(chosen)) : reply(request, chosen, withScores);
+        });
+    }
+
+    private static List<Member> byName(RedisRequest request, List<String> arguments) {
+        return byName(request, arguments, new NameRange(arguments.get(2), arguments.get(3)), false);
+    }
+
+    private static List<Member> byName(RedisRequest request, List<String> arguments, NameRange range, boolean reverse) {
+        List<Member> selected = range.select(members(request, arguments), Member::name, reverse, request.budget());
+        request.countWork(selected.size());
+        return selected;
+    }
+
+    /** Stores the result of a command under its first argument. The name of the command is also that of the event. */
+    static RedisReply store(RedisRequest request, List<String> command, SortedSet result) {
+        if (result.size() == 0) {
+            request.delete(command.get(1));
+        } else {
+            request.budget().chargeMemory(result.heapBytes());
+            request.overwrite(command.get(1), result, KeyHolds.NO_DEADLINE);
+            request.announce('z', CommandTable.lowerCase(command.getFirst()), command.get(1));
+        }
+        return new RedisReply.Int(result.size());
     }
 }

@@ -6,6 +6,8 @@ import static io.holdfast.redis.value.RedisNumbers.integerArgument;
 import io.holdfast.redis.keyspace.RedisCommand.Kind;
 import io.holdfast.redis.keyspace.store.StoredValue.Text;
 import io.holdfast.redis.value.CommandException;
+import io.holdfast.redis.value.CommonSubsequence;
+import io.holdfast.redis.value.LongDouble;
 import io.holdfast.redis.value.RedisNumbers;
 import io.holdfast.redis.value.RedisReply;
 import io.holdfast.redis.value.Xxh3;
@@ -20,6 +22,8 @@ import org.jspecify.annotations.Nullable;
  * with a new token ({@link RedisRequest#overwrite}), while {@code APPEND} and {@code INCR} keep the token.
  */
 final class StringCommands {
+    static final String NO_FLOAT = "ERR value is not a valid float";
+
     /** The options that compare the value of a key, or its digest, with their argument. */
     private static final List<String> COMPARISONS = List.of("ifeq", "ifne", "ifdeq", "ifdne");
 
@@ -349,5 +353,96 @@ final class StringCommands {
         request.set(name, new Text(Long.toString(sum)), currentDeadline(request, name));
         request.announce('$', "incrby", name);
         return new RedisReply.Int(sum);
+    }
+
+    /** Adds the commands of feature level 14. */
+    static void addRemainingTo(Map<String, RedisCommand> commands) {
+        CommandTable.add(commands, "setrange", 4, Kind.GROW, StringCommands::setRange);
+        CommandTable.add(commands, "incrbyfloat", 3, Kind.GROW, StringCommands::incrementByFloat);
+        CommandTable.add(commands, "lcs", -3, Kind.READ, 1, 2, StringCommands::commonSubsequence);
+    }
+
+    private static RedisReply setRange(RedisRequest request, List<String> arguments) {
+        String key = arguments.get(1);
+        long offset = integerArgument(arguments.get(2));
+        if (offset < 0) {
+            throw new CommandException("ERR offset is out of range");
+        }
+        Text stored = request.read(key, Text.class);
+        String old = stored == null ? "" : stored.value();
+        String part = arguments.get(3);
+        if (part.isEmpty()) {
+            return new RedisReply.Int(old.length());
+        }
+        if (offset > RequestLimits.MAX_VALUE_BYTES - part.length()) {
+            throw new CommandException("ERR string exceeds maximum allowed size (proto-max-bulk-len)");
+        }
+        int end = (int) offset + part.length();
+        int length = Math.max(old.length(), end);
+        request.budget().chargeScan(2L * length);
+        request.budget().chargeMemory(length);
+        StringBuilder text = new StringBuilder(length).append(old);
+        text.setLength(length); // fills with zeros
+        request.set(key, new Text(text.replace((int) offset, end, part).toString()), currentDeadline(request, key));
+        request.announce('$', "setrange", key);
+        return new RedisReply.Int(length);
+    }
+
+    private static RedisReply incrementByFloat(RedisRequest request, List<String> arguments) {
+        String key = arguments.get(1);
+        Text stored = request.read(key, Text.class);
+        String old = stored == null ? "0" : stored.value();
+        String sum = addFloats(request, old, NO_FLOAT, arguments.get(2));
+        request.set(key, new Text(sum), currentDeadline(request, key));
+        request.announce('$', "incrbyfloat", key);
+        return new RedisReply.Bulk(sum);
+    }
+
+    /** {@return the sum of a stored number and an argument} The error is for a stored text that is no number. */
+    static String addFloats(RedisRequest request, String stored, String error, String increment) {
+        request.budget().chargeScan(stored.length());
+        request.budget().chargeWork(RedisNumbers.workOfReading(stored) + RedisNumbers.workOfReading(increment));
+        if (!Double.isFinite(LongDouble.check(stored, error) + LongDouble.check(increment, NO_FLOAT))) {
+            throw new CommandException("ERR increment would produce NaN or Infinity");
+        }
+        return LongDouble.add(stored, increment, request.budget());
+    }
+
+    private static RedisReply commonSubsequence(RedisRequest request, List<String> arguments) {
+        String one = comparedText(request, arguments.get(1));
+        String other = comparedText(request, arguments.get(2));
+        boolean wantsRanges = false;
+        boolean wantsLength = false;
+        boolean withMatchLength = false;
+        long minMatchLength = 0;
+        for (int i = 3; i < arguments.size(); i++) {
+            switch (CommandTable.lowerCase(arguments.get(i))) {
+                case "idx" -> wantsRanges = true;
+                case "len" -> wantsLength = true;
+                case "withmatchlen" -> withMatchLength = true;
+                case "minmatchlen" -> {
+                    checkSyntax(++i < arguments.size());
+                    minMatchLength = integerArgument(arguments.get(i));
+                }
+                default -> throw new CommandException("ERR syntax error");
+            }
+        }
+        if (wantsRanges && wantsLength) {
+            throw new CommandException("ERR If you want both the length and indexes, please just use IDX.");
+        }
+        CommonSubsequence common = new CommonSubsequence(one, other, request.budget());
+        if (!wantsRanges) {
+            return wantsLength ? new RedisReply.Int(common.length()) : new RedisReply.Bulk(common.text());
+        }
+        request.chargeElements(8L * common.parts());
+        return common.ranges(minMatchLength, withMatchLength);
+    }
+
+    private static String comparedText(RedisRequest request, String key) {
+        if (!List.of("none", "string").contains(request.type(key))) {
+            throw new CommandException("ERR The specified keys must contain string values");
+        }
+        Text text = request.read(key, Text.class);
+        return text == null ? "" : text.value();
     }
 }
