@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
-	"net"
 	"sync"
 )
 
@@ -26,28 +25,15 @@ func New(config Config) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	var c *Client
-	if s.DialContext == nil {
-		s.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
-			return c.nodes.names.dial(ctx, network, address)
-		}
-	}
-	d := dialer{
-		settings: s,
-		warn:     func(message string, attributes ...any) { c.warn(message, attributes...) },
-		check: func(ctx context.Context, connection net.Conn, address string) error {
-			return c.nodes.checkServer(ctx, connection, address)
-		},
-	}
-	c = newClient(s, d.newTransport)
-	return c, nil
+	return newClient(s, nil), nil
 }
 
+// newClient uses the network, unless a test gives it a transport.
 func newClient(s settings, transport transportMaker) *Client {
 	c := &Client{lateRequests: make(chan struct{}, maxLateRequests)}
 	c.life, c.endLife = context.WithCancelCause(context.Background())
 	c.nodes = newNodes(c, s, transport)
-	c.holds = holds{client: c, transport: transport, all: map[*Held]*renewer{}, renewers: map[int]*renewer{}}
+	c.holds = holds{client: c, all: map[*Held]*renewer{}, renewers: map[int]*renewer{}}
 	return c
 }
 

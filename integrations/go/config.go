@@ -28,9 +28,13 @@ type Config struct {
 	// each new connection; while one of them is invalid, the previous ones are used.
 	TLS *tls.Config
 
-	// AllowUnencryptedToken sends the access token to other hosts also without TLS, so that others in the network can
+	// AllowUnencryptedToken sends the access token to the endpoints also without TLS, so that others in the network can
 	// read it. HOLDFAST_ALLOW_UNENCRYPTED_TOKEN=true has the same effect.
 	AllowUnencryptedToken bool
+
+	// ClusterIdentity names the only cluster that the client may use, as "holdfast cluster status" shows it. The default
+	// is HOLDFAST_CLUSTER_IDENTITY, else the cluster to which the endpoints lead at the first call.
+	ClusterIdentity string
 
 	// Timeout is how long a call looks for a working node; by default 10 s. It does not limit the wait for a lock.
 	Timeout time.Duration
@@ -48,7 +52,6 @@ type settings struct {
 	Config
 	token    *tokenSource
 	tlsFiles *tlsFiles // nil unless TLS comes from the environment
-	needsTLS bool      // whether requests without TLS must stay on this host
 }
 
 const (
@@ -63,6 +66,11 @@ func (c Config) complete() (s settings, err *Error) {
 	c.Timeout = cmp.Or(c.Timeout, defaultTimeout)
 	if err := checkRange("Config.Timeout", c.Timeout, 100*time.Millisecond, 24*time.Hour); err != nil {
 		return s, err
+	}
+	c.ClusterIdentity = cmp.Or(c.ClusterIdentity, variable("CLUSTER_IDENTITY"))
+	if it := c.ClusterIdentity; it != "" && (len(it) != identityDigits || strings.Trim(it, "0123456789abcdef") != "") {
+		return s, invalid("Config.ClusterIdentity (HOLDFAST_CLUSTER_IDENTITY) is %q; it must be the 16 digits from 0-9"+
+			" and a-f that 'holdfast cluster status' shows as the identity", it)
 	}
 	if c.AccessToken != "" && c.AccessTokenFile != "" {
 		return s, invalid("Config has both AccessToken and AccessTokenFile; set only one")
@@ -95,9 +103,9 @@ func (s *settings) requireEncryption() *Error {
 	if !isAllowed && text != "" && !strings.EqualFold(text, "false") {
 		return invalid("HOLDFAST_ALLOW_UNENCRYPTED_TOKEN is %q; it must be true or false", text)
 	}
-	s.needsTLS = !isAllowed && !s.AllowUnencryptedToken && s.token.get() != ""
+	needsTLS := !isAllowed && !s.AllowUnencryptedToken && s.token.get() != ""
 	for _, endpoint := range s.Endpoints {
-		if s.needsTLS && isExposed(endpoint) {
+		if needsTLS && isExposed(endpoint) {
 			return invalid("the access token would reach another host without encryption, at %s. Set Config.TLS"+
 				" (HOLDFAST_TLS_CA), or accept that with Config.AllowUnencryptedToken"+
 				" (HOLDFAST_ALLOW_UNENCRYPTED_TOKEN=true)", endpoint)

@@ -150,9 +150,9 @@ func TestAClientWithCertificateAndChangingTokenLeavesNoGoroutine(t *testing.T) {
 	}
 }
 
-func routeWith(config *tls.Config) *route {
+func transportWith(config *tls.Config) http.RoundTripper {
 	s := settings{Config: Config{TLS: config, DialContext: new(net.Dialer).DialContext}}
-	return &route{transport: dialer{settings: s}.newTransport(1)}
+	return dialer{settings: s}.newTransport(1, 0)
 }
 
 func TestEachConnectionComesFromTheDialerAndUsesTheLastValidFiles(t *testing.T) {
@@ -170,8 +170,7 @@ func TestEachConnectionComesFromTheDialerAndUsesTheLastValidFiles(t *testing.T) 
 	defer locks.Close()
 	connect := func() error {
 		locks.nodes.calls.closeIdleConnections()
-		status := call{path: statusPath, route: &locks.nodes.calls, attempt: time.Minute}
-		_, err := locks.nodes.exchange(t.Context(), status, 0)
+		_, err := locks.nodes.status(t.Context(), &locks.nodes.calls, locks.nodes.addresses.first(), time.Minute)
 		return asError(err)
 	}
 	expect(t, connect(), ErrUnavailable, "not trusted")
@@ -204,21 +203,21 @@ func TestAShorterTokenWithoutALineEndIsUsedOnlyWhenItsFileStaysUnchanged(t *test
 
 func TestAnUntrustedCertificateIsExplained(t *testing.T) {
 	address, _ := startNode(t, new(atomic.Value))
-	r := routeWith(&tls.Config{RootCAs: x509.NewCertPool()})
+	r := transportWith(&tls.Config{RootCAs: x509.NewCertPool()})
 	request, _ := newRequest(t.Context(), "https://"+address, nil)
-	_, err := r.exchange(request, time.Minute)
+	_, err := exchange(r, request, time.Minute)
 	expect(t, err, ErrUnavailable, "its certificate is not trusted")
 	equal(t, err.MayHaveHappened, false)
 }
 
 func TestARefusedClientCertificateIsExplained(t *testing.T) {
 	address, _ := startNode(t, new(atomic.Value))
-	r := routeWith(&tls.Config{InsecureSkipVerify: true})
+	r := transportWith(&tls.Config{InsecureSkipVerify: true})
 	request, _ := newRequest(t.Context(), "https://"+address, nil)
-	_, err := r.exchange(request, time.Minute)
+	_, err := exchange(r, request, time.Minute)
 	// With TLS 1.3, the client can see the closed connection before it reads the alert of the node.
 	for tries := 0; tries < 100 && !strings.Contains(err.Message, "remote error"); tries++ {
-		_, err = r.exchange(request, time.Minute)
+		_, err = exchange(r, request, time.Minute)
 	}
 	expect(t, err, ErrUnavailable, "check HOLDFAST_TLS_CERTIFICATE")
 }

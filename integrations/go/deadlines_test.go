@@ -42,7 +42,7 @@ func TestTheFirstCallOfAProgramPassesASilentNode(t *testing.T) {
 	})
 }
 
-func TestShortReadsLeaveASilentNodeButManyAtOnceDoNotLeaveASlowOne(t *testing.T) {
+func TestShortReadsLeaveASilentNodeWithOneSearch(t *testing.T) {
 	inBed(t, func(b *bed) {
 		b.lock("a", TTL(time.Hour))
 		b.injectIf(at("a"), hang)
@@ -53,13 +53,12 @@ func TestShortReadsLeaveASilentNodeButManyAtOnceDoNotLeaveASlowOne(t *testing.T)
 		}
 		var calls sync.WaitGroup
 		for range 20 {
-			calls.Go(func() { read() })
+			calls.Go(func() { expect(b, read(), context.DeadlineExceeded, "no node answers (http://a: ") })
 		}
 		calls.Wait()
-		for range 3 {
-			expect(b, read(), context.DeadlineExceeded, "no node answers (http://a: ")
-		}
+		time.Sleep(usualDelay)
 		expect(b, read(), nil, "")
+		equal(b, b.visited("node")[3:], "ab")
 	})
 }
 

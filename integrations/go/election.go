@@ -114,8 +114,9 @@ func (c *Client) awaitEvent(ctx context.Context, name string, afterIndex int64) 
 	ctx, cancel := context.WithTimeout(ctx, maxOpen)
 	defer cancel()
 	query := url.Values{"name": {name}, "fromIndex": {strconv.FormatInt(afterIndex+1, 10)}}
-	request, err := c.nodes.request(ctx, int(c.nodes.calls.node.Load()), "events?"+query.Encode(), nil)
-	if err != nil || !hasEvent(c.nodes.events.transport, request) {
+	first := c.nodes.addresses.first()
+	request, err := c.nodes.request(ctx, first, "events?"+query.Encode(), nil)
+	if err != nil || !hasEvent(c.nodes.events.transportTo(first), request) {
 		sleep(ctx, withJitter(observePollPause))
 	}
 }

@@ -29,6 +29,7 @@ type Error struct {
 	NodeFailures string // each node that has failed since the last answer, with its problem
 
 	isOfCredentials bool // the node has refused the credentials, and not one permission
+	isOfAddress     bool // another address may not refuse the request
 }
 
 func (e *Error) Error() string { return "holdfast: " + e.Message }

@@ -1,7 +1,7 @@
 package holdfast
 
 import (
-	"maps"
+	"cmp"
 	"slices"
 	"strings"
 	"sync"
@@ -9,72 +9,74 @@ import (
 )
 
 const (
-	maxSilence      = time.Second     // for which callers wait in vain at one node, in sum, before the client leaves it
 	minOutage       = 2 * time.Second // a shorter one, such as an election, is not logged
 	warningInterval = 30 * time.Second
+	silent          = "no answer yet"
 )
 
 // failures has what the calls of a client have found since a node has last answered one of them. It outlives each
 // caller, so many short calls learn as much as a long one.
 type failures struct {
-	members *members
-
 	mu         sync.Mutex
 	answeredAt time.Time
-	problems   map[int]string // by node
+	problems   map[string]string // by endpoint
+	endpoints  []string          // in the order of their first failure
 	since      time.Time
 	warnedAt   time.Time
-	silences   map[int]silence // by node
-}
-
-// silence is the time for which at least one caller has waited for an overdue answer of a node, and has then left.
-type silence struct {
-	sum       time.Duration
-	countedTo time.Time
-}
-
-func newFailures(of *members) *failures {
-	return &failures{members: of, problems: map[int]string{}, silences: map[int]silence{}}
 }
 
 func (f *failures) noteAnswer() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.answeredAt, f.since = time.Now(), time.Time{}
-	clear(f.problems)
-	clear(f.silences)
+	f.answeredAt, f.problems = time.Now(), nil
 }
 
-// noteFailure reports whether the client must now warn that it reaches no node.
-func (f *failures) noteFailure(node int, problem string) (mustWarn bool) {
+func (f *failures) noteFailure(endpoint, problem string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.problems[node], f.silences[node] = problem, silence{countedTo: time.Now()}
-	if f.since.IsZero() {
-		f.since = time.Now()
+	f.put(endpoint, problem)
+}
+
+func (f *failures) put(endpoint, problem string) {
+	if len(f.problems) == 0 {
+		f.since, f.problems, f.endpoints = time.Now(), map[string]string{}, nil
 	}
-	for _, it := range f.members.inUse() {
-		if f.problems[it] == "" {
-			return false
-		}
+	if !slices.Contains(f.endpoints, endpoint) {
+		f.endpoints = append(f.endpoints, endpoint)
 	}
-	if time.Since(f.since) < minOutage || time.Since(f.warnedAt) < warningInterval {
+	f.problems[endpoint] = problem
+}
+
+// noteSilence records that a caller has left. It reports whether its answer was due, and no other one has arrived since.
+func (f *failures) noteSilence(endpoint string, due time.Time) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	isSilent := time.Since(due) >= 0 && !f.answeredAt.After(due)
+	if isSilent && f.problems[endpoint] == "" {
+		f.put(endpoint, silent)
+	}
+	return isSilent
+}
+
+// noteStatus records that an address has won a search. That does not show that calls succeed there.
+func (f *failures) noteStatus(endpoint string) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.problems[endpoint] == silent {
+		delete(f.problems, endpoint)
+	}
+}
+
+// takesWarning reports whether the client must now warn that it reaches none of its addresses.
+func (f *failures) takesWarning(all []address) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if slices.ContainsFunc(all, func(it address) bool { return f.problems[it.url] == "" }) ||
+		time.Since(f.since) < minOutage || time.Since(f.warnedAt) < warningInterval {
 		return false
 	}
 	f.warnedAt = time.Now()
 	return true
-}
-
-// noteSilence records that a caller has left before an answer that was due at some time. It returns the silence of
-// the node.
-func (f *failures) noteSilence(node int, due time.Time) time.Duration {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	s := f.silences[node]
-	s.sum += max(0, min(time.Since(due), time.Since(s.countedTo), time.Since(f.answeredAt)))
-	s.countedTo = time.Now()
-	f.silences[node] = s
-	return s.sum
 }
 
 // sinceAnswer is very long if no node has ever answered.
@@ -89,14 +91,17 @@ func (f *failures) String() string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	var parts []string
-	for _, node := range slices.Sorted(maps.Keys(f.silences)) {
-		problem := f.problems[node]
-		if problem == "" && f.silences[node].sum > 0 {
-			problem = "no answer yet"
-		}
-		if problem != "" {
-			parts = append(parts, f.members.url(node)+": "+problem)
+	for _, endpoint := range f.endpoints {
+		if problem := f.problems[endpoint]; problem != "" {
+			parts = append(parts, endpoint+": "+problem)
 		}
 	}
 	return strings.Join(parts, "; ")
+}
+
+func (f *failures) noNodeAnswers(lastProblem string) *Error {
+	details := cmp.Or(f.String(), lastProblem, "timed out")
+	err := newError(ErrUnavailable, "UNAVAILABLE", "no node answers (%s)", details)
+	err.NodeFailures = details
+	return err
 }

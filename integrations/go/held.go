@@ -165,8 +165,8 @@ func (h *Held) remainingLocked() time.Duration {
 	r := h.request
 	ofLease, ofMaxHold := h.usable-h.renewed.elapsed(), r.maxHold-h.granted.elapsed()
 	switch {
-	case h.cluster != "" && h.cluster != r.client.nodes.cluster.id():
-		h.loseLocked(h.lost("its cluster was replaced"))
+	case h.cluster != "" && h.cluster != r.client.nodes.cluster().id:
+		h.loseLocked(h.lost("its cluster was restored from a backup"))
 	case ofMaxHold <= 0:
 		h.loseLocked(h.lost(fmt.Sprintf("it was held for longer than MaxHold (%v)", r.maxHold)))
 	case ofLease > 0:

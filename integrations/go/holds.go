@@ -15,8 +15,7 @@ const (
 
 // holds has the locks of a client, and gives each one to a renewer. Code that has its mutex never calls a Held.
 type holds struct {
-	client    *Client
-	transport transportMaker
+	client *Client
 
 	mu        sync.Mutex
 	all       map[*Held]*renewer
@@ -36,7 +35,7 @@ func (s *holds) add(h *Held, sent instant) bool {
 	magnitude := bits.Len64(uint64(h.request.ttl.Milliseconds())) / 2
 	r := s.renewers[magnitude]
 	if r == nil {
-		r = newRenewer(s.client, s.transport(1))
+		r = newRenewer(s.client)
 		s.renewers[magnitude] = r
 	}
 	s.all[h] = r
@@ -72,7 +71,7 @@ func (s *holds) snapshot() map[*Held]*renewer {
 func (s *holds) watch(checked instant, cluster string) {
 	for sleep(s.client.life, watchInterval) && s.keepWatching() {
 		wasSuspended := checked.elapsed()-time.Since(checked.monotonic) > maxClockShift
-		if present := s.client.nodes.cluster.id(); wasSuspended || present != cluster {
+		if present := s.client.nodes.cluster().id; wasSuspended || present != cluster {
 			checked, cluster = now(), present
 			for h := range s.snapshot() {
 				h.checkDeadline()

@@ -19,7 +19,7 @@ func init() {
 func newClientInMemory(cluster hook.Cluster) (client any, checkAll func()) {
 	token, _ := newTokenSource("", "")
 	s := settings{Config: Config{Endpoints: []string{"memory:"}, Timeout: defaultTimeout}, token: token}
-	c := newClient(s, func(int) http.RoundTripper { return cluster })
+	c := newClient(s, func(int, int) http.RoundTripper { return cluster })
 	c.afterGrant = func(h *Held) { h.updateFrom(cluster) }
 	return c, func() {
 		for h := range c.holds.snapshot() {

@@ -16,7 +16,6 @@ const (
 // request.
 type leaseTime struct {
 	latest atomic.Pointer[leaseTimeReading]
-	asking chan struct{} // held by the caller that asks a node
 }
 
 type leaseTimeReading struct {
@@ -35,39 +34,22 @@ func (l *leaseTime) recent() (value int64, ok bool) {
 	return 0, false
 }
 
-// recentLeaseTime asks a node if no recent time is known. One caller asks, and the others wait for it.
+// recentLeaseTime asks the nodes if no recent time is known. All callers share one search.
 func (n *nodes) recentLeaseTime(ctx context.Context, timeout time.Duration) (int64, *Error) {
 	if value, ok := n.leaseTime.recent(); ok {
 		return value, nil
 	}
-	end := time.Now().Add(timeout)
-	select {
-	case n.leaseTime.asking <- struct{}{}:
-		defer func() { <-n.leaseTime.asking }()
-	case <-after(timeout):
-		return 0, n.limit.silence()
-	case <-ctx.Done():
-		return 0, cancelled(ctx)
+	end := time.Now().Add(max(timeout, minAttempt))
+	if err := n.search.await(ctx, end, ""); err != nil {
+		return 0, err
 	}
 	if value, ok := n.leaseTime.recent(); ok {
 		return value, nil
 	}
-	attempt := attemptTime(n.config.Timeout)
-	status, err := n.send(ctx, call{path: statusPath, timeout: time.Until(end), attempt: attempt, isUrgent: true})
+	// With the time of a node that has not caught up, the leader would refuse the request as too old.
+	ofLeader, err := n.send(ctx, call{path: membersPath, timeout: time.Until(end), attempt: attemptTime(n.config.Timeout)})
 	if err != nil {
 		return 0, err
 	}
-	value := status.LeaseTime
-	// With the time of a node that has not caught up, the leader would refuse the request as too old.
-	if status.Serving != nil && !*status.Serving {
-		ofLeader, err := n.send(ctx, call{path: membersPath, timeout: time.Until(end), attempt: attempt})
-		if err != nil {
-			return 0, err
-		}
-		if ofLeader.Header != nil {
-			value = ofLeader.Header.LeaseTime
-		}
-	}
-	n.leaseTime.set(value, status.sent)
-	return value, nil
+	return ofLeader.Header.LeaseTime, nil
 }

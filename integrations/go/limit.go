@@ -1,7 +1,6 @@
 package holdfast
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -187,7 +186,7 @@ func (l *callLimit) timedOut(timeout time.Duration) *Error {
 		"the call was not sent in time, because the client has %d open calls; make fewer calls, or raise MaxWait", maxCalls)
 }
 
-func (l *callLimit) silence() *Error { return noNodeAnswers(cmp.Or(l.failures.String(), "timed out")) }
+func (l *callLimit) silence() *Error { return l.failures.noNodeAnswers("") }
 
 // awaitPlace returns when a call may join the cluster's queue of a lock, or when its wait or its context has ended.
 func (l *callLimit) awaitPlace(

@@ -1,6 +1,7 @@
 package holdfast
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -19,7 +20,7 @@ const (
 type names struct {
 	life   context.Context
 	start  func(task func())
-	lookUp func(ctx context.Context, name string) ([]string, error)
+	lookUp func(ctx context.Context, name string) ([]string, error) // nil if the program opens the connections
 	given  []string
 
 	mu    sync.Mutex
@@ -27,28 +28,28 @@ type names struct {
 }
 
 type knownHost struct {
-	addresses []string // the first is tried first
+	addresses []string // each keeps its position while the name has it
 	askedAt   time.Time
 	lookup    chan struct{} // is closed at the end of the last lookup, which continues if its callers leave
 	isAsking  bool
 	err       error
 }
 
-// dial tries each address of a name.
-func (n *names) dial(ctx context.Context, network, address string) (net.Conn, error) {
+// dial tries each address of a name, beginning with the one at a position.
+func (n *names) dial(ctx context.Context, network, address string, slot int) (net.Conn, error) {
 	var dialer net.Dialer
 	name, port, err := net.SplitHostPort(address)
 	if err != nil || net.ParseIP(name) != nil {
 		return dialer.DialContext(ctx, network, address)
 	}
 	addresses, err := n.find(ctx, name)
-	for tried, it := range addresses {
+	slot = min(slot, len(addresses))
+	for tried, it := range slices.Concat(addresses[slot:], addresses[:slot]) {
 		if end, ok := ctx.Deadline(); ok {
 			dialer.Timeout = max(time.Until(end)/time.Duration(len(addresses)-tried), minAttempt)
 		}
 		var connection net.Conn
 		if connection, err = dialer.DialContext(ctx, network, net.JoinHostPort(it, port)); err == nil {
-			n.prefer(name, it)
 			return connection, nil
 		}
 	}
@@ -110,25 +111,20 @@ func (n *names) refresh(name string) *knownHost {
 	return host
 }
 
-// takesNextAddress lets the connection after a failure begin with another address, and reports whether the name has one.
-func (n *names) takesNextAddress(name string) bool {
+// prepare begins the first lookup of a name that will be needed.
+func (n *names) prepare(name string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if host := n.hosts[name]; host != nil && len(host.addresses) > 1 {
-		host.addresses = append(host.addresses[1:], host.addresses[0])
-		return true
+	if host := n.hosts[name]; n.lookUp != nil && net.ParseIP(name) == nil && (host == nil || len(host.addresses) == 0) {
+		n.refresh(name)
 	}
-	return false
 }
 
-// prefer lets the next connection begin with an address that has worked.
-func (n *names) prefer(name, address string) {
+// count returns the number of known addresses of a name, and at least 1.
+func (n *names) count(name string) int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	host := n.hosts[name]
-	if at := slices.Index(host.addresses, address); at > 0 {
-		host.addresses = slices.Concat(host.addresses[at:], host.addresses[:at])
-	}
+	return max(1, len(cmp.Or(n.hosts[name], &knownHost{}).addresses))
 }
 
 // problemOf says so if connections to a host still wait for its first address.

@@ -32,8 +32,7 @@ func TestAKnownNameIsFoundWhileNoNameServerAnswers(t *testing.T) {
 		answers <- []string{"192.0.2.1", "192.0.2.2"}
 		expect("192.0.2.1", "192.0.2.2")
 		time.Sleep(time.Hour)
-		known.takesNextAddress("lock")
-		expect("192.0.2.2", "192.0.2.1")
+		expect("192.0.2.1", "192.0.2.2")
 		answers <- []string{"192.0.2.3", "192.0.2.2"}
 		synctest.Wait()
 		expect("192.0.2.2", "192.0.2.3")

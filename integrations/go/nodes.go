@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"net"
 	"net/http"
 	"os"
@@ -17,8 +16,8 @@ import (
 	"holdfast/internal/wire"
 )
 
-// The reasons of errors below status 500 after which another attempt can succeed. An error of a proxy has no reason.
-var temporaryReasons = []string{"", "FEATURE_LEVEL_TOO_LOW", "OVERLOADED", "REQUEST_TOO_SLOW"}
+// The reasons of errors below status 500 after which another attempt can succeed.
+var temporaryReasons = []string{"FEATURE_LEVEL_TOO_LOW", "OVERLOADED", "REQUEST_TOO_SLOW", "OTHER_CLUSTER"}
 
 // processName describes this process to operators.
 var processName = sync.OnceValue(func() string {
@@ -31,44 +30,70 @@ var processName = sync.OnceValue(func() string {
 	}, fmt.Sprintf("Go process %s %d", host, os.Getpid()))
 })
 
-// nodes sends requests to the nodes of one cluster, and repeats them at the next node if one fails.
+// nodes sends requests to the nodes of one cluster, and repeats them at another address if one fails.
 type nodes struct {
 	client       *Client
 	config       settings
 	calls        route // for all requests but renewals and events
 	events       route
-	failures     *failures // of that first route
 	limit        *callLimit
-	cluster      clusterIdentity
+	known        atomic.Pointer[knownCluster]
 	leaseTime    leaseTime
-	members      *members
+	addresses    *addressList
+	search       nodeSearch
 	names        *names
 	roundTrip    atomic.Int64 // the shortest time in which a node has answered
 	responseTime atomic.Int64 // the moving average for releases, which each hand-off of a lock needs
 }
 
-type transportMaker func(connections int) http.RoundTripper
+// transportMaker makes the connections to one address. Its slot is the position among those of its host name.
+type transportMaker func(connections, slot int) http.RoundTripper
 
 func newNodes(client *Client, config settings, transport transportMaker) *nodes {
-	n := &nodes{client: client, config: config, members: newMembers(config.Endpoints)}
-	n.failures = newFailures(n.members)
+	n := &nodes{client: client, config: config}
+	n.search.nodes = n
+	n.known.Store(&knownCluster{identity: config.ClusterIdentity})
 	n.names = &names{life: client.life, start: client.tasks.start, hosts: map[string]*knownHost{}}
-	n.names.lookUp = net.DefaultResolver.LookupHost
+	if config.DialContext == nil && transport == nil {
+		n.names.lookUp = net.DefaultResolver.LookupHost
+	}
 	for _, endpoint := range config.Endpoints {
 		n.names.given = append(n.names.given, hostOf(endpoint))
 	}
-	n.limit = newCallLimit(n.failures, min(maxOpenWaits, openFilesLimit()/4))
-	n.calls.transport, n.events.transport = transport(n.limit.maxRequests()), transport(0)
-	n.cluster.ofNode = map[int]string{}
-	n.leaseTime.asking = make(chan struct{}, 1)
+	n.addresses = &addressList{configured: config.Endpoints, names: n.names, order: []address{{url: config.Endpoints[0]}},
+		announced: map[string]string{}, ids: map[address]string{},
+		// Without TLS, nothing tells a member from another server at its address, which must not get the token.
+		mayUse: func(announced string) bool { return strings.HasPrefix(announced, "https:") || config.token.get() == "" }}
+	if transport == nil {
+		transport = dialer{settings: config, names: n.names, warn: client.warn}.newTransport
+	}
+	n.limit = newCallLimit(&n.calls.failures, min(maxOpenWaits, openFilesLimit()/4))
+	n.calls.newTransport, n.calls.connections, n.events.newTransport = transport, n.limit.maxRequests(), transport
 	return n
+}
+
+func (n *nodes) cluster() knownCluster { return *n.known.Load() }
+
+// changeCluster continues with a cluster if it is the first or has a higher epoch. The leases of the previous id are lost.
+func (n *nodes) changeCluster(reported knownCluster) {
+	for {
+		before := n.known.Load()
+		next := before.after(reported)
+		if next == *before {
+			return
+		} else if next.id != before.id {
+			n.leaseTime.forget()
+		}
+		if n.known.CompareAndSwap(before, &next) {
+			return
+		}
+	}
 }
 
 // call is one request with its limits.
 type call struct {
 	path    string
 	body    *wire.Request // nil for a read
-	route   *route        // by default that for calls
 	timeout time.Duration // how long to look for a working node
 	attempt time.Duration // how long to wait for one node
 	open    time.Duration // this much of the first attempt does not count, because a healthy node keeps it open
@@ -83,13 +108,11 @@ type answer struct {
 	cluster string
 }
 
-// send repeats a request at one node after the other, until one answers.
+// send repeats a request until a node answers. After each failure, a search chooses the address.
 func (n *nodes) send(ctx context.Context, c call) (*answer, *Error) {
-	c.route = cmp.Or(c.route, &n.calls)
 	start := time.Now()
 	end := start.Add(c.timeout)
-	problems := map[int]string{}
-	mayHaveHappened := false
+	problem, mayHaveHappened := "", false
 	fail := func(err *Error) (*answer, *Error) {
 		err.MayHaveHappened = mayHaveHappened
 		return nil, err
@@ -99,55 +122,85 @@ func (n *nodes) send(ctx context.Context, c call) (*answer, *Error) {
 		c.attempt = min(longest, n.allowForDistance(firstUrgentAttempt))
 	}
 	for pause := firstRetryPause; ctx.Err() == nil; pause = min(2*pause, maxRetryPause) {
-		node, sent := int(c.route.node.Load()), time.Now()
-		result, err := n.attempt(ctx, c, node)
+		if !n.search.hasMet.Load() || n.search.running.Load() != nil {
+			if err := n.search.await(ctx, end, problem); err != nil {
+				return fail(err)
+			}
+		}
+		a, due := n.addresses.first(), time.Now()
+		result, err := n.attempt(ctx, &n.calls, a, c)
 		if err == nil {
+			n.noteAnswer(&n.calls, a, result)
 			return result, nil
 		}
 		mayHaveHappened = mayHaveHappened || c.body != nil && err.MayHaveHappened
 		if ctx.Err() != nil {
-			if err.Err == ErrUnavailable {
-				n.noteCallerLeft(c, node, sent)
+			if c.body != nil {
+				due = due.Add(time.Duration(c.body.OpenMillis) * time.Millisecond)
+			}
+			if err.Err == ErrUnavailable && n.calls.failures.noteSilence(a.url, due) {
+				n.search.start() // so that short calls leave a silent node too
 			}
 			break
+		}
+		if err.isOfAddress || err.Err == ErrUnavailable {
+			n.addresses.moveToBack(a)
 		}
 		if err.Err != ErrUnavailable {
 			return fail(err)
 		}
-		if pause == firstRetryPause {
+		if problem == "" {
 			end = end.Add(min(c.open, time.Since(start)))
 		}
-		n.noteFailure(c.route, node, err)
-		problems[node] = n.members.url(node) + ": " + err.Message
+		problem = a.url + ": " + err.Message
+		n.noteFailure(&n.calls, a, err.Message)
+		n.search.start()
 		c.attempt = min(longest, 2*c.attempt)
 		delay := withJitter(pause)
 		if time.Until(end) <= delay {
-			return fail(noNodeAnswers(strings.Join(slices.Sorted(maps.Values(problems)), "; ")))
+			return fail(n.calls.failures.noNodeAnswers(problem))
 		}
 		sleep(ctx, delay)
 	}
 	return fail(cancelled(ctx))
 }
 
-// noteFailure moves a route away from a node that has failed.
-func (n *nodes) noteFailure(r *route, node int, err *Error) {
-	n.avoid(r, node)
-	if err.Reason != "OTHER_CLUSTER" {
-		n.noteCluster(node, noCluster)
+// renew sends a renewal in a race.
+func (n *nodes) renew(r *route, body *wire.Request, ttl time.Duration) (*answer, *Error) {
+	delay := n.search.delay(ttl)
+	result, winner, err := race(n.client.life, n, r, delay, func(ctx context.Context, a address) (*answer, *Error) {
+		result, err := n.attempt(ctx, r, a, call{path: "leases/renew", body: body, attempt: raceSteps * delay})
+		if err != nil && err.Reason == "OTHER_CLUSTER" {
+			n.search.start()
+		} else if err != nil && (err.isOfCredentials || err.isOfAddress) {
+			// These refusals concern no single lock, and can come from another server at that address.
+			err = nodeFailure(err.Message, false)
+		}
+		return result, err
+	})
+	if err == nil {
+		n.search.noteResponse(result.sent.elapsed())
+		n.noteAnswer(r, winner, result)
 	}
-	if r == &n.calls && n.failures.noteFailure(node, err.Message) {
-		n.client.warn("no node answers", "nodes", n.failures.String())
+	return result, err
+}
+
+func (n *nodes) noteAnswer(r *route, a address, result *answer) {
+	r.failures.noteAnswer()
+	n.leaseTime.set(result.Header.LeaseTime, result.sent)
+	n.search.refresh(r, a, result.Header.LeaderID)
+}
+
+func (n *nodes) noteFailure(r *route, a address, problem string) {
+	r.failures.noteFailure(a.url, problem)
+	if r == &n.calls && r.failures.takesWarning(n.addresses.inOrder()) {
+		n.client.warn("no node answers", "nodes", r.failures.String())
 	}
 }
 
-// noteCallerLeft counts the time for which an attempt has waited in vain, so that short calls leave a silent node too.
-func (n *nodes) noteCallerLeft(c call, node int, sent time.Time) {
-	if c.body != nil {
-		sent = sent.Add(time.Duration(c.body.OpenMillis) * time.Millisecond)
-	}
-	if c.route == &n.calls && n.failures.noteSilence(node, sent) >= n.allowForDistance(maxSilence) {
-		n.noteFailure(c.route, node, nodeFailure("timed out", true))
-	}
+// silenceOf tells why an address has not answered.
+func (n *nodes) silenceOf(a address) string {
+	return cmp.Or(n.names.problemOf(hostOf(a.url)), "timed out")
 }
 
 // explain adds to the error of a context what its call was waiting for.
@@ -160,15 +213,9 @@ func (n *nodes) explain(err *Error, subject, holder string) *Error {
 	} else {
 		err.Message += "; it was waiting for " + subject
 	}
-	if err.NodeFailures = n.failures.String(); err.NodeFailures != "" {
+	if err.NodeFailures = n.calls.failures.String(); err.NodeFailures != "" {
 		err.Message += "; no node answers (" + err.NodeFailures + ")"
 	}
-	return err
-}
-
-func noNodeAnswers(details string) *Error {
-	err := newError(ErrUnavailable, "UNAVAILABLE", "no node answers (%s)", details)
-	err.NodeFailures = details
 	return err
 }
 
@@ -188,111 +235,85 @@ func (n *nodes) sendInTurn(ctx context.Context, path string, body *wire.Request,
 	return result, err
 }
 
-func (n *nodes) attempt(ctx context.Context, c call, node int) (*answer, *Error) {
+// attempt sends a request to one node of the client's cluster.
+func (n *nodes) attempt(ctx context.Context, r *route, a address, c call) (*answer, *Error) {
 	sent := now()
-	received, err := n.exchange(ctx, c, node)
+	received, err := n.exchange(ctx, r, a, c)
 	if err != nil {
 		return nil, err
 	}
-	if received.status != http.StatusOK {
-		return nil, n.refusal(c.route, node, received)
+	reported := clusterOf(received.Header.ClusterID, 0)
+	if objection := n.cluster().objection(reported); objection != "" {
+		return nil, nodeFailure(objection, true)
 	}
-	result := &answer{Answer: received.answer, sent: sent, cluster: received.answer.ClusterID}
-	if result.Header != nil {
-		result.cluster = result.Header.ClusterID
-	} else if c.path != statusPath && c.path != membersPath || result.NodeID == "" && result.Term == 0 {
-		// The success of another service must not count as a renewal.
-		return nil, nodeFailure("the answer is not from Holdfast", true)
+	n.changeCluster(reported) // a new cluster had no id at the first contact
+	return &answer{Answer: received, sent: sent, cluster: reported.id}, nil
+}
+
+// status asks one node, whichever cluster it belongs to.
+func (n *nodes) status(ctx context.Context, r *route, a address, limit time.Duration) (*report, *Error) {
+	sent := now()
+	received, err := n.exchange(ctx, r, a, call{path: statusPath, attempt: limit})
+	if err != nil {
+		if err.isOfAddress {
+			n.addresses.moveToBack(a)
+		}
+		return nil, err
+	}
+	return &report{received.Status, clusterOf(received.ClusterID, received.Epoch), a, sent}, nil
+}
+
+func (n *nodes) exchange(ctx context.Context, r *route, a address, c call) (wire.Answer, *Error) {
+	request, err := n.request(ctx, a, c.path, c.body)
+	if err != nil {
+		return wire.Answer{}, err
+	}
+	received, err := exchange(r.transportTo(a), request, c.attempt)
+	if err != nil {
+		err.Message = cmp.Or(n.names.problemOf(request.URL.Hostname()), err.Message)
+		return wire.Answer{}, err
+	} else if received.status != http.StatusOK {
+		return wire.Answer{}, n.refusal(received)
 	}
 	if shortest := n.roundTrip.Load(); shortest == 0 || int64(received.roundTrip) < shortest {
 		n.roundTrip.CompareAndSwap(shortest, int64(received.roundTrip))
 	}
-	if err := n.checkCluster(ctx, node, result.cluster); err != nil {
-		err.MayHaveHappened = true
-		return nil, err
-	}
-	if result.Header != nil {
-		n.leaseTime.set(result.Header.LeaseTime, sent)
-	}
-	if result.Serving == nil || *result.Serving {
-		if c.route == &n.calls {
-			n.failures.noteAnswer()
-		}
-		n.followCluster(c, node, result.Answer)
-	}
-	return result, nil
+	return received.answer, nil
 }
 
-func (n *nodes) exchange(ctx context.Context, c call, node int) (*response, *Error) {
-	request, err := n.request(ctx, node, c.path, c.body)
-	if err != nil {
-		return nil, err
-	}
-	received, err := c.route.exchange(request, c.attempt)
-	if err == nil && c.path == statusPath {
-		n.members.noteID(node, received.answer.NodeID)
-	} else if err != nil {
-		err.Message = cmp.Or(n.names.problemOf(request.URL.Hostname()), err.Message)
-	}
-	return received, err
-}
-
-func (n *nodes) request(ctx context.Context, node int, path string, body *wire.Request) (*http.Request, *Error) {
-	request, problem := newRequest(ctx, n.members.url(node)+"/v1/"+path, body)
+func (n *nodes) request(ctx context.Context, a address, path string, body *wire.Request) (*http.Request, *Error) {
+	request, problem := newRequest(ctx, a.url+"/v1/"+path, body)
 	if problem != nil {
-		return nil, invalid("cannot make a request for %s: %v", n.members.url(node), problem)
+		return nil, invalid("cannot make a request for %s: %v", a.url, problem)
 	}
 	request.Header.Set("User-Agent", processName())
 	if token := n.config.token.get(); token != "" {
 		request.Header.Set("Authorization", "Bearer "+token)
 	}
-	if id := n.cluster.id(); id != "" {
+	if id := n.cluster().id; id != "" {
 		request.Header.Set("Holdfast-Cluster-Id", id)
 	}
 	return request, nil
 }
 
-func (n *nodes) refusal(r *route, node int, received *response) *Error {
+func (n *nodes) refusal(received *response) *Error {
 	problem := received.problem
-	detail := cmp.Or(problem.Detail, fmt.Sprint("HTTP status ", received.status))
-	err := &Error{Reason: problem.Reason, Message: detail, MayHaveHappened: problem.MayHaveHappened,
-		isOfCredentials: received.status == http.StatusUnauthorized}
-	switch problem.Reason {
-	case "OTHER_CLUSTER":
-		n.noteCluster(node, problem.Metadata.ClusterID)
-		return otherCluster(detail, problem.MayHaveHappened)
-	case "NO_LEADER":
-		n.cluster.noteNoLeader(node)
-		if !n.members.isMember(node) {
-			r.closeIdleConnections() // a load balancer chooses a node for each connection
-		}
-	case "TOO_LATE":
+	err := &Error{Reason: problem.Reason, Message: cmp.Or(problem.Detail, fmt.Sprint("HTTP status ", received.status)),
+		MayHaveHappened: problem.MayHaveHappened, isOfCredentials: received.status == http.StatusUnauthorized}
+	if problem.Reason == "TOO_LATE" {
 		n.leaseTime.forget()
 	}
-	if received.status >= 500 || slices.Contains(temporaryReasons, problem.Reason) {
-		return nodeFailure(detail, problem.MayHaveHappened || problem.Reason == "")
-	}
-	// The fault can be that of this address alone, so the next call begins at another one.
-	switch received.status {
-	case http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusRequestURITooLong:
+	switch status := received.status; {
+	case status >= 500 || slices.Contains(temporaryReasons, problem.Reason):
+		err.Err = ErrUnavailable
+	case status == http.StatusBadRequest, status == http.StatusRequestEntityTooLarge, status == http.StatusRequestURITooLong:
 		err.Err = ErrInvalid
-	case http.StatusUnauthorized, http.StatusForbidden:
-		err.Err = ErrDenied
-		if err.Reason != "ACCESS_DENIED" { // all nodes would answer the same
-			n.avoid(r, node)
-		}
-	case http.StatusNotFound:
-		n.avoid(r, node)
+	case status == http.StatusUnauthorized, status == http.StatusForbidden:
+		err.Err, err.isOfAddress = ErrDenied, err.Reason != "ACCESS_DENIED"
+	case status == http.StatusNotFound:
+		err.isOfAddress = true
 	}
 	return err
-}
-
-// avoid moves a route to the next node, unless another call has moved it already.
-func (n *nodes) avoid(r *route, node int) {
-	if r.node.CompareAndSwap(int32(node), int32(n.members.afterFailure(node))) &&
-		n.names.takesNextAddress(hostOf(n.members.url(node))) {
-		r.closeIdleConnections()
-	}
 }
 
 func (n *nodes) allowForDistance(limit time.Duration) time.Duration {

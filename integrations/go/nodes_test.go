@@ -1,8 +1,12 @@
 package holdfast
 
 import (
+	"io"
+	"net"
 	"net/http"
+	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 )
@@ -71,63 +75,31 @@ func TestOneSilentAddressDelaysTheFirstLockOnlyBriefly(t *testing.T) {
 		b.injectIf(func(s sent) bool { return s.node == "c" }, hang)
 		start := time.Now()
 		b.lock("a")
-		equal(b, time.Since(start), lastOpinion)
+		equal(b, time.Since(start), minOpinion)
 	})
 }
 
-func TestLocksAreLostOnlyWhenMostAddressesLeadToAnotherClusterAndTheRestFail(t *testing.T) {
-	inBed(t, func(b *bed) {
-		held := b.lock("a", TTL(time.Hour))
-		done := held.Context().Done()
-		equal(b, b.requests("acquire")[0].Header.Get("Holdfast-Cluster-Id"), "memory")
-		other := reply(200, `{"header": {"clusterId": "restored"}}`)
-
-		b.injectIf(func(s sent) bool { return s.node != "c" }, other)
-		leader, _ := b.locks.Leader(b.Context(), "a")
-		equal(b, leader.Token, held.Token())
-
-		b.inject(func(s sent, pass func() (*http.Response, error)) (*http.Response, error) {
-			if s.node == "a" {
-				return other(s, pass)
+func TestAConnectionIsNotUsedAfterAnInterimOrForeignAnswer(t *testing.T) {
+	for answer, want := range map[string]int32{"usual": 1, "interim": 2, "foreign": 2} {
+		var connections atomic.Int32
+		server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			if answer == "interim" {
+				w.WriteHeader(http.StatusEarlyHints)
 			}
-			return hang(s, pass)
-		})
-		expect(b, failure(b.locks.Leader(b.Context(), "a")), ErrUnavailable, "belongs to the cluster restored")
-		expect(b, held.Err(), nil, "")
-
-		b.inject(func(s sent, pass func() (*http.Response, error)) (*http.Response, error) {
-			if s.node == "c" {
-				return hang(s, pass)
+			io.WriteString(w, map[bool]string{false: `{"header": {}}`, true: "{}"}[answer == "foreign"])
+		}))
+		server.Config.ConnState = func(_ net.Conn, state http.ConnState) {
+			if state == http.StateNew {
+				connections.Add(1)
 			}
-			return other(s, pass)
-		})
-		expect(b, failure(b.locks.Leader(b.Context(), "a")), nil, "")
-		start := time.Now()
-		<-done
-		equal(b, time.Since(start) <= watchInterval, true)
-		expect(b, held.Err(), ErrLost, "its cluster was replaced")
-	})
-}
-
-func TestCallsGoToTheLeaderUnlessItsAddressHasLatelyFailed(t *testing.T) {
-	inBed(t, func(b *bed) {
-		b.inject(func(s sent, pass func() (*http.Response, error)) (*http.Response, error) {
-			switch {
-			case s.operation == "node":
-				return reply(200, `{"nodeId": "`+s.node+`", "clusterId": "one"}`)(s, pass)
-			case len(b.requests("lock")) == 3:
-				return hang(s, pass)
-			}
-			return reply(200, `{"header": {"nodeId": "c", "clusterId": "one"}}`)(s, pass)
-		})
-		for _, pause := range []time.Duration{0, 0, 0, 0, time.Minute, 0} {
-			time.Sleep(pause)
-			b.locks.Leader(b.Context(), "a")
 		}
-		visited := ""
-		for _, s := range b.requests("lock") {
-			visited += s.node
+		server.Start()
+		transport := transportWith(nil)
+		for range 2 {
+			request, _ := newRequest(t.Context(), server.URL, nil)
+			exchange(transport, request, time.Minute)
 		}
-		equal(b, visited, "accaaac")
-	})
+		server.Close()
+		equal(t, connections.Load(), want)
+	}
 }

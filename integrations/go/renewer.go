@@ -2,7 +2,6 @@ package holdfast
 
 import (
 	"container/heap"
-	"net/http"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -34,8 +33,8 @@ type renewalState struct {
 	isRefused atomic.Bool
 }
 
-func newRenewer(c *Client, transport http.RoundTripper) *renewer {
-	return &renewer{client: c, route: route{transport: transport}, changed: make(chan struct{}, 1)}
+func newRenewer(c *Client) *renewer {
+	return &renewer{client: c, route: route{newTransport: c.nodes.calls.newTransport}, changed: make(chan struct{}, 1)}
 }
 
 func (r *renewer) add(h *Held, sent instant) {
@@ -44,7 +43,6 @@ func (r *renewer) add(h *Held, sent instant) {
 	defer r.mu.Unlock()
 	if !r.isRunning {
 		r.isRunning = true
-		r.route.node.Store(r.client.nodes.calls.node.Load())
 		r.client.tasks.start(r.run)
 	}
 }
@@ -137,14 +135,14 @@ func (r *renewer) renewNow(all []*Held) {
 // renew sends one request, and schedules the next renewal of each lock.
 func (r *renewer) renew(due []*Held) {
 	var sent, byPosition []*Held
-	body, limit := &wire.Request{}, maxAttempt
+	body, ttl := &wire.Request{}, due[0].request.ttl
 	for _, h := range due {
 		if !h.wantsRenewal() {
 			r.retrySoon(h)
 			continue
 		}
 		sent = append(sent, h)
-		limit = min(limit, h.request.ttl/5) // so that other nodes can be tried before the lease expires
+		ttl = min(ttl, h.request.ttl)
 		for _, name := range h.request.names {
 			byPosition = append(byPosition, h)
 			body.Holds = append(body.Holds,
@@ -154,10 +152,7 @@ func (r *renewer) renew(due []*Held) {
 	if len(sent) == 0 {
 		return
 	}
-	nodes := r.client.nodes
-	limit = nodes.allowForDistance(limit)
-	result, err := nodes.send(r.client.life,
-		call{path: "leases/renew", body: body, route: &r.route, timeout: limit, attempt: limit})
+	result, err := r.client.nodes.renew(&r.route, body, ttl)
 	if err != nil {
 		r.onError(sent, err)
 		return
@@ -185,7 +180,7 @@ func (r *renewer) onError(sent []*Held, err *Error) {
 	first := sent[0]
 	switch {
 	case err.Err == ErrClosed:
-	case err.Err == ErrUnavailable || err.isOfCredentials: // the error concerns all locks, so the request is not split
+	case err.Err == ErrUnavailable: // the error concerns all locks, so the request is not split
 		if !r.isFailing.Swap(true) {
 			r.client.warn("cannot renew locks", "count", len(sent), "lock", first.request.title, "error", err)
 		}

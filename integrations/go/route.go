@@ -12,7 +12,9 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptrace"
+	"net/textproto"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -24,26 +26,49 @@ const (
 	maxIdleTime    = time.Minute // a node closes a connection after 75 s
 )
 
-// route has the connections and the preferred node for one kind of requests.
+// route has the connections for one kind of requests.
 type route struct {
-	transport http.RoundTripper
-	node      atomic.Int32
+	newTransport transportMaker
+	connections  int // to each address at most; 0 sets no limit
+	transports   sync.Map
+	failures     failures
 }
 
-// dialer opens the connections of a client.
+func (r *route) transportTo(a address) http.RoundTripper {
+	transport, exists := r.transports.Load(a)
+	if !exists {
+		transport, _ = r.transports.LoadOrStore(a, r.newTransport(r.connections, a.slot))
+	}
+	return transport.(http.RoundTripper)
+}
+
+// reconnect lets the next request to an address use a new connection.
+func (r *route) reconnect(a address) {
+	if transport, ok := r.transportTo(a).(*http.Transport); ok {
+		transport.CloseIdleConnections()
+	}
+}
+
+func (r *route) closeIdleConnections() {
+	for a := range r.transports.Range {
+		r.reconnect(a.(address))
+	}
+}
+
+// dialer opens the connections of a client to one address.
 type dialer struct {
 	settings
-	warn func(message string, attributes ...any)
-
-	// check can refuse a new connection without TLS.
-	check func(ctx context.Context, connection net.Conn, address string) error
+	names *names
+	slot  int
+	warn  func(message string, attributes ...any)
 }
 
-// newTransport opens at most this many connections to each node; 0 sets no limit. If a request gives up during the TLS
-// handshake, net/http completes the handshake for the next request.
-func (d dialer) newTransport(connections int) http.RoundTripper {
+// newTransport is a transportMaker. If a request gives up during the TLS handshake, net/http completes the handshake
+// for the next request.
+func (d dialer) newTransport(connections, slot int) http.RoundTripper {
+	d.slot = slot
 	return &http.Transport{
-		DialContext:         d.dialPlain,
+		DialContext:         d.dial,
 		DialTLSContext:      d.dialTLS,
 		MaxConnsPerHost:     connections,
 		MaxIdleConns:        connections,
@@ -56,18 +81,10 @@ func (d dialer) newTransport(connections int) http.RoundTripper {
 func (d dialer) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, maxAttempt)
 	defer cancel()
-	return d.DialContext(ctx, network, address)
-}
-
-func (d dialer) dialPlain(ctx context.Context, network, address string) (net.Conn, error) {
-	connection, err := d.dial(ctx, network, address)
-	if err == nil && d.check != nil {
-		if err = d.check(ctx, connection, address); err != nil {
-			connection.Close()
-			return nil, err
-		}
+	if d.DialContext != nil {
+		return d.DialContext(ctx, network, address)
 	}
-	return connection, err
+	return d.names.dial(ctx, network, address, d.slot)
 }
 
 func (d dialer) dialTLS(ctx context.Context, network, address string) (net.Conn, error) {
@@ -96,12 +113,6 @@ func (d dialer) dialTLS(ctx context.Context, network, address string) (net.Conn,
 	return secure, nil
 }
 
-func (r *route) closeIdleConnections() {
-	if transport, ok := r.transport.(*http.Transport); ok {
-		transport.CloseIdleConnections()
-	}
-}
-
 // response is what one node has sent for one request.
 type response struct {
 	status    int
@@ -111,45 +122,56 @@ type response struct {
 }
 
 // exchange sends a request once. Each of its errors is an ErrUnavailable.
-func (r *route) exchange(request *http.Request, limit time.Duration) (*response, *Error) {
+func exchange(transport http.RoundTripper, request *http.Request, limit time.Duration) (*response, *Error) {
 	ctx, cancel := context.WithTimeout(request.Context(), limit)
 	defer cancel()
-	var connectedAt atomic.Pointer[time.Time]
-	trace := &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) {
-		t := time.Now()
-		connectedAt.Store(&t)
-	}}
-	received, err := r.transport.RoundTrip(request.WithContext(httptrace.WithClientTrace(ctx, trace)))
-	var other foreignServer
-	if errors.As(err, &other) { // as if that server had refused the request
-		refusal := wire.Problem{Reason: "OTHER_CLUSTER", Detail: other.Error()}
-		refusal.Metadata.ClusterID = string(other)
-		return &response{status: http.StatusBadRequest, problem: refusal}, nil
-	} else if err != nil {
-		return nil, nodeFailure(explain(err, request), connectedAt.Load() != nil)
+	type connection struct {
+		net.Conn
+		at time.Time
+	}
+	var used atomic.Pointer[connection]
+	var hadInterimStatus atomic.Bool
+	trace := &httptrace.ClientTrace{
+		GotConn:        func(it httptrace.GotConnInfo) { used.Store(&connection{it.Conn, time.Now()}) },
+		Got1xxResponse: func(int, textproto.MIMEHeader) error { hadInterimStatus.Store(true); return nil },
+	}
+	received, err := transport.RoundTrip(request.WithContext(httptrace.WithClientTrace(ctx, trace)))
+	if err != nil {
+		return nil, nodeFailure(explain(err, request), used.Load() != nil)
 	}
 	defer received.Body.Close()
-	result := &response{status: received.StatusCode}
-	if t := connectedAt.Load(); t != nil {
-		result.roundTrip = time.Since(*t)
-	}
+	result, conn := &response{status: received.StatusCode}, cmp.Or(used.Load(), &connection{at: time.Now()})
+	result.roundTrip = time.Since(conn.at)
 	text, err := io.ReadAll(io.LimitReader(received.Body, maxAnswerBytes))
 	if err != nil {
 		return nil, nodeFailure(explain(err, request), true)
 	}
-	var body any = &result.answer
-	if result.status != http.StatusOK {
-		body = &result.problem
-	} else if strings.HasSuffix(request.URL.Path, "/v1/"+statusPath) {
-		body = &result.answer.Status
+	isKnown := result.read(text, strings.HasSuffix(request.URL.Path, "/v1/"+statusPath))
+	if conn.Conn != nil && (!isKnown || hadInterimStatus.Load()) {
+		conn.Close() // the next answer on it may not belong to its request
 	}
-	if json.Unmarshal(text, body) != nil {
+	if !isKnown {
 		return nil, nodeFailure(fmt.Sprintf("the answer with HTTP status %d is not from Holdfast", result.status), true)
 	}
-	if result.status == http.StatusConflict && result.problem.Answer != nil {
-		result.status, result.answer = http.StatusOK, *result.problem.Answer
-	}
 	return result, nil
+}
+
+// read reports whether a body is from a node. The success of another service must not count as a renewal.
+func (r *response) read(text []byte, isStatus bool) bool {
+	switch {
+	case r.status != http.StatusOK:
+		if json.Unmarshal(text, &r.problem) != nil {
+			return false
+		} else if r.status != http.StatusConflict || r.problem.Answer == nil {
+			return r.problem.Reason != ""
+		}
+		r.status, r.answer = http.StatusOK, *r.problem.Answer
+	case isStatus:
+		return json.Unmarshal(text, &r.answer.Status) == nil && r.answer.NodeID != ""
+	case json.Unmarshal(text, &r.answer) != nil:
+		return false
+	}
+	return r.answer.Header != nil
 }
 
 // nodeFailure says that one node has failed, and that another one can succeed.

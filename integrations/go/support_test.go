@@ -52,7 +52,7 @@ func (b *bed) newClient() *Client {
 	config := Config{Endpoints: []string{"http://a", "http://b", "http://c"}, Timeout: defaultTimeout,
 		Logger: slog.New(slog.NewTextHandler(b, nil))}
 	token, _ := newTokenSource("", "")
-	c := newClient(settings{Config: config, token: token}, func(int) http.RoundTripper { return b })
+	c := newClient(settings{Config: config, token: token}, func(int, int) http.RoundTripper { return b })
 	b.Cleanup(func() { c.Close() })
 	return c
 }

@@ -38,7 +38,7 @@ func usableTime(granted time.Duration) time.Duration {
 func attemptTime(timeout time.Duration) time.Duration { return min(timeout/3, maxAttempt) }
 
 // allowForDistance raises the limit of an attempt if the nodes are too far away to answer within it. The limit is at
-// most doubled, so that a renewal still has time for a second node.
+// most doubled, so that a call still has time for a second node.
 func allowForDistance(limit, roundTrip time.Duration) time.Duration {
 	return max(limit, min(roundTripsPerAttempt*roundTrip, 2*limit, maxAttempt))
 }

@@ -35,7 +35,6 @@ const send = ({ addresses, servername }, url, options, body) => new Promise((res
   }).on("error", reject).end(body);
 });
 async function post(client, api, path, body) {
-  if (api.proof && (await send(api, new URL("/livez", api.url).href, {})).clusterId !== api.proof) return;
   return send(api, api.url + path, { ...client.tls, method: "POST", headers: client.headers }, JSON.stringify(body));
 }
 async function call(client, path, body) {
@@ -92,7 +91,7 @@ function sendNow(all: { nodes: Nodes; request: Request; token?: string }[]): voi
   if (all.length === 0) return;
   try {
     const clients = [...new Set(all.map((it) => it.nodes))].map((nodes) => ({
-      apis: [...new Set([nodes.route.node, ...nodes.members.current])].map((it) => nodes.targetOf(it)),
+      apis: nodes.addresses.inOrder().map((it) => nodes.targetOf(it)),
       headers: nodes.headers(),
       tls: nodes.tls.current().pem,
       requests: all.filter((it) => it.nodes === nodes).map(({ request, token }) => ({ ...request, token })),

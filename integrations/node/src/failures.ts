@@ -2,35 +2,36 @@
 
 const MIN_OUTAGE_MS = 2000; // a shorter one, such as an election, is not logged
 const WARNING_INTERVAL_MS = 30_000;
+const SILENT = "no answer yet";
 const NOTE = "; holdfast: ";
 
 /** @internal Outlives each caller, so many short calls learn as much as a long one. */
 export class Failures {
   answeredAt = -Infinity;
   readonly #problems = new Map<string, string>();
-  /** By address: how long callers have waited in vain before they have left, and up to when that is counted. */
-  readonly #silences = new Map<string, { ms: number; countedTo: number }>();
   #since = Infinity;
   #warnedAt = -Infinity;
 
   noteAnswer(): void {
     [this.answeredAt, this.#since] = [performance.now(), Infinity];
     this.#problems.clear();
-    this.#silences.clear();
   }
 
   noteFailure(address: string, problem: string): void {
+    if (this.#problems.size === 0) this.#since = performance.now();
     this.#problems.set(address, problem);
-    this.#silences.set(address, { ms: 0, countedTo: performance.now() });
-    this.#since = Math.min(this.#since, performance.now());
   }
 
-  /** Records that a caller has left before an answer that was due at some time. Returns the sum for the node. */
-  noteSilence(address: string, due: number): number {
-    const [now, before] = [performance.now(), this.#silences.get(address) ?? { ms: 0, countedTo: -Infinity }];
-    const ms = before.ms + Math.max(0, now - Math.max(due, before.countedTo, this.answeredAt));
-    this.#silences.set(address, { ms, countedTo: now });
-    return ms;
+  /** Records that a caller has left. Tells whether its answer was due, and no other one has arrived since. */
+  noteSilence(address: string, due: number): boolean {
+    const isSilent = this.answeredAt <= due && due <= performance.now();
+    if (isSilent && !this.#problems.has(address)) this.noteFailure(address, SILENT);
+    return isSilent;
+  }
+
+  /** Records that an address has won a search. That does not show that calls succeed there. */
+  noteStatus(address: string): void {
+    if (this.#problems.get(address) === SILENT) this.#problems.delete(address);
   }
 
   /** Tells whether the client must now warn that it reaches none of its addresses. */
@@ -56,7 +57,6 @@ export class Failures {
   }
 
   toString(): string {
-    const silent = [...this.#silences].filter(([, it]) => it.ms > 0).map(([it]) => [it, "no answer yet"] as const);
-    return [...new Map([...silent, ...this.#problems])].map((it) => it.join(": ")).join("; ");
+    return [...this.#problems].map((it) => it.join(": ")).join("; ");
   }
 }

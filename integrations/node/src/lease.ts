@@ -144,7 +144,7 @@ export class Lease {
   /** Whether the lock is being renewed, and is certainly held in the cluster. */
   isLive(): boolean {
     if (this.#isStopped) return false;
-    if (this.#clusterId && this.#clusterId !== this.leases.nodes.clusterId) this.lose("its cluster was replaced");
+    if (this.#clusterId && this.#clusterId !== this.leases.nodes.clusterId) this.lose("its cluster was restored from a backup");
     else if (this.remainingMs <= 0) this.lose(this.#causeOfExpiry());
     return !this.#isStopped;
   }

@@ -123,10 +123,9 @@ class RenewalGroup {
     const holds = named.map(({ lease: { request, token }, name }) => {
       return { ownerId: request.owner, name, token, ttlMs: request.ttlMs };
     });
-    const limitMs = timing.renewalTime(Math.min(...due.map((it) => it.request.ttlMs)));
-    const ms = timing.allowForDistance(limitMs, this.nodes.roundTripMs);
+    const shortestTtlMs = Math.min(...due.map((it) => it.request.ttlMs));
     try {
-      const { body, sent } = await this.nodes.call("leases/renew", { holds }, { timeoutMs: ms, attemptMs: ms }, route);
+      const { body, sent } = await this.nodes.renew(route, { holds }, shortestTtlMs);
       this.#isFailing = false;
       body.goneHolds?.forEach((position) => named[position]?.lease.lose("the cluster has ended it"));
       for (const lease of due) {

@@ -7,8 +7,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 const MAX_AGE_MS = 2000; // a restarted pod has a new address at once
 const MAX_REFRESH_WAIT_MS = 50; // a working name server answers within this time
 
+const isAddress = (host: string) => isIP(host.replace(/^\[|\]$/g, "")) > 0;
+
 interface Host {
-  /** The last ones that were found. The first is tried first. */
+  /** The last ones that were found. Each keeps its position while the name has it. */
   addresses: LookupAddress[];
   askedAt: number;
   /** It continues if its callers leave. Its result is the error, if there is one. */
@@ -20,25 +22,29 @@ export class Names {
   readonly #hosts = new Map<string, Host>();
 
   constructor(given: string[]) {
-    given.filter((it) => !isIP(it.replace(/^\[|\]$/g, ""))).forEach((it) => this.#host(it));
+    given.filter((it) => !isAddress(it)).forEach((it) => this.#host(it));
   }
 
-  /** For the options of a connection, which then tries each address. */
-  readonly lookup: LookupFunction = (name, options, done) => {
-    void this.#find(name).then(
-      (all) => (options.all ? done(null, all) : done(null, all[0]!.address, all[0]!.family)),
-      (error: Error) => done(error, []),
-    );
-  };
-
-  /** After a failure, lets the next connection begin with another address. Tells whether the name has one. */
-  takesNextAddress(name: string): boolean {
-    const addresses = this.addressesOf(name);
-    return addresses.push(...addresses.splice(0, 1)) > 1;
+  /** For the options of a connection, which then tries each address, beginning with the one at a position. */
+  lookupFrom(slot: number): LookupFunction {
+    return (name, options, done) =>
+      void this.#find(name).then(
+        () => {
+          const all = this.addressesOf(name, slot);
+          return options.all ? done(null, all) : done(null, all[0]!.address, all[0]!.family);
+        },
+        (error: Error) => done(error, []),
+      );
   }
 
-  addressesOf(name: string): LookupAddress[] {
-    return this.#hosts.get(name)?.addresses ?? [];
+  /** Begins the first lookup of a name that will be needed. */
+  prepare(name: string): void {
+    if (!isAddress(name) && this.addressesOf(name).length === 0) this.#refresh(name);
+  }
+
+  addressesOf(name: string, slot = 0): LookupAddress[] {
+    const all = this.#hosts.get(name)?.addresses ?? [];
+    return [...all.slice(slot), ...all.slice(0, slot)];
   }
 
   /** Says so if connections to a host still wait for its first address. */
@@ -52,7 +58,7 @@ export class Names {
     return this.#hosts.get(name)!;
   }
 
-  async #find(name: string): Promise<LookupAddress[]> {
+  async #find(name: string): Promise<void> {
     const host = this.#host(name);
     this.#refresh(name);
     if (host.addresses.length === 0) {
@@ -63,7 +69,6 @@ export class Names {
     } else if (host.lookup) {
       await Promise.race([host.lookup, sleep(Math.max(0, host.askedAt + MAX_REFRESH_WAIT_MS - performance.now()))]);
     }
-    return [...host.addresses];
   }
 
   #refresh(name: string): void {

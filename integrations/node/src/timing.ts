@@ -11,7 +11,6 @@ export const ANSWER_AT_ONCE_MS = 1; // asks a node to answer at once; with 0, it
 export const FIRST_LONG_POLL_MS = 250; // only an answer names the holder, and the caller can leave at any time
 export const OPEN_AFTER_WAIT_MS = 250; // for the cluster to end a wait; a frozen node must not keep the caller longer
 export const FIRST_URGENT_ATTEMPT_MS = 1000; // of a request that other callers wait for; doubles up to MAX_ATTEMPT_MS
-export const MAX_SILENCE_MS = 1000; // for which callers wait in vain at one node, in sum, before the client leaves it
 export const MAX_LATE_RETURN_MS = 1000; // how long a cancelled call waits until it has left the queue
 export const LATE_REQUEST_MS = 30_000; // how long an unanswered release is repeated in the background
 export const ENDLESS_WAIT_MS = 1e12; // a longer wait is sent as one without a limit
@@ -38,7 +37,7 @@ export function attemptTime(timeoutMs: number): number {
 
 /**
  * Raises the time limit of an attempt if the nodes are too far away to answer within it. The limit is at most doubled,
- * so that a renewal still has time for a second node.
+ * so that a call still has time for a second node.
  */
 export function allowForDistance(limitMs: number, roundTripMs = 0): number {
   return Math.max(limitMs, Math.min(ROUND_TRIPS_PER_ATTEMPT * roundTripMs, 2 * limitMs, MAX_ATTEMPT_MS));
@@ -62,11 +61,6 @@ export function answerTime(ttlMs: number, timeoutMs: number): number {
 /** The pause of a wait that has no open request. The last poll comes just after the end of the wait. */
 export function pollPause(ttlMs: number, waitLeftMs: number, polling: number): number {
   return Math.min(Math.max(MIN_POLL_PAUSE_MS, polling * POLL_SPACING_MS), ttlMs / 3, waitLeftMs + AFTER_END_OF_WAIT_MS);
-}
-
-/** How long a renewal waits for one node, so that other nodes can be tried before the lease expires. */
-export function renewalTime(ttlMs: number): number {
-  return Math.min(ttlMs / 5, MAX_ATTEMPT_MS);
 }
 
 /** How long a caller waits for its release, which then continues in the background. */

@@ -60,8 +60,12 @@ export class TlsAgent extends https.Agent {
       .on("close", () => (clearTimeout(timer), this.#spare.delete(socket)));
   }
 
-  override destroy(): void {
+  closeSpareConnections(): void {
     this.#spare.forEach((_, socket) => socket.destroy());
+  }
+
+  override destroy(): void {
+    this.closeSpareConnections();
     super.destroy();
   }
 }

@@ -4,7 +4,7 @@ import { execFileSync, spawn } from "node:child_process";
 import dns from "node:dns";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { createServer, type IncomingMessage } from "node:http";
+import { createServer, type IncomingMessage, type RequestListener } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import { createServer as createTcpServer, type AddressInfo, type Socket } from "node:net";
 import { tmpdir } from "node:os";
@@ -15,7 +15,15 @@ import { rootCertificates } from "node:tls";
 import { connect, Denied, Unavailable, type LockOptions, type Settings } from "holdfast";
 import { until } from "./support.js";
 
-const GRANT = { header: {}, granted: { token: "7" }, current: {} };
+/** It is also the status of a node that serves. */
+const GRANT = { header: {}, granted: { token: "7" }, current: {}, nodeId: "n1", serving: true };
+const IDENTITY = "0123456789abcdef";
+const [OWN, RESTORED, FOREIGN] = ["1".repeat(16) + IDENTITY, "2".repeat(16) + IDENTITY, "3".repeat(32)];
+
+/** The token shows which epoch has granted a lock. */
+function inCluster(clusterId: string, epoch: number): [number, object] {
+  return [200, { ...GRANT, header: { clusterId }, clusterId, epoch: String(epoch), granted: { token: `${epoch + 1}` } }];
+}
 
 function node(status: number, body: object): Promise<string> {
   return scripted(() => [status, body]);
@@ -226,37 +234,73 @@ test("the lease time does not come from a node that is catching up", async () =>
   assert.equal(JSON.parse(acquire).tag.issuedAt, "90");
 });
 
-test("a client loses its locks and continues when all addresses lead to a restored cluster", async () => {
-  let [clusterId, refusals] = ["old", 0];
-  const address = await scripted(({ headers }) =>
-    (headers["holdfast-cluster-id"] ?? clusterId) === clusterId
-      ? [200, { ...GRANT, header: { clusterId } }]
-      : (refusals++, [409, { reason: "OTHER_CLUSTER", metadata: { cluster_id: clusterId } }]),
-  );
-  await using locks = connect(address, { timeoutMs: 60_000 });
-  const before = await locks.lock("a", { ttlMs: 600_000 });
-  clusterId = "new";
-  assert.ok((await locks.lock("b", { ttlMs: 600_000 })).isHeld);
-  assert.throws(() => before.check(), /cluster was replaced/);
-  assert.equal(refusals, 1);
+test("a client changes only to a higher epoch of its cluster, and loses its locks", async () => {
+  let [answer, requests] = [inCluster(OWN, 5), 0];
+  await using locks = connect(await scripted(() => (requests++, answer)), { timeoutMs: 60_000 });
+  const held = await locks.lock("a", { ttlMs: 600_000 });
+  answer = inCluster(FOREIGN, 9);
+  const next = locks.lease("b", { ttlMs: 600_000 });
+  for (const other of [inCluster(FOREIGN, 9), inCluster(RESTORED, 4)]) {
+    [answer, requests] = [other, 0];
+    await until(() => requests > 2);
+    assert.ok(held.isHeld);
+  }
+  answer = inCluster(RESTORED, 6);
+  assert.equal(await next, 7n);
+  assert.throws(() => held.check(), /restored from a backup/);
 });
 
-test("a client continues when most addresses lead to a restored cluster and the rest fail", async () => {
-  let clusters = ["old", "old", "old"];
-  const answer = (clusterId = ""): [number, object] =>
-    clusterId ? [200, { ...GRANT, header: { clusterId } }] : [503, { reason: "NO_LEADER" }];
-  const addresses = await Promise.all([0, 1, 2].map((i) => scripted(() => answer(clusters[i]))));
-  await using locks = connect(addresses, { timeoutMs: 60_000 });
-  const held = await locks.lock("a", { ttlMs: 600_000 });
-  for (const last of ["old", ""]) {
-    clusters = ["new", "new", last];
-    await locks.get("a");
-    assert.equal(held.isHeld, last === "old");
+test("a new client takes a lock only from the highest epoch of one cluster", async () => {
+  const [old, restored, foreign] = await Promise.all([
+    node(...inCluster(OWN, 0)),
+    node(...inCluster(RESTORED, 6)),
+    node(...inCluster(FOREIGN, 9)),
+  ]);
+  const token = async (endpoints: string[], clusterIdentity?: string) =>
+    connect(endpoints, { clusterIdentity, timeoutMs: 60_000 }).lease("a", { ttlMs: 600_000 });
+  assert.deepEqual([await token([old, restored]), await token([foreign, old], IDENTITY)], [7n, 1n]);
+  await assert.rejects(token([old, foreign]), /one cluster only/);
+  await assert.rejects(token([foreign], IDENTITY), /not to 0123456789abcdef/);
+  await assert.rejects(token([old], "prod"), /16 digits/);
+});
+
+/** A server that keeps its connections open. Returns its address, and the connection of each request. */
+async function keptAlive(listener: RequestListener): Promise<[string, Socket[]]> {
+  const sockets: Socket[] = [];
+  const server = createServer((request, response) => (sockets.push(request.socket.unref()), listener(request, response)));
+  await once(server.listen(0, "127.0.0.1").unref(), "listening");
+  return [`127.0.0.1:${(server.address() as AddressInfo).port}`, sockets];
+}
+
+test("a renewal passes silent addresses, and asks a load balancer again on a new connection", async () => {
+  const renewals: Socket[] = [];
+  const [balancer] = await keptAlive(({ url, socket }, response) => {
+    if (url!.endsWith("/renew")) renewals.push(socket);
+    if (socket !== renewals[0]) response.end(JSON.stringify(GRANT));
+  });
+  const [silent, asked] = await keptAlive(() => {});
+  await using locks = connect([balancer, silent], { timeoutMs: 60_000 });
+  const held = await locks.lock("a");
+  await until(() => renewals.length >= 3);
+  assert.ok(held.isHeld);
+  assert.ok(asked.length >= 2);
+  assert.notEqual(renewals[1], renewals[0]);
+});
+
+test("a connection is not used after an interim or foreign answer", async () => {
+  for (const kind of ["usual", "interim", "foreign"]) {
+    const [address, sockets] = await keptAlive((_, response) => {
+      if (kind === "interim") response.writeEarlyHints({ link: "</a>; rel=preload" });
+      response.end(JSON.stringify(kind === "foreign" && sockets.length === 1 ? {} : GRANT));
+    });
+    await using locks = connect(address, { timeoutMs: 60_000 });
+    await locks.check("a", 7n);
+    assert.equal(sockets[0] === sockets[1], kind === "usual", kind);
   }
 });
 
 test("the reason of a signal stays the error, and says what its first call was waiting for", async () => {
-  const waiting = { header: {}, waiting: { holder: { ownerLabel: "worker-7" } } };
+  const waiting = { ...GRANT, granted: undefined, waiting: { holder: { ownerLabel: "worker-7" } } };
   const [cancel, own] = [new AbortController(), new Error("own")];
   let acquires = 0;
   const address = await scripted(({ url }) => {
@@ -289,7 +333,7 @@ test("a crowd of waiters stays below the suggested limit of connections", async 
     const { name, blockMs } = JSON.parse((await text(request)) || "{}");
     if (blockMs) requests.set(name, (requests.get(name) ?? 0) + 1);
     if (blockMs > 250) open++;
-    else response.end(JSON.stringify({ header: {}, waiting: {} }));
+    else response.end(JSON.stringify({ header: {}, waiting: {}, serving: true }));
   });
   await once(server.listen(0, "127.0.0.1").unref(), "listening");
   const locks = connect(`127.0.0.1:${(server.address() as AddressInfo).port}`, { timeoutMs: 60_000 });

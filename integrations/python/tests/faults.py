@@ -14,7 +14,7 @@ import threading
 import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing
+from contextlib import closing, suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from unittest.mock import patch
 from urllib.parse import urlsplit
@@ -22,12 +22,23 @@ from urllib.parse import urlsplit
 import holdfast
 import holdfast.aio
 from holdfast._acquire import Acquire
+from holdfast._addresses import AddressList
 from holdfast._call_limit import CallLimit
 from holdfast._connections import Connection
 from holdfast._failures import Failures
+from holdfast._names import Names
+from holdfast._race import STEPS, Race, Retry
+from holdfast._route import Route
 from holdfast.guard import fenced_update
 
 GRANT = 200, {"header": {}, "granted": {"token": "7"}}
+IDENTITY = "0123456789abcdef"
+OWN, RESTORED, FOREIGN = "1" * 16 + IDENTITY, "2" * 16 + IDENTITY, "3" * 32
+
+
+def in_cluster(cluster_id, epoch):
+    """The token shows which epoch has granted a lock."""
+    return 200, {"header": {"clusterId": cluster_id, "epoch": str(epoch)}, "granted": {"token": str(epoch + 1)}}
 
 
 class Faults(unittest.TestCase):
@@ -46,6 +57,8 @@ class Faults(unittest.TestCase):
             def do_POST(self):
                 requests.append((self.path, self.headers, self.rfile.read(int(self.headers.get("Content-Length", 0)))))
                 status, body = answer(self.path)
+                if self.path == "/v1/node" and "header" in body:
+                    body = {"nodeId": "n1", "serving": True, **body["header"]}
                 self.send_response(status)
                 self.send_header("Content-Type", "application/json")
                 self.end_headers()
@@ -77,7 +90,8 @@ class Faults(unittest.TestCase):
             ):
                 theirs.sendall(response)
                 with patch("http.client.parse_headers", wraps=http.client.parse_headers) as slow_parser:
-                    self.assertEqual(connection.exchange("/v1/a", "", b"[]", 9), expected)
+                    connection.send_request("/v1/a", "", b"[]", 9)
+                    self.assertEqual(connection.receive(9), expected)
                 self.assertEqual(slow_parser.called, not is_usual)
                 request = theirs.recv(999)
                 self.assertRegex(request, rb"(?s)^POST /v1/a HTTP/1.1\r\nHost: lock-1\r\n.*Length: 2\r\n\r\n\[]$")
@@ -151,50 +165,61 @@ class Faults(unittest.TestCase):
         with patch("socket.getaddrinfo", name_server):
             self.assertEqual(holdfast.connect(f"shared.invalid:{port}", timeout=20).lease("a", ttl=600), 7)
 
-    def test_a_client_stays_with_its_cluster_when_only_learned_addresses_lead_to_another(self):
-        cluster_of_members = ["own"]
+    def test_a_connection_is_not_used_after_an_interim_or_foreign_answer(self):
+        final = b'HTTP/1.1 200 OK\r\ncontent-type: application/json\r\ncontent-length: 14\r\n\r\n{"header": {}}'
+        nodes = holdfast.connect("lock-1:80")._nodes
+        address = nodes.addresses.first
+        for response, is_kept in (
+            (final, True),
+            (b"HTTP/1.1 103 Early Hints\r\n\r\n", False),
+            (b"HTTP/1.1 100 Continue\r\n\r\n" + final, False),
+            (final.replace(b"header", b"others"), False),
+        ):
+            route, connection = Route(), Connection(address.url, 9, None, None)
+            connection.sock, theirs = socket.socketpair()
+            route.idle[address] = [connection]
+            with closing(route), theirs, suppress(Retry):
+                theirs.sendall(response)
+                try:
+                    nodes._exchange(route, address, "lock", None, 9)
+                finally:
+                    self.assertEqual(bool(route.idle[address]), is_kept, response)
 
-        def answer(cluster):
-            return 200, {**GRANT[1], "header": {"nodeId": "n2", "clusterId": cluster}}
+    def race(self, send, delay):
+        addresses = AddressList([urlsplit(f"http://{it}") for it in "abc"], Names([]), lambda _: True)
+        addresses.learn(addresses.first, {"nodeId": "n1"})
+        asked, renewed = [], []
 
-        given = self.node(lambda _: answer("own"))
-        learned = self.node(lambda _: answer(cluster_of_members[0]))
-        with holdfast.connect(given, timeout=60) as locks:
-            nodes = locks._process().nodes
-            locks.leader("a")
-            nodes._members.use({"n2": urlsplit(f"http://{learned}")})
-            locks.leader("a")
-            cluster_of_members[0] = "other"
-            locks.leader("a")
-            self.assertEqual(nodes.cluster_id, "own")
+        def ask(address):
+            asked.append(address.url.netloc)
+            return send(asked.copy())
 
-    def test_a_client_follows_a_restore_after_most_of_its_endpoints_were_replaced(self):
-        cluster = ["own"]
+        race = Race(addresses, delay, ask, lambda it, _: renewed.append(it.url.netloc), lambda *_: None)
+        return race.run(lambda: False), addresses, asked, renewed
 
-        def answer(path):
-            return 200, {**GRANT[1], "header": {"clusterId": cluster[0]}}
+    def test_a_race_passes_silent_addresses_and_asks_a_load_balancer_again_on_a_new_connection(self):
+        ended = threading.Event()
+        self.addCleanup(ended.set)
+        for attempts, winner in (3, "c"), (4, "a"):
+            won, addresses, _, renewed = self.race(lambda asked, n=attempts: len(asked) == n or ended.wait(), 0.1)
+            self.assertEqual((won[0].url.netloc, addresses.first), (winner, won[0]))
+            self.assertEqual(renewed[: attempts - 1], list("bca")[: attempts - 1])
 
-        kept, second, third = (self.node(answer) for _ in range(3))
-        removed = [self.node(lambda _: (502, {})) for _ in range(2)]
-        with holdfast.connect(kept, *removed, timeout=20) as locks:
-            nodes = locks._process().nodes
-            locks.leader("a")
-            nodes._members.use({f"n{i}": urlsplit(f"http://{it}") for i, it in enumerate((kept, second, third))})
-            cluster[0] = "restored"
-            locks.leader("a")
-            self.assertEqual(nodes.cluster_id, "restored")
+    def test_without_a_leader_a_race_sends_at_most_one_request_in_each_step(self):
+        def refuse(_):
+            raise Retry("no leader")
 
-    def test_a_client_whose_first_call_is_a_read_asks_for_the_members(self):
-        asked = threading.Event()
+        won, _, asked, _ = self.race(refuse, 0.02)
+        self.assertIsNone(won)
+        self.assertEqual(set(asked), set("abc"))
+        self.assertLessEqual(len(asked), 3 + STEPS - 1)
 
-        def answer(path):
-            if path == "/v1/node":
-                asked.set()
-            return 200, {**GRANT[1], "header": {"nodeId": "n2"}}
-
-        with holdfast.connect(self.node(answer), timeout=60) as locks:
-            locks.leader("a")
-            self.assertTrue(asked.wait(60))
+    def test_the_first_call_leaves_no_thread_that_could_hang_the_child_of_a_fork(self):
+        endpoints, before = [self.node(lambda _: GRANT) for _ in range(3)], set(threading.enumerate())
+        with patch.multiple("holdfast._search", _MIN_OPINION=60, _MAX_STATUS=60, race_delay=lambda *_: 60):
+            holdfast.connect(*endpoints, timeout=60).leader("a")
+        started = [it.name for it in set(threading.enumerate()) - before]
+        self.assertEqual([it for it in started if it.startswith("holdfast-")], [])
 
     def test_the_success_of_another_service_is_not_an_answer(self):
         other, node = self.node(lambda _: (200, {})), self.node(lambda _: (200, {"header": {}, "current": {}}))
@@ -214,36 +239,30 @@ class Faults(unittest.TestCase):
         holdfast.connect(self.node(lambda path: answers.get(path, GRANT)), timeout=60).lease("a", ttl=600)
         self.assertEqual(json.loads(self.requests[-1][2])["tag"]["issuedAt"], "90")
 
-    def test_a_client_loses_its_locks_and_continues_when_all_addresses_lead_to_a_restored_cluster(self):
-        cluster = ["old"]
-
-        def answer(_):
-            if self.requests[-1][1].get("Holdfast-Cluster-Id", cluster[0]) != cluster[0]:
-                return 409, {"reason": "OTHER_CLUSTER", "metadata": {"cluster_id": cluster[0]}}
-            return 200, {**GRANT[1], "header": {"clusterId": cluster[0]}}
-
-        with holdfast.connect(self.node(answer), timeout=60) as locks:
-            before = locks.lock("a", ttl=600)
-            self.assertEqual(self.requests[-1][1]["Holdfast-Cluster-Id"], "old")
-            cluster[0] = "new"
-            with locks.lock("b", ttl=600) as after:
-                self.assertTrue(after.is_held)
-            self.assertRaisesRegex(holdfast.LockLost, "cluster was replaced", before.check)
-
-    def test_a_client_continues_when_most_addresses_lead_to_a_restored_cluster_and_the_rest_fail(self):
-        clusters = ["old", "old", "old"]
-
-        def answer(cluster):
-            if not cluster:
-                return 503, {"reason": "NO_LEADER"}
-            return 200, {**GRANT[1], "header": {"clusterId": cluster}}
-
-        nodes = [self.node(lambda _, i=i: answer(clusters[i])) for i in range(3)]
-        with holdfast.connect(*nodes, timeout=60) as locks:
+    def test_a_client_changes_only_to_a_higher_epoch_of_its_cluster_and_loses_its_locks(self):
+        answers = [in_cluster(OWN, 5)]
+        with holdfast.connect(self.node(lambda _: answers[0]), timeout=60) as locks:
             held = locks.lock("a", ttl=600)
-            for clusters[:], is_held in (("new", "new", "old"), True), (("new", "new", ""), False):
-                locks.get("a")
-                self.assertEqual(held.is_held, is_held)
+            self.assertEqual(self.requests[-1][1]["Holdfast-Cluster-Id"], OWN)
+            locks._process().timeout = 1
+            for answers[0], problem in (in_cluster(FOREIGN, 9), f"not to {IDENTITY}"), (in_cluster(RESTORED, 4), "epoch"):
+                self.assertRaisesRegex(holdfast.Unavailable, f"{problem}|timed out|no answer yet", locks.leader, "a")
+                self.assertTrue(held.is_held)
+            answers[0], locks._process().timeout = in_cluster(RESTORED, 6), 60
+            self.assertEqual(locks.lease("b", ttl=600), 7)
+            self.assertRaisesRegex(holdfast.LockLost, "restored from a backup", held.check)
+
+    def test_a_new_client_takes_a_lock_only_from_the_highest_epoch_of_one_cluster(self):
+        old, new, foreign = (self.node(lambda _, it=it: in_cluster(*it)) for it in ((OWN, 0), (RESTORED, 6), (FOREIGN, 9)))
+
+        def token(*endpoints, **settings):
+            with patch.multiple("holdfast._search", _MIN_OPINION=60, _MAX_STATUS=60):
+                return holdfast.connect(*endpoints, timeout=60, **settings).lease("a", ttl=600)
+
+        self.assertEqual([token(old, new), token(foreign, old, cluster_identity=IDENTITY)], [7, 1])
+        self.assertRaisesRegex(holdfast.InvalidArgument, "one cluster only", token, old, foreign)
+        self.assertRaisesRegex(holdfast.InvalidArgument, f"not to {IDENTITY}", token, foreign, cluster_identity=IDENTITY)
+        self.assertRaisesRegex(holdfast.InvalidArgument, "16 digits", token, old, cluster_identity="prod")
 
     def test_the_next_attempt_continues_a_handshake_that_waits_at_the_node(self):
         folder = tempfile.TemporaryDirectory()
@@ -270,7 +289,7 @@ class Faults(unittest.TestCase):
         its_turn.set()
         locks._process().timeout = 60
         self.assertIsNone(locks.get("a"))
-        self.assertEqual(len(handshakes), 1)
+        self.assertEqual(len(handshakes), 2)  # this node closes the connection after its status
 
     def test_callers_wait_beyond_their_timeout_while_calls_are_answered_and_a_release_passes_them(self):
         failures = Failures()
@@ -357,7 +376,7 @@ class Faults(unittest.TestCase):
 
     def test_a_client_endpoint_without_a_port_has_the_default_port(self):
         with patch.dict(os.environ, {"HOLDFAST_ENDPOINTS": "lock-1"}, clear=True):
-            self.assertEqual(holdfast.connect()._nodes._urls[0].netloc, "lock-1:7431")
+            self.assertEqual(holdfast.connect()._nodes.addresses.first.url.netloc, "lock-1:7431")
 
 
 class Guards(unittest.TestCase):

@@ -260,12 +260,9 @@ class Programs(WithCluster, unittest.TestCase):
 
     def test_the_child_of_a_fork_without_hooks_takes_and_releases_its_own_lock(self):
         program = f"""if True:
-            import ctypes, holdfast, os, threading
+            import ctypes, holdfast, os
             locks = holdfast.connect(timeout=60)
             locks.leader("a")
-            # The child can hang if another thread waits for the interpreter's lock at the time of the fork.
-            for thread in set(threading.enumerate()) - {{threading.main_thread()}}:
-                thread.join()
             if ctypes.PyDLL(None).fork() == 0:
                 with locks.lock("{self.name}", ttl=600) as held:
                     print(held.is_held, flush=True)

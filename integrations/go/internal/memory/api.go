@@ -49,7 +49,8 @@ func (t *Table) RoundTrip(request *http.Request) (*http.Response, error) {
 	var answer wire.Answer
 	switch operation {
 	case "node":
-		answer.NodeID, answer.ClusterID = "memory", "memory"
+		answer.NodeID, answer.ClusterID, answer.Serving = "memory", "memory", true
+	case "members":
 	case "acquire":
 		answer = t.acquire(request.Context(), &body)
 	case "give-up":

@@ -70,11 +70,12 @@ type Status struct {
 	NodeID    string `json:"nodeId,omitempty"`
 	ClusterID string `json:"clusterId,omitempty"`
 	LeaseTime int64  `json:"leaseTime,string,omitempty"`
-	Serving   *bool  `json:"serving,omitempty"`
-	Term      int64  `json:"term,string,omitempty"`
+	Serving   bool   `json:"serving,omitempty"`
+	Epoch     int64  `json:"epoch,string,omitempty"`
 
-	LeaderID string   `json:"leaderId,omitempty"`
-	Members  []Member `json:"members,omitempty"`
+	LeaderID string                     `json:"leaderId,omitempty"`
+	Members  []Member                   `json:"members,omitempty"`
+	Troubles []struct{ Message string } `json:"troubles,omitempty"`
 }
 
 type Member struct {
@@ -132,10 +133,7 @@ type Problem struct {
 	Reason          string `json:"reason"`
 	Detail          string `json:"detail"`
 	MayHaveHappened bool   `json:"mayHaveHappened"`
-	Metadata        struct {
-		ClusterID string `json:"cluster_id"`
-	} `json:"metadata"`
 
-	// Answer is set for a refusal of the lock model. Nodes of 0.7.0 send it alone, with status 200.
+	// Answer is set for a refusal of the lock model.
 	Answer *Answer `json:"answer"`
 }

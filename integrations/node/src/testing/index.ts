@@ -85,6 +85,10 @@ class MemoryTransport implements Transport {
     return { body: { ...body, header: { appliedIndex } }, sent, clusterId: this.clusterId };
   }
 
+  renew(_route: Transport["route"], fields: object): Promise<Answer> {
+    return this.call("leases/renew", fields);
+  }
+
   awaitEvent(_name: string, afterIndex: string, signal: AbortSignal): Promise<void> {
     const hasChanged = () => this.table.index > Number(afterIndex);
     return this.table.awaitChange(hasChanged, performance.now() + MAX_EVENT_WAIT_MS, signal);

@@ -24,6 +24,10 @@ class CallLimit:
         self._urgent: OrderedDict[Signal, None] = OrderedDict()
         self._others: OrderedDict[Signal, None] = OrderedDict()
 
+    @property
+    def is_used(self) -> bool:
+        return bool(self._running)
+
     @contextmanager
     def permit(self, started: float, timeout: float, max_wait: float = 0, is_urgent: bool = False) -> Iterator[float]:
         """Waits until a call may run, and gives what is left of its timeout. Urgent calls pass the others.

@@ -19,6 +19,7 @@ from ._credentials import AccessToken, TlsFiles
 from ._errors import LockLost, NotAcquired, Unavailable, UsageError
 from ._held import Held
 from ._kept import warn_unless_released
+from ._known_cluster import checked_identity
 from ._mutex import BoundAtEntry, F, MutexState, Owner, is_attempt, too_late, works_later
 from ._nodes import Json, Nodes, allows_unencrypted_token, parse_endpoints, require_encryption, setting
 from ._transactions import Transaction, transaction_of
@@ -58,6 +59,7 @@ class Settings(TypedDict, total=False):
     tls_certificate: str | os.PathLike[str] | None
     tls_key: str | os.PathLike[str] | None
     ssl_context: ssl.SSLContext | None
+    cluster_identity: str | None
     allow_unencrypted_token: bool | None
 
 
@@ -70,6 +72,7 @@ def connect(
     tls_certificate: str | os.PathLike[str] | None = None,
     tls_key: str | os.PathLike[str] | None = None,
     ssl_context: ssl.SSLContext | None = None,
+    cluster_identity: str | None = None,
     allow_unencrypted_token: bool | None = None,
 ) -> Client:
     """Creates a client for the HTTP ports of some nodes, which name the others. Use one client for the whole program.
@@ -81,7 +84,8 @@ def connect(
     Other settings that are not given come from the variables HOLDFAST_HTTP_ENDPOINTS or HOLDFAST_ENDPOINTS,
     HOLDFAST_ACCESS_TOKEN, HOLDFAST_TLS_CA and so on. The client reads the files again when they have changed.
     `ssl_context` replaces the three TLS files. Without TLS, an access token is sent to another host only with
-    `allow_unencrypted_token`.
+    `allow_unencrypted_token`, and only to the given endpoints. With `cluster_identity`, the client refuses all other
+    clusters.
     """
     files = setting(tls_ca, "TLS_CA"), setting(tls_certificate, "TLS_CERTIFICATE"), setting(tls_key, "TLS_KEY")
     urls = parse_endpoints(endpoints, any(files) or ssl_context is not None)
@@ -90,7 +94,7 @@ def connect(
     token = AccessToken(setting(access_token, "ACCESS_TOKEN"), token_file)
     needs_tls = not allows_unencrypted_token(allow_unencrypted_token) and bool(token.get())
     require_encryption(urls if needs_tls else [])
-    nodes = Nodes(urls, tls, token, needs_tls)
+    nodes = Nodes(urls, tls, token, checked_identity(setting(cluster_identity, "CLUSTER_IDENTITY")))
     return Client(nodes, None if timeout is None else seconds("timeout", timeout, 0.1, 86_400))
 
 

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import http.client
 import io
-import json
 import re
 import socket
 import ssl
+from contextlib import suppress
 from functools import cached_property
 from typing import Any, cast
 from urllib.parse import SplitResult
@@ -43,11 +43,14 @@ class _Received(io.RawIOBase):
 class Connection(http.client.HTTPConnection):
     """A connection whose `connect` continues the TLS handshake if it is called again after a timeout."""
 
-    def __init__(self, url: SplitResult, timeout: float, names: Names, tls: ssl.SSLContext | None) -> None:
+    def __init__(
+        self, url: SplitResult, timeout: float, names: Names, tls: ssl.SSLContext | None, slot: int = 0
+    ) -> None:
         self.default_port = http.client.HTTPS_PORT if tls else http.client.HTTP_PORT
         super().__init__(url.netloc, timeout=timeout)
         self.created, self.tls, self._names = now(), tls, names
-        self._netloc = url.netloc
+        self._netloc, self._slot = url.netloc, slot
+        self._received: bytes | None = None
 
     @cached_property
     def _host(self) -> str:
@@ -59,7 +62,7 @@ class Connection(http.client.HTTPConnection):
         # Another kind of context can verify the certificate in `wrap_socket`, so its handshake cannot be deferred.
         defers = type(self.tls) is ssl.SSLContext
         if not self.sock:
-            self.sock = self._names.connect(self.host, self.port, self.timeout or 0)
+            self.sock = self._names.connect(self.host, self.port, self.timeout or 0, self._slot)
             self.sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             self.sock.settimeout(self.timeout)
             if self.tls:
@@ -69,35 +72,41 @@ class Connection(http.client.HTTPConnection):
             self.sock.settimeout(self.timeout)
             self.sock.do_handshake()
 
-    def shown_cluster(self) -> str:
-        """Returns the id that the server on this connection shows. It asks without the access token."""
-        self.request("GET", "/livez")
-        page = json.loads(self.getresponse().read())
-        if not self.sock or not isinstance(page, dict) or not page.get("clusterId"):
-            raise ConnectionRefusedError("the server there has not shown the id of the cluster")
-        return str(page["clusterId"])
+    def send_request(self, target: str, headers: str, body: bytes | None, timeout: float) -> None:
+        """Sends a GET, or a POST with a body, on the open connection."""
+        self._set_timeout(timeout)
+        head = f"{target} HTTP/1.1\r\nHost: {self._host}\r\nAccept-Encoding: identity\r\n{headers}"
+        if body is None:
+            self.sock.sendall(f"GET {head}\r\n".encode("ascii"))
+        else:
+            self.sock.sendall(f"POST {head}Content-Length: {len(body)}\r\n\r\n".encode("ascii") + body)
 
-    def exchange(self, target: str, headers: str, body: bytes | None, timeout: float) -> tuple[int, bytes | None]:
-        """Sends a GET, or a POST with a body, on the open connection. Returns the status, and the body if it is JSON.
+    def _set_timeout(self, timeout: float) -> None:
+        if self.sock.gettimeout() != timeout:
+            self.sock.settimeout(timeout)
+
+    def has_response(self) -> bool:
+        """Waits for the first bytes of the response, as long as the timeout of the request."""
+        with suppress(socket.timeout):
+            self._received = self.sock.recv(_RECEIVE_BYTES)
+        return self._received is not None
+
+    def receive(self, timeout: float) -> tuple[int, bytes | None]:
+        """Returns the status of the response, and its body if it is JSON.
 
         `http.client` needs more processor time than all the rest of a call, so it reads only the unusual responses.
         """
         sock = self.sock
-        if sock.gettimeout() != timeout:
-            sock.settimeout(timeout)
-        head = f"{target} HTTP/1.1\r\nHost: {self._host}\r\nAccept-Encoding: identity\r\n{headers}"
-        if body is None:
-            sock.sendall(f"GET {head}\r\n".encode("ascii"))
-        else:
-            sock.sendall(f"POST {head}Content-Length: {len(body)}\r\n\r\n".encode("ascii") + body)
-        received = sock.recv(_RECEIVE_BYTES)
+        self._set_timeout(timeout)
+        received, self._received = sock.recv(_RECEIVE_BYTES) if self._received is None else self._received, None
         usual = _USUAL_HEAD.match(received)
         if usual and len(received) == usual.end() + int(usual[2]):
             return int(usual[1]), received[usual.end() :]
         with http.client.HTTPResponse(cast(socket.socket, _Received(received, sock))) as response:
             response.begin()
             text = response.read()
-        if response.will_close:
+        # After an interim status, the final answer could be taken for that of the next request.
+        if response.will_close or received[9:10] in (b"", b"1"):
             self.close()
         return response.status, text if "json" in response.getheader("Content-Type", "") else None
 

@@ -8,6 +8,7 @@ from ._timing import now
 
 _MIN_OUTAGE = 2  # a shorter one, such as an election, is not logged
 _WARNING_INTERVAL = 30
+_SILENT = "no answer yet"
 
 
 class Failures:
@@ -18,22 +19,25 @@ class Failures:
         self._problems: dict[str, str] = {}
         self._since = math.inf
         self._warned_at = -math.inf
-        self._silences: dict[str, tuple[float, float]] = {}
-        """By address: how long callers have waited in vain before they have left, and up to when that is counted."""
 
     def note_answer(self) -> None:
-        self.answered_at, self._since, self._problems, self._silences = now(), math.inf, {}, {}
+        self.answered_at, self._since, self._problems = now(), math.inf, {}
 
     def note_failure(self, address: str, problem: str) -> None:
-        self._problems[address], self._silences[address] = problem, (0, now())
-        self._since = min(self._since, now())
+        self._since = min(self._since, now()) if self._problems else now()
+        self._problems[address] = problem
 
-    def note_silence(self, address: str, due: float) -> float:
-        """Records that a caller has left before an answer that was due at some time. Returns the sum for the node."""
-        total, counted_to = self._silences.get(address, (0, -math.inf))
-        total += max(0, now() - max(due, counted_to, self.answered_at))
-        self._silences[address] = total, now()
-        return total
+    def note_silence(self, address: str, due: float) -> bool:
+        """Records that a caller has left. Tells whether its answer was due, and no other one has arrived since."""
+        is_silent = self.answered_at <= due <= now()
+        if is_silent and address not in self._problems:
+            self.note_failure(address, _SILENT)
+        return is_silent
+
+    def note_status(self, address: str) -> None:
+        """Records that an address has won a search. That does not show that calls succeed there."""
+        if self._problems.get(address) == _SILENT:
+            self._problems.pop(address, None)
 
     def takes_warning(self, addresses: int) -> bool:
         """Tells whether the client must now warn that it reaches none of its addresses."""
@@ -44,5 +48,4 @@ class Failures:
         return True
 
     def __str__(self) -> str:
-        silent = {address: "no answer yet" for address, (total, _) in self._silences.copy().items() if total}
-        return "; ".join(f"{address}: {problem}" for address, problem in {**silent, **self._problems}.items())
+        return "; ".join(f"{address}: {problem}" for address, problem in self._problems.copy().items())

@@ -209,7 +209,7 @@ class Lease(Ending):
         if self._causes or self.leases.route.is_inherited:
             return False
         if self._cluster_id not in ("", self.leases.nodes.cluster_id):
-            self.lose("its cluster was replaced")
+            self.lose("its cluster was restored from a backup")
         elif now() >= self.limits.last_deadline <= self.deadline:
             self.lose("it was held for longer than max_hold")
         elif now() >= self.deadline:
@@ -359,7 +359,7 @@ class RenewalGroup:
         self.members: set[Lease] = set()
         self.is_behind = False
         """Whether leases are overdue because there are too many for one request."""
-        self._leases, self._shortest_ttl, self._route = leases, shortest_ttl, Route(leases.route.node)
+        self._leases, self._shortest_ttl, self._route = leases, shortest_ttl, Route()
         self._tick = min(shortest_ttl / 20, 0.5)
         self._deadline_moved = threading.Event()
         self._cluster_id = ""
@@ -450,10 +450,9 @@ class RenewalGroup:
             {"ownerId": it.request.owner, "name": name, "token": str(it.token), "ttlMs": round(it.request.ttl * 1000)}
             for it, name in named
         ]
-        timeout = timing.renewal_time(min(it.request.ttl for it in due))
-        timeout = timing.allow_for_distance(timeout, self._leases.nodes.round_trip)
+        ttl = min(it.request.ttl for it in due)
         try:
-            answer = self._leases.nodes.call(self._route, "leases/renew", {"holds": holds}, timeout, timeout)
+            answer = self._leases.nodes.renew(self._route, {"holds": holds}, ttl, lambda: self._is_over)
         except Unavailable as e:
             if not self._is_failing:
                 self._warn("Cannot renew %d locks, such as %s: %s", len(due), due[0].request.title, e)

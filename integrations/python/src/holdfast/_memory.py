@@ -5,12 +5,14 @@ from __future__ import annotations
 import itertools
 import math
 import threading
+from collections.abc import Callable
 from dataclasses import dataclass
 from urllib.parse import parse_qsl, urlsplit
 
+from ._addresses import Address
 from ._credentials import AccessToken
 from ._errors import InvalidArgument
-from ._nodes import Json, Nodes, Route
+from ._nodes import Answer, Json, Nodes, Route
 from ._timing import now
 
 _MAX_NAME_BYTES = 512
@@ -182,8 +184,17 @@ class MemoryNodes(Nodes):
     def __init__(self, table: MemoryTable) -> None:
         super().__init__([urlsplit("memory:")], None, AccessToken("", ""))
         self._table = table
+        self.search.has_met, self.search.refreshed_at = True, math.inf
 
-    def _exchange(self, route: Route, node: int, path: str, body: Json | None, timeout: float) -> tuple[int, Json]:
+    def lease_time(self, route: Route, timeout: float, is_over: Callable[[], bool]) -> str:
+        return "0"
+
+    def renew(self, route: Route, body: Json, ttl: float, is_over: Callable[[], bool]) -> Answer:
+        return self.call(route, "leases/renew", body, ttl)
+
+    def _exchange(
+        self, route: Route, address: Address, path: str, body: Json | None, timeout: float, patience: float = 0
+    ) -> tuple[int, Json]:
         route.check_process()
         path, _, query = path.partition("?")
         return 200, self._table.answer(path, body or dict(parse_qsl(query, keep_blank_values=True)))

@@ -17,6 +17,10 @@ _MAX_AGE = 2  # a restarted pod has a new address at once
 _MAX_REFRESH_WAIT = 0.05  # a working name server answers within this time
 
 
+def _no_answer_yet(name: str) -> str:
+    return f"no name server has answered for {name} yet"
+
+
 class _Lookup:
     """One question to the name server. It has its own thread, and continues if its callers leave."""
 
@@ -42,7 +46,7 @@ class _Host:
     def __init__(self, name: str) -> None:
         self.name = name
         self.addresses: list[str] = []
-        """The last ones that were found. The first is tried first."""
+        """The last ones that were found. Each keeps its position while the name has it."""
         self._lookup: _Lookup | None = None
         self._is_address = False
         with suppress(ValueError):
@@ -58,12 +62,15 @@ class _Host:
         self._lookup = None if self._is_address else _Lookup(self)
         return self._lookup
 
+    def is_awaited(self) -> bool:
+        return not self.addresses and self._lookup is not None and not self._lookup.done.is_set()
+
     def find(self, timeout: float) -> list[str]:
         lookup = self.refresh()
         if lookup:
             lookup.done.wait(max(0, lookup.started + _MAX_REFRESH_WAIT - now()) if self.addresses else timeout)
             if not self.addresses:
-                raise lookup.error or OSError(f"no name server has answered for {self.name} yet")
+                raise lookup.error or OSError(_no_answer_yet(self.name))
         return self.addresses
 
 
@@ -73,32 +80,37 @@ class Names:
     def __init__(self, given: list[str]) -> None:
         self._hosts = {name: _Host(name) for name in given}
 
-    def connect(self, name: str, port: int, timeout: float) -> socket.socket:
-        """Tries each address of a name."""
+    def connect(self, name: str, port: int, timeout: float, slot: int = 0) -> socket.socket:
+        """Tries each address of a name, beginning with the one at a position."""
         end, host = now() + timeout, self._hosts.setdefault(name, _Host(name))
         if not host.addresses:  # if the name server is slow, the first call waits only once for all names
             for other in list(self._hosts.values()):
                 other.refresh()
         addresses = host.find(timeout)
         error: OSError = socket.timeout("timed out")
-        for tried, address in enumerate(addresses):
+        for tried, address in enumerate(addresses[slot:] + addresses[:slot]):
             left = end - now()
             if left <= 0:
                 break
             try:
                 limit = min(left, max(left / (len(addresses) - tried), MIN_ATTEMPT))
-                connection = socket.create_connection((address, port), limit)
+                return socket.create_connection((address, port), limit)
             except OSError as e:
                 error = e
-            else:
-                host.addresses = sorted(host.addresses, key=address.__ne__)
-                return connection
         raise error
 
-    def takes_next_address(self, name: str) -> bool:
-        """After a failure, lets the next connection begin with another address. Tells whether the name has one."""
+    def prepare(self, name: str) -> None:
+        """Begins the first lookup of a name that will be needed."""
+        host = self._hosts.setdefault(name, _Host(name))
+        if not host.addresses:
+            host.refresh()
+
+    def problem_of(self, name: str) -> str:
+        """Says so if connections to a host still wait for its first address."""
         host = self._hosts.get(name)
-        addresses = host.addresses if host else []
-        if host and len(addresses) > 1:
-            host.addresses = addresses[1:] + addresses[:1]
-        return len(addresses) > 1
+        return _no_answer_yet(name) if host and host.is_awaited() else ""
+
+    def count(self, name: str) -> int:
+        """Returns the number of known addresses of a name, and at least 1."""
+        host = self._hosts.get(name)
+        return max(1, len(host.addresses) if host else 0)

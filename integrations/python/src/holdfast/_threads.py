@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 import threading
 import time
 from collections import deque
@@ -17,6 +18,17 @@ _T = TypeVar("_T")
 
 _MAX_IDLE_SECONDS = 0.2
 _MAX_POLL_LOAD = 0.2  # of the time
+
+
+def start_thread(name: str, task: Callable[[], object]) -> threading.Thread | None:
+    """Runs a task in a new thread. If the program is ending or has too many threads, the caller runs it."""
+    thread = threading.Thread(target=task, name=name, daemon=True)
+    if not sys.is_finalizing():  # a thread would never start then
+        with suppress(RuntimeError):
+            thread.start()
+            return thread
+    task()
+    return None
 
 
 class Signal:

@@ -18,7 +18,6 @@ ANSWER_AT_ONCE = 0.001  # asks a node to answer at once; with 0, it would choose
 FIRST_LONG_POLL = 0.25  # only an answer names the holder, and the caller can leave at any time
 OPEN_AFTER_WAIT = 0.25  # for the cluster to end a wait; a frozen node must not keep the caller much longer
 FIRST_URGENT_ATTEMPT = 1  # of a request that other callers wait for; doubles up to MAX_ATTEMPT
-MAX_SILENCE = 1  # for which callers wait in vain at one node, in sum, before the client leaves it
 MAX_LATE_RETURN = 1  # how long a cancelled call waits until it has left the queue
 LATE_REQUEST_TIME = 30  # how long an unanswered release is repeated in the background; outlasts an election
 ENDLESS_WAIT = 1e9  # a longer wait is sent as one without a limit
@@ -55,7 +54,7 @@ def attempt_time(timeout: float) -> float:
 def allow_for_distance(limit: float, round_trip: float | None) -> float:
     """Raises the time limit of an attempt if the nodes are too far away to answer within it.
 
-    The limit is at most doubled, so that a renewal still has time for a second node.
+    The limit is at most doubled, so that a call still has time for a second node.
     """
     return max(limit, min(_ROUND_TRIPS_PER_ATTEMPT * (round_trip or 0), 2 * limit, MAX_ATTEMPT))
 
@@ -78,11 +77,6 @@ def answer_time(ttl: float, timeout: float) -> float:
 def poll_pause(ttl: float, wait_left: float, polling: int) -> float:
     """Returns the pause of a wait that has no open request. The last poll comes just after the end of the wait."""
     return min(max(_MIN_POLL_PAUSE, polling * _POLL_SPACING), ttl / 3, wait_left + _AFTER_END_OF_WAIT)
-
-
-def renewal_time(ttl: float) -> float:
-    """Returns how long a renewal waits for one node, so that other nodes can be tried before the lease expires."""
-    return min(ttl / 5, MAX_ATTEMPT)
 
 
 def release_time(ttl: float, timeout: float) -> float:

@@ -342,7 +342,7 @@ final class OperatorsIT {
             assertThat(again).isNotNull();
             assertThat(token(CommandLineRun.of("acquire", "restored/2", "--endpoints", at, "--timeout", "60s")))
                     .isGreaterThan(last);
-            assertThat(clusterId(at)).hasSize(32).isNotEqualTo(clusterId);
+            assertThat(clusterId(at)).hasSize(32).isNotEqualTo(clusterId).endsWith(clusterId.substring(16));
         }
     }
 

@@ -40,6 +40,7 @@ public final class ClientBuilder {
     private Optional<Duration> timeout = Optional.empty();
     private double drift = 0.01;
     private String namespace = "";
+    private String clusterIdentity = "";
     private Optional<ClientTls> tls = Optional.empty();
     private Optional<Supplier<String>> accessToken = Optional.empty();
     private boolean allowsUnencryptedToken;
@@ -55,6 +56,7 @@ public final class ClientBuilder {
      *
      * <ul>
      *   <li>{@code HOLDFAST_ENDPOINTS}; by default, the usual ports of {@code holdfast up}
+     *   <li>{@code HOLDFAST_CLUSTER_IDENTITY}
      *   <li>{@code HOLDFAST_ACCESS_TOKEN_FILE}, or else {@code HOLDFAST_ACCESS_TOKEN}
      *   <li>{@code HOLDFAST_ALLOW_UNENCRYPTED_TOKEN} ({@code true} or {@code false})
      *   <li>{@code HOLDFAST_TLS_CA} (a file or {@code system}), {@code HOLDFAST_TLS_CERTIFICATE} and
@@ -72,6 +74,7 @@ public final class ClientBuilder {
         ClientVariables given = new ClientVariables(variables);
         try {
             use(ClientVariables.ENDPOINTS, given.endpoints().or(() -> Optional.of(LOCAL_CLUSTER)), this::endpoints);
+            given.clusterIdentity().ifPresent(this::clusterIdentity);
             Optional<Path> tokenFile = given.file(ClientVariables.TOKEN_FILE);
             use(ClientVariables.TOKEN_FILE, tokenFile, this::accessTokenFile);
             if (tokenFile.isEmpty()) {
@@ -94,7 +97,7 @@ public final class ClientBuilder {
     }
 
     /**
-     * Sets the nodes to which the client connects first. It finds the others.
+     * Sets the nodes to which the client connects first. It finds the others, unless it has an access token and no TLS.
      *
      * @param some host:port, at least one; invisible characters at the start and end are ignored
      * @return this
@@ -110,6 +113,24 @@ public final class ClientBuilder {
         }
         plain.forEach(ClientBuilder::requireEndpoint);
         endpoints = plain;
+        return this;
+    }
+
+    /**
+     * Names the only cluster that the client may use. Without this setting, that is the cluster to which its endpoints
+     * lead at its first call. A restore keeps the identity.
+     *
+     * @param identity as {@code holdfast cluster status} shows it; empty for any cluster
+     * @return this
+     */
+    public ClientBuilder clusterIdentity(String identity) {
+        if (!identity.isEmpty() && !identity.matches(ClientVariables.IDENTITY_FORM)) {
+            throw new HoldfastException.InvalidArgument(
+                    "cluster_identity",
+                    "cluster_identity is \"" + InvisibleCharacters.escape(identity) + "\"; "
+                            + ClientVariables.IDENTITY_RULE);
+        }
+        clusterIdentity = identity;
         return this;
     }
 
@@ -301,7 +322,14 @@ public final class ClientBuilder {
         Endpoints connections =
                 namespace.isEmpty() ? used.endpoints() : new Namespace(namespace).apply(used.endpoints());
         return new HoldfastClient(
-                new Router(endpoints, connections, used.clock(), timeout.orElse(DEFAULT_TIMEOUT), timeout.isPresent()),
+                new Router(
+                        endpoints,
+                        clusterIdentity,
+                        connections,
+                        used.clock(),
+                        used.agenda(),
+                        timeout.orElse(DEFAULT_TIMEOUT),
+                        timeout.isPresent()),
                 used,
                 threads,
                 new Reports(own, used.listeners()),
@@ -317,8 +345,8 @@ public final class ClientBuilder {
         if (tls.isPresent()) {
             return new Channels(new TlsFiles(tls.get()), accessToken);
         }
-        return keepsTokenOnThisHost()
-                ? Channels.onlyToLoopback(accessToken)
+        return accessToken.isPresent()
+                ? Channels.onlyTo(endpoints, accessToken.get())
                 : new Channels(InsecureChannelCredentials.create(), accessToken);
     }
 

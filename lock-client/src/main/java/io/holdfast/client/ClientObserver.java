@@ -53,7 +53,7 @@ public interface ClientObserver {
     default void renewed(int leases, Duration took) {}
 
     /**
-     * Called when a message with renewals has failed. The client repeats them.
+     * Called when a message with renewals has failed at all addresses, or is late. The client repeats them.
      *
      * @param leases how many
      */

@@ -3,6 +3,7 @@ package io.holdfast.client;
 import io.grpc.MethodDescriptor;
 import io.holdfast.client.internal.admin.BackupStream;
 import io.holdfast.client.internal.admin.ClusterSurvey;
+import io.holdfast.client.internal.connect.KnownCluster;
 import io.holdfast.client.internal.connect.RequestTags;
 import io.holdfast.client.internal.connect.Router;
 import io.holdfast.client.internal.protocol.RequestFields;
@@ -65,6 +66,18 @@ public final class ClusterAdmin {
          * @param contentBytes the size of the whole backup before compression
          */
         void received(long bytes, long contentBytes);
+    }
+
+    /**
+     * Returns the identity of the cluster, for {@link ClientBuilder#clusterIdentity}.
+     *
+     * @return 16 hexadecimal digits; empty if a new cluster has none yet
+     * @throws HoldfastException if no node answers in time
+     * @throws InterruptedException if the thread is interrupted
+     */
+    public String identity() throws InterruptedException {
+        router.search().meet(router.timeout());
+        return KnownCluster.identityOf(router.cluster().clusterId());
     }
 
     /**

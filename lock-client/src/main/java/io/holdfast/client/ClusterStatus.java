@@ -1,5 +1,6 @@
 package io.holdfast.client;
 
+import io.holdfast.client.internal.connect.KnownCluster;
 import java.util.List;
 import java.util.Optional;
 
@@ -11,11 +12,18 @@ import java.util.Optional;
  * @param term the highest term of any member
  * @param nodes its members, sorted by id
  * @param clusterId its random id, which changes when it is restored from a backup; empty if no member reports one
+ * @param epoch 0 if it was never restored; each restore raises it
  */
-public record ClusterStatus(String cluster, Optional<String> leader, long term, List<Node> nodes, String clusterId) {
+public record ClusterStatus(
+        String cluster, Optional<String> leader, long term, List<Node> nodes, String clusterId, long epoch) {
     /** Copies the list. */
     public ClusterStatus {
         nodes = List.copyOf(nodes);
+    }
+
+    /** {@return the identity of the cluster, which a restore keeps; empty if no member reports one} */
+    public String identity() {
+        return KnownCluster.identityOf(clusterId);
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.holdfast.client;
 
 import io.grpc.StatusRuntimeException;
+import io.holdfast.client.internal.connect.AddressList;
 import io.holdfast.client.internal.connect.Backoff;
 import io.holdfast.client.internal.connect.ResponseStream;
 import io.holdfast.client.internal.connect.Router;
@@ -30,7 +31,6 @@ public final class EventStream implements Watch.Source<LockEvent> {
     /** If a node sends nothing for this time, it is frozen or unreachable. */
     private static final Duration MAX_SILENCE = PROGRESS_INTERVAL.multipliedBy(4);
 
-    private static final long VERIFY_NANOS = Duration.ofSeconds(1).toNanos();
     private static final long MAX_PAUSE_NANOS = Duration.ofMillis(320).toNanos();
 
     /**
@@ -136,7 +136,7 @@ public final class EventStream implements Watch.Source<LockEvent> {
                 reason = "it sent nothing for " + MAX_SILENCE.toSeconds() + " s";
             } catch (StatusRuntimeException e) {
                 CallFailure failure = CallFailure.of(e);
-                router.cluster().learn(failure);
+                router.search().learn(failure);
                 if (!failure.isRetryable()) {
                     HoldfastException cause = failure.toException(false);
                     throw cause instanceof HoldfastException.TooOld gap ? skip(gap) : cause;
@@ -150,13 +150,9 @@ public final class EventStream implements Watch.Source<LockEvent> {
     private ResponseStream<io.holdfast.v1.WatchRequest, WatchResponse> connected() throws InterruptedException {
         ResponseStream<io.holdfast.v1.WatchRequest, WatchResponse> present = responses;
         if (present == null) {
-            if (!hasBegun) {
-                // The response names all members, for the case that the configured nodes fail later.
-                router.discovery().findNode(router.timeout());
-            }
-            List<String> all = router.cluster().endpoints();
+            router.search().meet(router.timeout());
+            List<String> all = router.cluster().addresses().all();
             endpoint = all.get(Math.floorMod(nextNode, all.size()));
-            router.discovery().verify(endpoint, VERIFY_NANOS);
             present = new ResponseStream<>(router.channel(endpoint), WatchServiceGrpc.getWatchMethod(), message());
             responses = present;
         }
@@ -221,7 +217,7 @@ public final class EventStream implements Watch.Source<LockEvent> {
         }
         hasBegun = true;
         isInterrupted = false;
-        router.discovery().refreshMembers(endpoint);
+        router.search().refresh(endpoint);
         backoff.reset();
     }
 
@@ -231,13 +227,14 @@ public final class EventStream implements Watch.Source<LockEvent> {
         nextNode++;
         if (hasBegun && !isInterrupted) {
             isInterrupted = true;
-            interrupted.accept("lost the connection to the node at " + endpoint + ": " + reason);
+            interrupted.accept(
+                    "lost the connection to the node at " + AddressList.endpointOf(endpoint) + ": " + reason);
         }
         if (!hasBegun && clock.nanoTime() - end >= 0) {
             throw new HoldfastException.Unavailable(
                     false,
-                    "no node could be watched within " + router.timeout().toMillis() + " ms (last: " + endpoint + ": "
-                            + reason + ")" + Router.NEXT_STEP);
+                    "no node could be watched within " + router.timeout().toMillis() + " ms (last: "
+                            + AddressList.endpointOf(endpoint) + ": " + reason + ")" + Router.NEXT_STEP);
         }
         clock.sleep(backoff.next());
     }

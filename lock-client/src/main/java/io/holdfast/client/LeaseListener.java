@@ -15,7 +15,8 @@ public interface LeaseListener {
     default void renewed(Grant grant) {}
 
     /**
-     * Called when a renewal has failed, and the client tries again.
+     * Called when a renewal has failed at all addresses, or has had no success for a quarter of the TTL. The client
+     * tries again.
      *
      * @param grant the grant
      * @param remaining the time until the deadline

@@ -103,7 +103,7 @@ public final class StaleReads {
 
     /** Asks one node after the other until one answers. */
     private <Q, R> R call(MethodDescriptor<Q, R> method, Q request) throws InterruptedException {
-        List<String> endpoints = router.cluster().endpoints();
+        List<String> endpoints = router.cluster().addresses().endpoints();
         for (String endpoint : endpoints.subList(0, endpoints.size() - 1)) {
             try {
                 return router.callNode(endpoint, method, request, LIMIT_PER_NODE);

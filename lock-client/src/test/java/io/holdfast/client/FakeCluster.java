@@ -110,6 +110,7 @@ public final class FakeCluster extends LockServiceGrpc.LockServiceImplBase imple
             out.onNext(GetNodeStatusResponse.newBuilder()
                     .setNodeId("n1")
                     .setLeaderId("n1")
+                    .setServing(true)
                     .setLeaseTime(leaseTime)
                     .addMembers(Member.newBuilder().setNodeId("n1").setEndpoint("n1:1"))
                     .build());

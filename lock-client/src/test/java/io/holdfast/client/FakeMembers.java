@@ -66,9 +66,6 @@ public final class FakeMembers implements Endpoints {
     /** Whether the nodes report that they have not caught up. */
     public volatile boolean isCatchingUp;
 
-    /** The name of the cluster. */
-    public volatile String cluster = "";
-
     /** Receives each call that changes something, before the response. */
     public Consumer<String> onAsked = what -> {};
 
@@ -154,7 +151,6 @@ public final class FakeMembers implements Endpoints {
             answer(
                     out,
                     GetNodeStatusResponse.newBuilder()
-                            .setCluster(cluster)
                             .setNodeId(id)
                             .setLeaderId("n1")
                             .setLeaderReady(leads)

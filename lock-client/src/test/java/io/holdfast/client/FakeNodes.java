@@ -89,10 +89,11 @@ public final class FakeNodes implements Endpoints {
         }
     }
 
-    private static final class Status extends ClusterServiceGrpc.ClusterServiceImplBase {
+    /** Reports a node that serves. */
+    static final class Status extends ClusterServiceGrpc.ClusterServiceImplBase {
         @Override
         public void getNodeStatus(GetNodeStatusRequest request, StreamObserver<GetNodeStatusResponse> out) {
-            out.onNext(GetNodeStatusResponse.getDefaultInstance());
+            out.onNext(GetNodeStatusResponse.newBuilder().setServing(true).build());
             out.onCompleted();
         }
     }

@@ -1,6 +1,7 @@
 package io.holdfast.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.grpc.Channel;
 import io.holdfast.client.internal.admin.ClusterSurvey;
@@ -45,7 +46,7 @@ class OtherAddressesTest {
     /** On a busy machine, the first call takes longer than the client waits for a status. */
     @BeforeEach
     void loadGrpcClasses() {
-        var unused = router("n1:1").discovery().statusOf("n1:1", true, MAX_WAIT);
+        var unused = router("n1:1").search().statusOf("n1:1", true, MAX_WAIT);
         used.clear();
     }
 
@@ -60,7 +61,7 @@ class OtherAddressesTest {
         Router router = router("outside:1", "outside:2", "outside:3");
 
         assertThat(rows(router)).containsExactly("n1 outside:1 []", "n2 outside:2 []", "n3 outside:3 []");
-        assertThat(router.cluster().target()).isEqualTo("outside:1");
+        assertThat(router.cluster().addresses().first()).isEqualTo("outside:1");
         assertThat(used).noneMatch(unreachable::contains);
     }
 
@@ -91,30 +92,30 @@ class OtherAddressesTest {
     }
 
     @Test
-    void a_leader_that_cannot_be_reached_is_not_tried_with_each_call() throws Exception {
+    void calls_move_to_the_leader_only_when_its_announced_address_has_answered() throws Exception {
         unreachable.addAll(List.of("n1:1", "n3:1"));
         Router router = router("outside:2");
-        var unused = router.discovery().statusOf("outside:2", false, MAX_WAIT);
-        var unusedToo = router.call(ClusterServiceGrpc.getListMembersMethod(), ListMembersRequest.getDefaultInstance());
-
-        unused = router.discovery().statusOf("outside:2", false, MAX_WAIT);
-        assertThat(router.cluster().target()).isEqualTo("outside:2");
+        assertThat(addressAfterCall(router)).isIn("outside:2", "n2:1");
 
         unreachable.clear();
-        unused = router.discovery().statusOf("n1:1", false, MAX_WAIT);
-        assertThat(router.cluster().target()).isEqualTo("n1:1");
+
+        await().until(() -> addressAfterCall(router), "n1:1"::equals);
     }
 
     @Test
     void the_announced_address_is_used_when_a_load_balancer_fails() throws Exception {
         Router router = router("outside:1");
-        var unused = router.discovery().statusOf("outside:1", false, MAX_WAIT);
+        assertThat(addressAfterCall(router)).isEqualTo("outside:1");
+
         unreachable.add("outside:1");
 
-        var unusedToo = router.call(ClusterServiceGrpc.getListMembersMethod(), ListMembersRequest.getDefaultInstance());
-        unused = router.discovery().statusOf("n2:1", false, MAX_WAIT);
+        assertThat(addressAfterCall(router)).startsWith("n");
+    }
 
-        assertThat(router.cluster().target()).isEqualTo("n1:1");
+    private String addressAfterCall(Router router) throws InterruptedException {
+        clock.passMillis(5_000);
+        var _ = router.call(ClusterServiceGrpc.getListMembersMethod(), ListMembersRequest.getDefaultInstance());
+        return router.cluster().addresses().first();
     }
 
     private Router router(String... endpoints) {

@@ -138,8 +138,10 @@ class SessionsTest {
         final Set<String> gone = ConcurrentHashMap.newKeySet();
         private final BlockingQueue<KeepAliveRequest> renewals = new LinkedBlockingQueue<>();
         private final String name = UUID.randomUUID().toString();
-        final Server server =
-                InProcessServerBuilder.forName(name).addService(this).build();
+        final Server server = InProcessServerBuilder.forName(name)
+                .addService(this)
+                .addService(new FakeNodes.Status())
+                .build();
         private final ManagedChannel channel =
                 InProcessChannelBuilder.forName(name).build();
 

@@ -9,6 +9,7 @@ import io.holdfast.cli.output.ShellWords;
 import io.holdfast.cli.process.SecretFiles;
 import io.holdfast.cli.process.TemporaryFolder;
 import io.holdfast.client.HoldfastClient;
+import io.holdfast.client.internal.shared.ClientVariables;
 import io.holdfast.protocol.Pem;
 import io.holdfast.server.access.AccessTokens;
 import java.io.IOException;
@@ -177,6 +178,7 @@ final class AccessFolder {
         }
         Map<String, String> variables = new LinkedHashMap<>();
         variables.put("HOLDFAST_ENDPOINTS", ApplicationEndpoints.of(client));
+        ApplicationEndpoints.identityOf(client).ifPresent(it -> variables.put(ClientVariables.CLUSTER_IDENTITY, it));
         Optional.ofNullable(System.getenv("HOLDFAST_HTTP_ENDPOINTS"))
                 .ifPresent(it -> variables.put("HOLDFAST_HTTP_ENDPOINTS", it));
         try {

@@ -1,5 +1,6 @@
 package io.holdfast.cli.cluster;
 
+import static io.holdfast.client.internal.shared.ClientVariables.CLUSTER_IDENTITY;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.holdfast.cli.options.ClientCommand;
@@ -16,6 +17,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -26,7 +28,7 @@ import picocli.CommandLine.Parameters;
 /** {@code holdfast auth endpoints}: the endpoints in the files of applications. */
 @Command(
         name = "endpoints",
-        description = "Renews the addresses of the cluster in the files of applications.",
+        description = "Renews the addresses and the identity in files of applications.",
         footer = {
             "",
             "Run it after a change of the hosts, and give each application its file again. Its token stays valid.",
@@ -41,6 +43,7 @@ public final class ApplicationEndpoints extends ClientCommand {
     public static final String VARIABLE = "HOLDFAST_APPLICATION_ENDPOINTS";
 
     private static final Pattern LINE = Pattern.compile("(?m)^((?:export +)?HOLDFAST_ENDPOINTS=)(.*)$");
+    private static final Pattern IDENTITY_LINE = Pattern.compile("(?m)^((?:export +)?)" + CLUSTER_IDENTITY + "=.*$");
     private static final Pattern HTTP_LINE = Pattern.compile("(?m)^(export +)?HOLDFAST_HTTP_ENDPOINTS=");
 
     @Parameters(arity = "1..*", paramLabel = "FILE", description = "A file NAME.env of 'holdfast auth create --dir'.")
@@ -71,9 +74,32 @@ public final class ApplicationEndpoints extends ClientCommand {
         return outdated;
     }
 
-    /** {@return the text of an application's file with the present endpoints, unless it also names HTTP endpoints} */
+    /**
+     * {@return the text of an application's file with the present identity and endpoints} HTTP endpoints keep both
+     * lists.
+     */
     static String renewed(String text, HoldfastClient client) throws InterruptedException {
-        return HTTP_LINE.matcher(text).find() ? text : withEndpoints(text, of(client));
+        return withIdentity(
+                HTTP_LINE.matcher(text).find() ? text : withEndpoints(text, of(client)), identityOf(client));
+    }
+
+    /** {@return the identity of the cluster; empty if no node reports it} */
+    static Optional<String> identityOf(HoldfastClient client) throws InterruptedException {
+        return Optional.of(client.admin().identity()).filter(it -> !it.isEmpty());
+    }
+
+    /** Replaces the identity, or adds it after the endpoints and lets a shell export it. */
+    static String withIdentity(String text, Optional<String> identity) {
+        if (identity.isEmpty()) {
+            return text;
+        }
+        String assignment = CLUSTER_IDENTITY + "=" + identity.get();
+        if (IDENTITY_LINE.matcher(text).find()) {
+            return IDENTITY_LINE.matcher(text).replaceAll("$1" + assignment);
+        }
+        return text.replaceAll("(?m)^(FOR_SHELLS=1; export )", "$1" + CLUSTER_IDENTITY + " ")
+                .replaceAll("(?m)(; unset FOR_SHELLS.*) " + CLUSTER_IDENTITY, "$1")
+                .replaceAll("(?m)^((?:export +)?)HOLDFAST_ENDPOINTS=.*$", "$0\n$1" + assignment);
     }
 
     private static String withEndpoints(String text, String endpoints) {
@@ -88,8 +114,10 @@ public final class ApplicationEndpoints extends ClientCommand {
                 texts.put(file, read(file));
             }
             String endpoints = of(client);
+            Optional<String> identity = identityOf(client);
             for (Map.Entry<Path, String> it : texts.entrySet()) {
-                Files.writeString(it.getKey(), withEndpoints(it.getValue(), endpoints), ISO_8859_1);
+                Files.writeString(
+                        it.getKey(), withIdentity(withEndpoints(it.getValue(), endpoints), identity), ISO_8859_1);
             }
             List<String> names = files.stream().map(Path::toString).toList();
             return print(

@@ -38,7 +38,7 @@ public final class ClusterCommand {
                 "Nodes with the same applied index have the same digest; if not, report it. With more than 100,000"
                         + " leases or 64 MiB of data no digest is shown; 'backup' shows it.",
                 "'holdfast doctor' shows more, and what to do.",
-                "With -o json: cluster, clusterId, leader, term, problems[], nodes[] (id, endpoint, role, reachable,"
+                "With -o json: cluster, clusterId, identity, epoch, leader, term, problems[], nodes[] (id, endpoint, role, reachable,"
                         + " appliedIndex, digest, leases, version, serving, troubles[] (kind, message), featureLevel,"
                         + " featureLevelKnown, priority). A node with a higher priority than the leader also has"
                         + " leadershipAttemptMs and leadershipObstacle.",
@@ -85,6 +85,8 @@ public final class ClusterCommand {
         text.append(status.cluster().isEmpty() ? "" : " " + status.cluster());
         text.append(": ").append(leader).append('\n').append(TextTable.of(HEADS.subList(0, columns), rows));
         text.append(status.clusterId().isEmpty() ? "" : "\ncluster id " + status.clusterId());
+        text.append(
+                status.clusterId().isEmpty() ? "" : "\nidentity " + status.identity() + ", epoch " + status.epoch());
         text.append(featureLevels(status.nodes()));
         Priorities.attempts(status).forEach(attempt -> text.append('\n').append(attempt));
         ClusterProblems.of(status).forEach(problem -> text.append('\n').append(problem));
@@ -124,7 +126,9 @@ public final class ClusterCommand {
                 .put("term", status.term())
                 .put("problems", ClusterProblems.of(status))
                 .put("nodes", status.nodes().stream().map(ClusterCommand::json).toList())
-                .put("clusterId", status.clusterId());
+                .put("clusterId", status.clusterId())
+                .put("identity", status.identity())
+                .put("epoch", status.epoch());
     }
 
     private static JsonObject json(ClusterStatus.Node node) {

@@ -1,6 +1,7 @@
 package io.holdfast.cli.cluster;
 
 import io.holdfast.cli.output.ShellWords;
+import io.holdfast.client.internal.shared.ClientVariables;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -11,6 +12,7 @@ public final class VariablesFile {
     private static final List<String> OTHERS = List.of(
             ApplicationEndpoints.VARIABLE,
             "HOLDFAST_HTTP_ENDPOINTS",
+            ClientVariables.CLUSTER_IDENTITY,
             "HOLDFAST_TLS_CA",
             "HOLDFAST_TLS_CERTIFICATE",
             "HOLDFAST_TLS_KEY",

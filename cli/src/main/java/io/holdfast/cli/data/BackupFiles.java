@@ -257,11 +257,22 @@ final class BackupFiles {
                 + digestLine(facts)
                 + "\nlog        continues after index " + restored.index()
                 + "\ncluster id " + restored.clusterId()
+                + "\nidentity   " + identity(restored)
                 + warning.map(it -> "\nwarning    " + it).orElse("")
                 + "\naccess     " + access(restored)
                 + text(restored.holds())
                 + "\nnext       "
                 + next;
+    }
+
+    private static String identity(BackupRestorer.Restored restored) {
+        Optional<String> ofBackup = restored.backup().identity();
+        if (ofBackup.equals(Optional.of(restored.identity()))) {
+            return restored.identity() + ", as before; running clients continue with this cluster";
+        }
+        return restored.identity() + " is new, because the backup has "
+                + (ofBackup.isEmpty() ? "none" : "another cluster name")
+                + ". Update the files of applications with 'holdfast auth endpoints', and restart the applications";
     }
 
     private static String digestLine(BackupManifest.Facts facts) {
@@ -332,6 +343,7 @@ final class BackupFiles {
                                 .put("createdAt", restored.backup().createdAt()))
                 .put("index", restored.index())
                 .put("clusterId", restored.clusterId())
+                .put("identity", restored.identity())
                 .put("epoch", restored.epoch())
                 .put("warning", warning.orElse(""))
                 .put("accessWarning", access(restored))

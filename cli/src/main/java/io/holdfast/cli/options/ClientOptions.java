@@ -137,6 +137,7 @@ public final class ClientOptions {
                             + "', or from admin.env in the same folder");
         }
         ClientBuilder client = HoldfastClient.builder().endpoints(nodes).timeout(timeout);
+        read(ClientVariables::clusterIdentity).ifPresent(client::clusterIdentity);
         tls().ifPresent(client::tls);
         boolean isAllowed = allowsUnencryptedToken
                 || read(ClientVariables::allowsUnencryptedToken).orElse(false);

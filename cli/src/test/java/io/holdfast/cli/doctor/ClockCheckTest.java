@@ -52,6 +52,6 @@ class ClockCheckTest {
         NodeHealth health =
                 new NodeHealth(true, List.of(), "/data", OptionalLong.empty(), Optional.empty(), Optional.of(clock));
         Node node = new Node("n1", "h:7401", "LEADER", true, 9, "", 0, "1", 2, 2, "", health, Optional.empty());
-        return new ClusterStatus("test", Optional.of("n1"), 3, List.of(node), "");
+        return new ClusterStatus("test", Optional.of("n1"), 3, List.of(node), "", 0);
     }
 }

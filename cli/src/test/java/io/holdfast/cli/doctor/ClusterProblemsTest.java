@@ -134,7 +134,7 @@ class ClusterProblemsTest {
 
     private static List<String> problems(String leader, Node... nodes) {
         Optional<String> known = Optional.of(leader).filter(id -> !id.isEmpty());
-        return ClusterProblems.of(new ClusterStatus("test", known, 3, List.of(nodes), ""));
+        return ClusterProblems.of(new ClusterStatus("test", known, 3, List.of(nodes), "", 0));
     }
 
     private static Node up(String id) {

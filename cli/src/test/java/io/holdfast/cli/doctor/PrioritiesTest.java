@@ -27,7 +27,7 @@ class PrioritiesTest {
     }
 
     private static ClusterStatus cluster(Node... nodes) {
-        return new ClusterStatus("test", Optional.of("n2"), 1, List.of(nodes), "");
+        return new ClusterStatus("test", Optional.of("n2"), 1, List.of(nodes), "", 0);
     }
 
     @Test

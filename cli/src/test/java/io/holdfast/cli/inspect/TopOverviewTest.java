@@ -148,7 +148,8 @@ final class TopOverviewTest {
                                         down,
                                         Optional.empty()),
                         node("n3", "FOLLOWER", index)),
-                "");
+                "",
+                0);
     }
 
     private static ClusterStatus.Node node(String id, String role, long index) {

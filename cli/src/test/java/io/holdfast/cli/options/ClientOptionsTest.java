@@ -40,7 +40,7 @@ class ClientOptionsTest {
     void a_cluster_with_another_name_was_not_started_by_up_although_it_has_the_default_addresses() {
         ClientOptions defaults = new ClientOptions();
 
-        assertThat(defaults.isStartedByUp(new ClusterStatus("prod", Optional.empty(), 0, List.of(), "")))
+        assertThat(defaults.isStartedByUp(new ClusterStatus("prod", Optional.empty(), 0, List.of(), "", 0)))
                 .isFalse();
     }
 

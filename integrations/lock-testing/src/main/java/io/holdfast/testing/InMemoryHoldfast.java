@@ -40,6 +40,8 @@ public final class InMemoryHoldfast implements AutoCloseable {
     /** A restore skips log indexes, as that of a real cluster does. */
     private static final long RESTORE_GAP = 1L << 34;
 
+    private final String identity = MemoryNode.newIdentity();
+
     private final Thread test = Thread.currentThread();
     private final PendingRequests pendingRequests = new PendingRequests();
     private final VirtualClock clock = new VirtualClock(pendingRequests);
@@ -51,7 +53,7 @@ public final class InMemoryHoldfast implements AutoCloseable {
 
     private InMemoryHoldfast(int watchBuffer) {
         this.watchBuffer = watchBuffer;
-        this.node = new MemoryNode(clock, new LockTable(Limits.DEFAULT, NodeKeyspaces.ALL), watchBuffer);
+        this.node = new MemoryNode(clock, new LockTable(Limits.DEFAULT, NodeKeyspaces.ALL), watchBuffer, identity);
     }
 
     /**
@@ -168,7 +170,8 @@ public final class InMemoryHoldfast implements AutoCloseable {
      */
     public void restore(InMemoryBackup backup) {
         MemoryNode before = node;
-        node = new MemoryNode(clock, backup.at(before.read(LockTable::appliedIndex) + RESTORE_GAP), watchBuffer);
+        node = new MemoryNode(
+                clock, backup.at(before.read(LockTable::appliedIndex) + RESTORE_GAP), watchBuffer, identity);
         before.close();
     }
 

@@ -13,8 +13,9 @@ import io.holdfast.server.watch.WatchConfig;
 import io.holdfast.server.watch.WatchHub;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.HexFormat;
 import java.util.Optional;
-import java.util.UUID;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
 
 /** The only node of an {@link InMemoryHoldfast}, from its start until it is closed or replaced by a restore. */
@@ -27,8 +28,8 @@ final class MemoryNode implements AutoCloseable {
     private final ManagedChannel channel;
     private volatile boolean isClosed;
 
-    /** Starts a cluster with a new id. */
-    MemoryNode(VirtualClock clock, LockTable table, int watchBuffer) {
+    /** Starts a cluster with a new id, whose last half is the given identity. */
+    MemoryNode(VirtualClock clock, LockTable table, int watchBuffer, String identity) {
         long restoredIndex = table.appliedIndex();
         watchers = new WatchHub(new WatchConfig(1_000, 1_000, watchBuffer), new WatchEncoder(), System::nanoTime);
         watchers.onReplaced(table);
@@ -43,7 +44,7 @@ final class MemoryNode implements AutoCloseable {
                 }),
                 watchers::onApplied,
                 table);
-        String id = UUID.randomUUID().toString().replace("-", "");
+        String id = newIdentity() + identity;
         try {
             server = InProcessServerBuilder.forName(id)
                     .directExecutor()
@@ -54,6 +55,11 @@ final class MemoryNode implements AutoCloseable {
             throw new UncheckedIOException(e); // cannot happen without a network
         }
         channel = InProcessChannelBuilder.forName(id).directExecutor().build();
+    }
+
+    /** {@return 16 random hexadecimal digits} */
+    static String newIdentity() {
+        return HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextLong());
     }
 
     Channel channel() {

@@ -57,6 +57,7 @@ public final class HoldfastAutoConfiguration {
         boolean usesTls = usesTls(properties.tls(), Binder.get(environment));
         ClientBuilder builder = HoldfastClient.builder()
                 .endpoints(properties.endpoints())
+                .clusterIdentity(properties.clusterIdentity())
                 .timeout(properties.timeout())
                 .allowUnencryptedToken(properties.allowUnencryptedToken())
                 .namespace(properties.namespace());

@@ -13,6 +13,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param endpoints some nodes, each HOST:PORT; the client finds the others
  * @param timeout how long a call searches for a leader that answers
  * @param namespace the first part of all lock names; empty for none
+ * @param clusterIdentity the identity of the only cluster that the application may use; empty for any
  * @param accessToken the access token, if the nodes require one
  * @param accessTokenFile a file with the access token, which is read again when it changes
  * @param allowUnencryptedToken whether the access token may be sent to other hosts without TLS
@@ -25,6 +26,7 @@ public record HoldfastProperties(
         @DefaultValue("127.0.0.1:7401") List<String> endpoints,
         @DefaultValue("10s") Duration timeout,
         @DefaultValue("") String namespace,
+        @DefaultValue("") String clusterIdentity,
         @Nullable String accessToken,
         @Nullable Path accessTokenFile,
         @DefaultValue("false") boolean allowUnencryptedToken,

@@ -27,7 +27,7 @@ import java.util.regex.Pattern;
  * <p>Reading /proc takes long on a machine with many sockets. On a virtual thread, it would stop the proxies, whose
  * nodes would then open ever more connections. So one platform thread reads it, once for all connections that wait.
  */
-final class ConnectionOrigins {
+public final class ConnectionOrigins {
     private static final Pattern SPACES = Pattern.compile(" +");
     private static final String TIME_WAIT = " 06 ";
     private static final int LOCAL = 1;
@@ -49,12 +49,16 @@ final class ConnectionOrigins {
 
     private record Ends(int localPort, int remotePort) {}
 
-    void add(String host, long pid) {
+    /** Knows no process yet. */
+    public ConnectionOrigins() {}
+
+    /** Records the host of a process. */
+    public void add(String host, long pid) {
         hosts.put(pid, host);
     }
 
     /** {@return the host, or empty if its process has ended or is unknown} */
-    Optional<String> of(Socket accepted) throws InterruptedException {
+    public Optional<String> of(Socket accepted) throws InterruptedException {
         long askedNanos = System.nanoTime();
         Ends ends = new Ends(accepted.getPort(), accepted.getLocalPort());
         try {

@@ -68,13 +68,34 @@ public interface Endpoints extends AutoCloseable {
     default void prepare(String endpoint) {}
 
     /**
-     * Reports an endpoint that a node has announced and the user has not named. The server there must get no access
-     * token before it has proved to be of that cluster, with its certificate or by showing the id.
+     * Lets the next call use a new connection, because the present one may be dead. Its open calls continue.
      *
      * @param endpoint host:port
-     * @param clusterId the id of the cluster of that node; empty if it knows none
+     * @param isShared whether a new connection can lead to another node. Otherwise a connection stays if it has just
+     *     received data, or is still being opened
      */
-    default void requireCluster(String endpoint, String clusterId) {}
+    default void reconnect(String endpoint, boolean isShared) {}
+
+    /**
+     * Tells whether calls may go to an endpoint that a node has announced.
+     *
+     * @param endpoint host:port
+     * @return false if that would reveal the access token
+     */
+    default boolean mayUse(String endpoint) {
+        return true;
+    }
+
+    /**
+     * Counts the known IP addresses of an endpoint's host. If there are several, the methods that take an endpoint also
+     * receive {@code host:port#1} for the second one, and so on. Does not block.
+     *
+     * @param endpoint host:port
+     * @return their number; 0 or 1 if there is no choice
+     */
+    default int addressCount(String endpoint) {
+        return 1;
+    }
 
     /**
      * Tells whether calls to an endpoint still wait for a name server.
@@ -92,7 +113,7 @@ public interface Endpoints extends AutoCloseable {
     }
 
     /**
-     * Finds out what is at an endpoint that does not use gRPC. Takes a second at most.
+     * Finds out what is at an endpoint that does not use gRPC. Can block for some seconds.
      *
      * @param endpoint host:port
      * @return what is wrong and which address to use instead; empty if that is unknown

@@ -11,6 +11,7 @@ import io.holdfast.server.access.Caller;
 import io.holdfast.server.api.convert.CommandMapper;
 import io.holdfast.server.api.convert.RequestValidator;
 import io.holdfast.server.api.convert.ResponseMapper;
+import io.holdfast.server.backup.RestoreEpoch;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.error.StatusMapper;
 import io.holdfast.server.health.Health;
@@ -142,8 +143,10 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
                 .setDigest(state.value().digest());
         Cluster.View view = cluster.view();
         Health health = operations.health();
+        String clusterId = cluster.clusterId(); // before the epoch, which is known whenever the id is
         status.setCluster(identity.cluster())
-                .setClusterId(cluster.clusterId())
+                .setClusterId(clusterId)
+                .setEpoch(RestoreEpoch.ofCluster(cluster.restoredIndex()))
                 .setNodeId(identity.nodeId())
                 .setVersion(identity.version())
                 .setRole(GetNodeStatusResponse.Role.valueOf(view.role().name()))

@@ -1,6 +1,5 @@
 package io.holdfast.server.api;
 
-import io.grpc.ForwardingServerCall;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
@@ -13,10 +12,9 @@ import io.holdfast.v1.ClusterServiceGrpc;
 import io.holdfast.v1.ErrorReason;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.Supplier;
 
 /** Refuses the calls of a client that names another cluster than that of this node. */
-public final class ClusterIdCheck implements ServerInterceptor {
+final class ClusterIdCheck implements ServerInterceptor {
     private static final Metadata.Key<String> CLUSTER_ID =
             Metadata.Key.of("holdfast-cluster-id", Metadata.ASCII_STRING_MARSHALLER);
 
@@ -30,25 +28,6 @@ public final class ClusterIdCheck implements ServerInterceptor {
     ClusterIdCheck(Identity identity, Cluster cluster) {
         this.cluster = cluster;
         this.identity = identity;
-    }
-
-    /** {@return what adds the id to each answer, so that a client can check a node before it sends its access token} */
-    public static ServerInterceptor showing(Supplier<String> clusterId) {
-        return new ServerInterceptor() {
-            @Override
-            public <Q, A> ServerCall.Listener<Q> interceptCall(
-                    ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-                return next.startCall(
-                        new ForwardingServerCall.SimpleForwardingServerCall<>(call) {
-                            @Override
-                            public void sendHeaders(Metadata answer) {
-                                answer.put(CLUSTER_ID, clusterId.get());
-                                super.sendHeaders(answer);
-                            }
-                        },
-                        headers);
-            }
-        };
     }
 
     @Override

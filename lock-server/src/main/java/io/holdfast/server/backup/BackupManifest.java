@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -15,10 +16,15 @@ import java.util.stream.Stream;
  * @param facts the state in the backup
  * @param createdAt when it was created, by the wall clock of the node
  * @param files the files of the snapshot
+ * @param identity the identity of the cluster; empty below {@link #IDENTITY_LEVEL}
  */
-public record BackupManifest(String product, Facts facts, Instant createdAt, List<Item> files) {
+public record BackupManifest(
+        String product, Facts facts, Instant createdAt, List<Item> files, Optional<String> identity) {
     /** The newest format of backup files that this version can read. */
     public static final int FORMAT = 1;
+
+    /** The first feature level whose backups contain the identity. Versions without this level refuse that field. */
+    public static final int IDENTITY_LEVEL = 14;
 
     /** Copies the list. */
     public BackupManifest {
@@ -72,7 +78,13 @@ public record BackupManifest(String product, Facts facts, Instant createdAt, Lis
                 items.add(new Item(name, Files.size(file), Sha256.of(file)));
             }
         }
-        return new BackupManifest(product, facts, createdAt, items);
+        return new BackupManifest(product, facts, createdAt, items, Optional.empty());
+    }
+
+    /** {@return this manifest with the identity of its cluster, if its feature level permits that} */
+    public BackupManifest withIdentity(Optional<String> ofCluster) {
+        return new BackupManifest(
+                product, facts, createdAt, files, ofCluster.filter(_ -> facts.featureLevel() >= IDENTITY_LEVEL));
     }
 
     /** {@return the size of all files before compression} */

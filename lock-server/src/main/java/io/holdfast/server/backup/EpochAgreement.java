@@ -68,7 +68,7 @@ public record EpochAgreement(String self, List<String> members, Map<String, Rest
                                 + ". ",
                         "First restore " + first + " and start it, because its clock decides where the fencing tokens"
                                 + " continue. If that host is lost, remove it from the configurations"));
-        if (!id.equals(ClusterId.ofRestore(id.index(), seed))) {
+        if (!id.equals(ClusterId.ofRestore(id.index(), seed).withIdentity(id.identity()))) {
             throw new BadEpochException(
                     first + " was restored from another backup, or with other members. ",
                     "Use the same file on all hosts; this one was made at " + backup.createdAt());

@@ -6,12 +6,14 @@ import com.fasterxml.jackson.annotation.Nulls;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.holdfast.server.backup.BackupManifest.Facts;
 import io.holdfast.server.backup.BackupManifest.Item;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.LongStream;
@@ -32,6 +34,11 @@ final class ManifestJson {
 
     private static final Pattern STATE_DIGEST = Pattern.compile("([0-9a-f]{16})?");
     private static final Pattern SHA256 = Pattern.compile("[0-9a-f]{64}");
+
+    /** The only optional field. */
+    private static final String IDENTITY_FIELD = "identity";
+
+    private static final Pattern IDENTITY = Pattern.compile("[0-9a-f]{16}");
 
     /** Without separators and leading dots, so that no name leads out of the folder on any operating system. */
     private static final Pattern FILE_NAME = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9._-]{0,127}");
@@ -66,7 +73,9 @@ final class ManifestJson {
                 facts.digest(),
                 manifest.createdAt().toString(),
                 manifest.files());
-        return MAPPER.writerWithDefaultPrettyPrinter().writeValueAsBytes(stored);
+        ObjectNode json = MAPPER.valueToTree(stored);
+        manifest.identity().ifPresent(it -> json.put(IDENTITY_FIELD, it));
+        return MAPPER.writerWithDefaultPrettyPrinter().writeValueAsBytes(json);
     }
 
     /**
@@ -82,6 +91,11 @@ final class ManifestJson {
                 json.path("format").asInt(0) == BackupManifest.FORMAT,
                 "it has format " + json.path("format").asText("none") + "; this version of Holdfast reads format "
                         + BackupManifest.FORMAT);
+        Optional<String> identity =
+                Optional.ofNullable(((ObjectNode) json).remove(IDENTITY_FIELD)).map(JsonNode::asText);
+        if (identity.isPresent()) {
+            requireForm(IDENTITY_FIELD, identity.get(), IDENTITY);
+        }
         Stored it = MAPPER.treeToValue(json, Stored.class);
         require(
                 LongStream.of(it.term, it.index, it.leaseTime, it.lastToken, it.featureLevel)
@@ -97,7 +111,7 @@ final class ManifestJson {
             require(names.add(file.name()), "it names the file " + file.name() + " twice");
         }
         Facts facts = new Facts(it.cluster, it.term, it.index, it.leaseTime, it.lastToken, it.featureLevel, it.digest);
-        return new BackupManifest(it.product, facts, Instant.parse(it.createdAt), it.files);
+        return new BackupManifest(it.product, facts, Instant.parse(it.createdAt), it.files, identity);
     }
 
     private static void requireForm(String field, String text, Pattern form) throws IOException {

@@ -82,6 +82,15 @@ public record RestoreEpoch(long seconds, long indexesAhead) {
         return Math.max(0, backupIndex - createdAt.getEpochSecond() * INDEXES_PER_SECOND);
     }
 
+    /**
+     * {@return the epoch that a cluster reports to its clients} It is 0 without a restore, and each restore raises it.
+     *
+     * @param restoredIndex the log index at which the cluster was restored, or 0
+     */
+    public static long ofCluster(long restoredIndex) {
+        return Math.max(0, restoredIndex / INDEXES_PER_SECOND - 1);
+    }
+
     /** {@return the epoch with which the restore of a backup starts at a log index} */
     static long secondsOf(long startIndex, long backupIndex, Instant createdAt) {
         return (startIndex - aheadOfClock(backupIndex, createdAt)) / INDEXES_PER_SECOND - 1;

@@ -3,12 +3,10 @@ package io.holdfast.server.grpc;
 import io.grpc.DecompressorRegistry;
 import io.grpc.Server;
 import io.grpc.ServerInterceptor;
-import io.grpc.ServerInterceptors;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
-import io.holdfast.server.api.ClusterIdCheck;
 import io.holdfast.server.api.GrpcConfig;
 import io.holdfast.server.api.StrictRequests;
 import io.holdfast.server.config.HostPort;
@@ -36,7 +34,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import java.util.logging.Level;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -92,7 +89,6 @@ public final class GrpcPort {
      * @param listen the address on which it will listen
      * @param config its limits
      * @param services what it serves
-     * @param clusterId the id of the cluster, which each answer to a health check shows
      * @param recognizer recognizes the requests that other nodes forward
      * @param answerThread the thread on which the store gives its answers; not closed by this server
      * @param limits the limits and the memory that all ports share
@@ -102,7 +98,6 @@ public final class GrpcPort {
             HostPort listen,
             GrpcConfig config,
             GuardedServices services,
-            Supplier<String> clusterId,
             ServerInterceptor recognizer,
             Executor answerThread,
             ClientLimits limits,
@@ -134,9 +129,8 @@ public final class GrpcPort {
                 .permitKeepAliveWithoutCalls(true)
                 // A client that opens and cancels calls in a loop costs the server more than itself (CVE-2023-44487).
                 .maxRstFramesPerWindow(ForwardConnections.MAX_CANCELS, ForwardConnections.CANCEL_WINDOW_SECONDS);
-        builder.addService(StrictRequests.forServer(services.forEverybody(ServerInterceptors.intercept(
-                StrictRequests.parse(health.getHealthService().bindService(), MAX_STANDARD_BYTES, onTooLarge),
-                ClusterIdCheck.showing(clusterId)))));
+        builder.addService(StrictRequests.forServer(services.forEverybody(
+                StrictRequests.parse(health.getHealthService().bindService(), MAX_STANDARD_BYTES, onTooLarge))));
         builder.addService(StrictRequests.forServer(services.guard(StrictRequests.parse(
                 ProtoReflectionServiceV1.newInstance().bindService(), MAX_STANDARD_BYTES, onTooLarge))));
         services.withoutMetrics().forEach(service -> builder.addService(StrictRequests.forServer(service)));

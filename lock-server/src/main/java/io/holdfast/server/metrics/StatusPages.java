@@ -43,7 +43,7 @@ public final class StatusPages {
      *
      * @param metrics the metrics; must stay open as long as the pages are used
      * @param health returns the present health
-     * @param clusterId returns the id of the cluster, or an empty text. Clients compare it before they send credentials
+     * @param clusterId returns the id of the cluster, or an empty text
      */
     public StatusPages(NodeMetrics metrics, Supplier<Health> health, Supplier<String> clusterId) {
         this.clusterId = clusterId;

@@ -73,6 +73,7 @@ public final class BackupRestorer {
      * @param index the log index after which the new cluster continues
      * @param epoch the epoch, as a Unix time
      * @param clusterId the id of the new cluster, which must be the same on all members
+     * @param identity its identity, which is that of the backup unless that has none or another cluster name
      * @param holds the holds that the operator may have to revoke
      * @param isAccessKnown whether the old data has shown who had access after the backup
      */
@@ -81,6 +82,7 @@ public final class BackupRestorer {
             long index,
             long epoch,
             String clusterId,
+            String identity,
             BackupHolds holds,
             boolean isAccessKnown) {}
 
@@ -223,7 +225,8 @@ public final class BackupRestorer {
             // Last, because a node can start from the folder after this.
             DataFolder.claim(config);
             isDone = true;
-            return new Restored(manifest, id.index(), epoch.seconds(), id.value(), holds, access.isKnown());
+            return new Restored(
+                    manifest, id.index(), epoch.seconds(), id.value(), id.identity(), holds, access.isKnown());
         } finally {
             if (!isDone) {
                 DataFolder.clear(config.data());
@@ -300,7 +303,12 @@ public final class BackupRestorer {
         ClusterId id;
         try {
             id = RaftSeed.plant(
-                    RaftConnector.raftConfig(config, PeerTls.none()), unpacked, indexesAhead, seed(manifest), table -> {
+                    RaftConnector.raftConfig(config, PeerTls.none()),
+                    unpacked,
+                    indexesAhead,
+                    seed(manifest),
+                    identity(manifest),
+                    table -> {
                         holds = BackupHolds.of(table);
                         access.readBackup(table);
                     });
@@ -309,6 +317,19 @@ public final class BackupRestorer {
         }
         checkIndex(backup, manifest, id.index() - indexesAhead);
         return id;
+    }
+
+    /**
+     * {@return the identity of the new cluster} A copy under another name is another cluster, to which the clients of
+     * the original must never change. A new identity is the same on all members, and when the restore is repeated.
+     */
+    private String identity(BackupManifest manifest) {
+        String origin = manifest.identity()
+                .orElse(manifest.createdAt() + " " + manifest.facts().digest());
+        byte[] seed = (config.cluster() + "\n" + origin).getBytes(StandardCharsets.UTF_8);
+        return manifest.identity()
+                .filter(_ -> manifest.facts().cluster().equals(config.cluster()))
+                .orElseGet(() -> ClusterId.ofRestore(0, seed).identity());
     }
 
     private static UnusableBackupException noSnapshot(Path backup, DamagedDataException cause) {

@@ -10,12 +10,15 @@ import io.holdfast.statemachine.disk.DamagedDataException;
 import io.holdfast.statemachine.disk.Folders;
 import io.holdfast.statemachine.ratis.folder.ConfigurationFile;
 import io.holdfast.statemachine.ratis.folder.LogReplay;
+import io.holdfast.statemachine.ratis.identity.ClusterId;
+import io.holdfast.statemachine.ratis.identity.NodeIdentity;
 import io.holdfast.statemachine.ratis.wire.PeerTls;
 import io.holdfast.statemachine.snapshot.PinnedState;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.OptionalLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,7 +47,7 @@ public final class FolderBackup {
         try {
             Path work = Files.createTempDirectory(workParent, "holdfast-backup-");
             try (PinnedState state = replay(config, upTo, work)) {
-                BackupManifest manifest = NodeOperations.manifest(Node.version(), state);
+                BackupManifest manifest = NodeOperations.manifest(Node.version(), state, clusterId(config));
                 BackupWriter.write(manifest, state.checkpoint().folder(), out);
                 return manifest;
             } finally {
@@ -93,6 +96,15 @@ public final class FolderBackup {
             return LogReplay.run(RaftConnector.raftConfig(config, PeerTls.none()), upTo.orElse(LogReplay.END), work);
         } catch (LogReplay.IncompleteException | DamagedDataException e) {
             throw new UnusableBackupException(config.data(), String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** A damaged file of the id must not keep an operator from saving the state. */
+    private static Optional<ClusterId> clusterId(ServerConfig config) throws IOException {
+        try {
+            return NodeIdentity.read(config.node(), config.data()).clusterId();
+        } catch (DamagedDataException e) {
+            return Optional.empty();
         }
     }
 }

@@ -44,6 +44,7 @@ final class HealthMonitor {
     private final FeatureLevelRaiser levels;
     private final Optional<BackupSchedule> backups;
     private final BooleanSupplier isStopping;
+    private final BooleanSupplier isLeaving;
     private final RequestProbe probe;
     private final MemberPorts memberPorts;
     private final PeerTroubles peerTroubles;
@@ -72,7 +73,8 @@ final class HealthMonitor {
             NodeRequests path,
             FeatureLevelRaiser levels,
             Optional<BackupSchedule> backups,
-            BooleanSupplier isStopping) {
+            BooleanSupplier isStopping,
+            BooleanSupplier isLeaving) {
         this.config = config;
         this.raft = raft;
         this.cluster = cluster;
@@ -81,6 +83,7 @@ final class HealthMonitor {
         this.levels = levels;
         this.backups = backups;
         this.isStopping = isStopping;
+        this.isLeaving = isLeaving;
         this.probe = new RequestProbe(path, HealthRule.MAX_AGE, System::nanoTime);
         this.memberPorts = new MemberPorts(path::connectTo, System::nanoTime);
         this.peerTroubles = new PeerTroubles(config);
@@ -118,7 +121,7 @@ final class HealthMonitor {
         return HealthRule.judge(
                 config.node(),
                 new HealthRule.Observation(
-                        isStopping.getAsBoolean(),
+                        isStopping.getAsBoolean() || isLeaving.getAsBoolean(),
                         view,
                         raft.catchUp().ageMillis(),
                         raft.catchUp().progress(),

@@ -127,6 +127,9 @@ public final class Node implements AutoCloseable {
     private @Nullable MetricsPort metricsPort;
     private @Nullable HttpPort http;
 
+    // Set when a planned stop begins. The node then still answers its present clients, but is no longer ready.
+    private volatile boolean isLeaving;
+
     private final AtomicBoolean isStopping = new AtomicBoolean();
     private final CountDownLatch stopped = new CountDownLatch(1);
 
@@ -220,7 +223,6 @@ public final class Node implements AutoCloseable {
                 config.get(ConfigKeys.BIND_CLIENT),
                 grpcConfig,
                 services,
-                cluster::clusterId,
                 path.peers().recognizer(),
                 answerThread,
                 limits,
@@ -279,7 +281,16 @@ public final class Node implements AutoCloseable {
         NodeRequests requests = new NodeRequests(
                 path.router(), cluster, () -> operations.commits().count());
         HealthMonitor health = new HealthMonitor(
-                config, started, cluster, security, otherPorts, requests, levels, backups, isStopping::get);
+                config,
+                started,
+                cluster,
+                security,
+                otherPorts,
+                requests,
+                levels,
+                backups,
+                isStopping::get,
+                () -> isLeaving);
         updateKnownHosts();
         started.usePriorities(health::priorityOf);
         leaderReturn = new LeaderReturn(
@@ -486,6 +497,8 @@ public final class Node implements AutoCloseable {
 
     /** Precedes a planned stop. It takes up to five seconds if the node has a crowd of clients. */
     void sendHoldersAway() throws InterruptedException {
+        isLeaving = true;
+        portMembers.leave();
         if (cluster.view().members().size() > 1) {
             HolderDeparture.run(limits.registry());
         }

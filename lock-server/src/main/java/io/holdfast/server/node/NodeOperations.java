@@ -15,6 +15,7 @@ import io.holdfast.server.proposer.NoAnswerException;
 import io.holdfast.server.routing.Cluster;
 import io.holdfast.statemachine.ratis.RaftNode;
 import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
+import io.holdfast.statemachine.ratis.identity.ClusterId;
 import io.holdfast.statemachine.ratis.members.MembershipResult;
 import io.holdfast.statemachine.ratis.members.TransferResult;
 import io.holdfast.statemachine.snapshot.Checkpoint;
@@ -272,7 +273,7 @@ final class NodeOperations implements Operations, AutoCloseable {
             throw new IOException("the node is stopping", e);
         }
         try {
-            return new Pinned(manifest(version, pin), pin);
+            return new Pinned(manifest(version, pin, started.clusterId()), pin);
         } catch (IOException | RuntimeException e) {
             pin.close();
             throw e;
@@ -290,21 +291,22 @@ final class NodeOperations implements Operations, AutoCloseable {
     }
 
     /** {@return the manifest of a backup with this state, made now by this version of the software} */
-    static BackupManifest manifest(String version, PinnedState pin) throws IOException {
+    static BackupManifest manifest(String version, PinnedState pin, Optional<ClusterId> id) throws IOException {
         Checkpoint checkpoint = pin.checkpoint();
         StateFacts facts = pin.facts();
         return BackupManifest.of(
-                version,
-                new BackupManifest.Facts(
-                        checkpoint.cluster(),
-                        checkpoint.term(),
-                        checkpoint.index(),
-                        facts.clockNanos(),
-                        facts.lastToken(),
-                        checkpoint.featureLevel(),
-                        facts.digest()),
-                Instant.now(),
-                checkpoint.folder());
+                        version,
+                        new BackupManifest.Facts(
+                                checkpoint.cluster(),
+                                checkpoint.term(),
+                                checkpoint.index(),
+                                facts.clockNanos(),
+                                facts.lastToken(),
+                                checkpoint.featureLevel(),
+                                facts.digest()),
+                        Instant.now(),
+                        checkpoint.folder())
+                .withIdentity(id.map(ClusterId::identity));
     }
 
     private record Pinned(BackupManifest manifest, PinnedState pin) implements PinnedSnapshot {

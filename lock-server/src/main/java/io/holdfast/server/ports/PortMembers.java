@@ -70,6 +70,8 @@ public final class PortMembers implements BindableService {
     private volatile BooleanSupplier canServe = () -> false;
     private volatile long neededAtNanos = System.nanoTime() - BUSY_NANOS;
 
+    private volatile boolean isLeaving;
+
     /** The applied index at which this node began to serve. Unlike a time, it can be compared with that of others. */
     private volatile long servingSince = NOT_SERVING;
 
@@ -224,6 +226,11 @@ public final class PortMembers implements BindableService {
                 : OptionalLong.of(cluster.restoredIndex() * FencingToken.PER_ENTRY);
     }
 
+    /** Lets the health checks of all ports fail, because a planned stop has begun. */
+    public void leave() {
+        isLeaving = true;
+    }
+
     /** {@return the cluster as one port sees it} */
     PortCluster of(ProtocolPort protocolPort) {
         return new OfPort(protocolPort.name());
@@ -272,6 +279,11 @@ public final class PortMembers implements BindableService {
         @Override
         public boolean isServing() {
             return servingSince != NOT_SERVING || checkServing();
+        }
+
+        @Override
+        public boolean isReady() {
+            return !isLeaving && isServing();
         }
 
         @Override

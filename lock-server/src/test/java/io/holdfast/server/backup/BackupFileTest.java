@@ -18,6 +18,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -63,6 +64,18 @@ class BackupFileTest {
 
         assertThat(contentOf(unpacked)).isEqualTo(contentOf(snapshot)).hasSize(3);
         assertThat(manifest.contentBytes()).isEqualTo(5 * 27 + 16);
+    }
+
+    @Test
+    void the_identity_is_stored_from_the_level_that_earlier_versions_cannot_read() throws IOException {
+        Optional<String> identity = Optional.of("fedcba9876543210");
+        Facts newer = new Facts("test", 3, 42, 0, 0, BackupManifest.IDENTITY_LEVEL, "");
+
+        Files.write(
+                file, written(BackupManifest.of("1.2.3", newer, NOON, snapshot).withIdentity(identity)));
+
+        assertThat(BackupReader.verify(file).identity()).isEqualTo(identity);
+        assertThat(manifest.withIdentity(identity).identity()).isEmpty();
     }
 
     @Test

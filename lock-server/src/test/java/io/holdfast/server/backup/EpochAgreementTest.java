@@ -18,8 +18,8 @@ class EpochAgreementTest {
     private static final Instant FIRST_RESTORE = MADE.plusSeconds(100);
     private static final List<String> MEMBERS = List.of("n10", "n2", "n3");
     private static final byte[] SEED = {1};
-    private static final BackupManifest BACKUP =
-            new BackupManifest("1", new BackupManifest.Facts("prod", 1, 50, 0, 0, 13, ""), MADE, List.of());
+    private static final BackupManifest BACKUP = new BackupManifest(
+            "1", new BackupManifest.Facts("prod", 1, 50, 0, 0, 13, ""), MADE, List.of(), Optional.empty());
 
     private static Answer restored(byte[] seed, boolean isLogOpen) throws BadEpochException {
         long ahead = RestoreEpoch.choose(OptionalLong.empty(), 50, MADE, FIRST_RESTORE)

@@ -100,7 +100,6 @@ public final class TestPort implements AutoCloseable {
                 new HostPort("127.0.0.1", port),
                 config,
                 services,
-                cluster::clusterId,
                 path.peers().recognizer(),
                 timer,
                 limits,

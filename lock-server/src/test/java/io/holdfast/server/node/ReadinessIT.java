@@ -147,6 +147,19 @@ class ReadinessIT {
         assertThat(metric("holdfast_entries_total")).isEqualTo(entries);
     }
 
+    @Test
+    void no_port_is_ready_while_a_stopping_node_sends_its_holders_away() throws Exception {
+        start(1, it -> "  etcd: " + it.etcd + "\n");
+        awaitReady();
+        Member only = members.getFirst();
+        await().atMost(PATIENCE).until(() -> get(only.etcd, "/readyz").startsWith("200"));
+
+        running.getFirst().sendHoldersAway();
+
+        assertThat(get(only.metrics, "/readyz")).startsWith("503").contains("STOPPING");
+        assertThat(get(only.etcd, "/readyz")).startsWith("503");
+    }
+
     private double probes() {
         return members.stream()
                 .flatMap(it -> get(it.metrics, "/metrics").lines())

@@ -36,6 +36,11 @@ public interface PortCluster {
      */
     boolean isServing();
 
+    /** {@return whether new clients should come here} That ends before {@link #isServing}, when a stop begins. */
+    default boolean isReady() {
+        return isServing();
+    }
+
     /** {@return all members, sorted by id, as they answered at most some seconds ago} */
     List<Member> members();
 

@@ -249,7 +249,7 @@ class ClusterIdIT {
             replicas.stopAll();
             for (String id : List.of("n1", "n2")) {
                 replicas.wipe(id);
-                RaftSeed.plant(replicas.config(id), backup, 1L << 34, new byte[0], table -> {});
+                RaftSeed.plant(replicas.config(id), backup, 1L << 34, new byte[0], "0".repeat(16), table -> {});
             }
 
             Replica restored = replicas.start("n1");

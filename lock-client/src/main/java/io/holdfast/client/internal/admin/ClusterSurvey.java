@@ -83,7 +83,7 @@ public final class ClusterSurvey {
             // These responses may have named more members. Without them the cluster would seem complete.
             answers.putAll(askUntil(
                     end,
-                    router.cluster().endpoints().stream()
+                    router.cluster().addresses().endpoints().stream()
                             .filter(endpoint -> !answers.containsKey(endpoint))
                             .toList()));
             answers.putAll(askAgain(early)); // the leader can have changed meanwhile
@@ -97,8 +97,7 @@ public final class ClusterSurvey {
 
     /** {@return the responses of those nodes that answer quickly} */
     private Map<String, Answer> askAgain(List<String> endpoints) {
-        Map<String, Answer> answers =
-                ask(endpoints, endpoint -> router.discovery().statusOf(endpoint, true));
+        Map<String, Answer> answers = ask(endpoints, endpoint -> router.search().statusOf(endpoint, true));
         answers.values().removeIf(it -> it.status().isEmpty());
         return answers;
     }
@@ -112,7 +111,7 @@ public final class ClusterSurvey {
 
     private Map<String, Answer> askUntil(long endNanos, List<String> endpoints) {
         Duration limit = Duration.ofNanos(Math.max(MIN_SLOW_NANOS, endNanos - clock.nanoTime()));
-        return ask(endpoints, endpoint -> router.discovery().statusOf(endpoint, true, limit));
+        return ask(endpoints, endpoint -> router.search().statusOf(endpoint, true, limit));
     }
 
     /** Returns the status without digests, which is faster. */
@@ -165,7 +164,7 @@ public final class ClusterSurvey {
                 Duration limit = Duration.ofNanos(Math.min(slowNanos, end - clock.nanoTime()));
                 answers.putAll(ask(
                         endpoints(answers, Answer::isLate),
-                        it -> router.discovery().statusOf(it, false, limit)));
+                        it -> router.search().statusOf(it, false, limit)));
             }
             ClusterStatus status = status(answers);
             Optional<ClusterStatus.Node> found = choice.apply(status);
@@ -201,11 +200,13 @@ public final class ClusterSurvey {
     private Map<String, Answer> askAll(boolean withDigest) {
         Map<String, Answer> answers = ask(withDigest);
         // The first responses may have named more members.
-        return answers.keySet().containsAll(router.cluster().endpoints()) ? answers : ask(withDigest);
+        return answers.keySet().containsAll(router.cluster().addresses().endpoints()) ? answers : ask(withDigest);
     }
 
     private Map<String, Answer> ask(boolean withDigest) {
-        return ask(router.cluster().endpoints(), endpoint -> router.discovery().statusOf(endpoint, withDigest));
+        return ask(
+                router.cluster().addresses().endpoints(),
+                endpoint -> router.search().statusOf(endpoint, withDigest));
     }
 
     private Map<String, Answer> ask(List<String> endpoints, Function<String, GetNodeStatusResponse> call) {
@@ -260,7 +261,7 @@ public final class ClusterSurvey {
         }));
         answers.forEach((endpoint, answer) -> {
             if (answer.status().isEmpty()
-                    && ids.add(router.cluster().idOf(endpoint).orElse(endpoint))) {
+                    && ids.add(router.cluster().addresses().idOf(endpoint).orElse(endpoint))) {
                 distinct.put(endpoint, answer);
             }
         });
@@ -288,7 +289,7 @@ public final class ClusterSurvey {
             return !idByAnnounced.isEmpty()
                     && ask(
                                     List.copyOf(idByAnnounced.keySet()),
-                                    endpoint -> router.discovery().statusOf(endpoint, false))
+                                    endpoint -> router.search().statusOf(endpoint, false))
                             .values()
                             .stream()
                             .allMatch(answer -> answer.status().isEmpty());
@@ -300,14 +301,14 @@ public final class ClusterSurvey {
     private ClusterStatus status(Map<String, Answer> all) {
         Map<String, Answer> answers = onePerNode(all);
         List<String> silentMembers = answers.entrySet().stream()
-                .filter(entry ->
-                        entry.getValue().status().isEmpty() && !router.cluster().isConfigured(entry.getKey()))
+                .filter(entry -> entry.getValue().status().isEmpty()
+                        && !router.cluster().addresses().isConfigured(entry.getKey()))
                 .map(Map.Entry::getKey)
                 .toList();
         Set<String> mayRun = new HashSet<>();
-        if (!silentMembers.isEmpty() && isOutside(answers)) {
+        if (!silentMembers.isEmpty() && (silentMembers.stream().noneMatch(router::mayUse) || isOutside(answers))) {
             for (String endpoint : silentMembers) {
-                router.cluster().idOf(endpoint).ifPresent(mayRun::add);
+                router.cluster().addresses().idOf(endpoint).ifPresent(mayRun::add);
                 answers.computeIfPresent(
                         endpoint,
                         (key, answer) -> new Answer(
@@ -318,11 +319,12 @@ public final class ClusterSurvey {
             }
         }
         endpoints(answers, Answer::isLate)
-                .forEach(endpoint -> router.cluster().idOf(endpoint).ifPresent(mayRun::add));
+                .forEach(endpoint -> router.cluster().addresses().idOf(endpoint).ifPresent(mayRun::add));
         List<ClusterStatus.Node> nodes = new ArrayList<>();
         Optional<String> leader = Optional.empty();
         String cluster = "";
         String clusterId = "";
+        long epoch = 0;
         long term = 0;
         for (Map.Entry<String, Answer> entry : answers.entrySet()) {
             nodes.add(node(entry.getKey(), entry.getValue()));
@@ -339,13 +341,14 @@ public final class ClusterSurvey {
                 }
                 if (clusterId.isEmpty() || leader.equals(Optional.of(answer.getNodeId()))) {
                     clusterId = answer.getClusterId();
+                    epoch = answer.getEpoch();
                 }
                 term = Math.max(term, answer.getTerm());
             }
         }
         addHiddenMembers(all, nodes);
         nodes.sort(Comparator.comparing(ClusterStatus.Node::id));
-        return new ClusterStatus(cluster, leader, term, nodes, clusterId);
+        return new ClusterStatus(cluster, leader, term, nodes, clusterId, epoch);
     }
 
     /** Adds the members at whose address another node answers. Without them the cluster would seem complete. */
@@ -374,7 +377,7 @@ public final class ClusterSurvey {
     private ClusterStatus.Node node(String endpoint, Answer answer) {
         if (answer.status().isEmpty()) {
             return unknown(
-                    router.cluster().idOf(endpoint).orElse(endpoint),
+                    router.cluster().addresses().idOf(endpoint).orElse(endpoint),
                     endpoint,
                     answer.failure().orElseThrow());
         }

@@ -16,9 +16,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.okhttp.OkHttpChannelBuilder;
 import io.grpc.stub.MetadataUtils;
 import io.holdfast.client.HoldfastException;
-import io.holdfast.client.internal.credentials.ProvedToken;
 import io.holdfast.client.internal.protocol.ProcessLabel;
-import io.holdfast.client.internal.shared.EndpointList;
 import io.holdfast.client.spi.Endpoints;
 import java.time.Duration;
 import java.util.List;
@@ -30,8 +28,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAccumulator;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -90,15 +88,12 @@ public final class Channels implements Endpoints {
     private final Set<Connection> retired = ConcurrentHashMap.newKeySet();
     private final Supplier<ChannelCredentials> credentials;
     private final Optional<Supplier<String>> accessToken;
-    private final boolean isOnlyForLoopback;
+    private final Predicate<String> isPermitted;
 
     // A connection that has received nothing since this time is replaced before its next use.
     private final AtomicLong suspectBefore = new AtomicLong(System.nanoTime());
 
     private final LongAccumulator shortestResponseNanos = new LongAccumulator(Math::min, Long.MAX_VALUE);
-
-    // For each endpoint that the user has not named, the id of the cluster that has announced it.
-    private final Map<String, String> announcedBy = new ConcurrentHashMap<>();
 
     // Empty until it is known.
     private volatile String clusterId = "";
@@ -169,25 +164,25 @@ public final class Channels implements Endpoints {
 
     /** Takes credentials that can change. They must be the same object while they are unchanged. */
     public Channels(Supplier<ChannelCredentials> credentials, Optional<Supplier<String>> accessToken) {
-        this(credentials, accessToken, false);
+        this(credentials, accessToken, _ -> true);
     }
 
     private Channels(
             Supplier<ChannelCredentials> credentials,
             Optional<Supplier<String>> accessToken,
-            boolean isOnlyForLoopback) {
+            Predicate<String> isPermitted) {
         this.credentials = credentials;
         this.accessToken = accessToken;
-        this.isOnlyForLoopback = isOnlyForLoopback;
+        this.isPermitted = isPermitted;
     }
 
     /**
-     * {@return channels without TLS that keep the access token on this host} A node at a loopback address can name
-     * members on other hosts, which then count as unreachable.
+     * {@return channels without TLS that send an access token only to some endpoints} Without TLS, nothing tells a
+     * member from another server at the address that it announces.
      */
-    public static Channels onlyToLoopback(Optional<Supplier<String>> accessToken) {
+    public static Channels onlyTo(List<String> endpoints, Supplier<String> accessToken) {
         ChannelCredentials plain = InsecureChannelCredentials.create();
-        return new Channels(() -> plain, accessToken, true);
+        return new Channels(() -> plain, Optional.of(accessToken), List.copyOf(endpoints)::contains);
     }
 
     private String token() {
@@ -260,7 +255,6 @@ public final class Channels implements Endpoints {
         long sentNanos = System.nanoTime() - waitedNanos;
         if (connection != null && !connection.hasReceivedSince(sentNanos)) {
             suspectBefore.accumulateAndGet(sentNanos, (before, now) -> now - before > 0 ? now : before);
-            connection.sockets.avoidAddress();
         }
     }
 
@@ -270,8 +264,28 @@ public final class Channels implements Endpoints {
     }
 
     @Override
-    public void requireCluster(String endpoint, String id) {
-        announcedBy.merge(endpoint, id, (before, now) -> now.isEmpty() ? before : now);
+    public void reconnect(String endpoint, boolean isShared) {
+        open.computeIfPresent(endpoint, (_, present) -> {
+            boolean isReady = present.channel.getState(false) == ConnectivityState.READY;
+            // The other races of this client can have replaced the connection just now.
+            long minAge = isReady || isShared ? 2 * MIN_AGE_NANOS : MAX_OPENING_NANOS;
+            boolean isAlive = !isShared && present.hasReceivedSince(System.nanoTime() - MIN_AGE_NANOS);
+            if (isAlive || present.sockets.ageNanos() < minAge) {
+                return present;
+            }
+            retire(endpoint, present);
+            return null;
+        });
+    }
+
+    @Override
+    public boolean mayUse(String endpoint) {
+        return isPermitted.test(AddressList.endpointOf(endpoint));
+    }
+
+    @Override
+    public int addressCount(String endpoint) {
+        return NodeSockets.NAMES.count(hostOf(endpoint));
     }
 
     @Override
@@ -280,7 +294,7 @@ public final class Channels implements Endpoints {
     }
 
     private static String hostOf(String endpoint) {
-        return HostAndPort.fromString(endpoint).getHost();
+        return HostAndPort.fromString(AddressList.endpointOf(endpoint)).getHost();
     }
 
     @Override
@@ -290,7 +304,7 @@ public final class Channels implements Endpoints {
 
     @Override
     public Optional<String> diagnose(String endpoint) {
-        return RaftPortProbe.diagnose(endpoint);
+        return WrongPortProbe.diagnose(endpoint, credentials.get());
     }
 
     @Override
@@ -319,11 +333,15 @@ public final class Channels implements Endpoints {
             if (!isSuspect(present) && !hasOldCredentials(present)) {
                 return present;
             }
-            LOG.debug("Opening another connection to {}", endpoint);
-            retired.add(present);
-            retireLater(present);
+            retire(endpoint, present);
         }
         return connect(endpoint);
+    }
+
+    private void retire(String endpoint, Connection connection) {
+        LOG.debug("Opening another connection to {}", endpoint);
+        retired.add(connection);
+        retireLater(connection);
     }
 
     /** Closes a replaced connection when its calls have ended. Not at once, because a caller may be about to use it. */
@@ -344,15 +362,15 @@ public final class Channels implements Endpoints {
 
     private Connection connect(String endpoint) {
         String host = hostOf(endpoint);
-        int port = HostAndPort.fromString(endpoint).getPort();
-        Optional<String> refusal = isOnlyForLoopback && !EndpointList.areLoopback(List.of(endpoint))
-                ? Optional.of("the access token would reach it without encryption; set HOLDFAST_TLS_CA, or accept"
-                        + " that with HOLDFAST_ALLOW_UNENCRYPTED_TOKEN=true")
-                : Optional.empty();
-        NodeSockets sockets = new NodeSockets(host, port, refusal, shortestResponseNanos::accumulate);
+        int port = HostAndPort.fromString(AddressList.endpointOf(endpoint)).getPort();
+        Optional<String> refusal = mayUse(endpoint)
+                ? Optional.empty()
+                : Optional.of("without TLS, only the given endpoints get the access token; add it to them");
+        NodeSockets sockets =
+                new NodeSockets(host, port, AddressList.slotOf(endpoint), refusal, shortestResponseNanos::accumulate);
         try {
             ChannelCredentials present = credentials.get();
-            return new Connection(connect(host, port, sockets, present, headers(endpoint, present)), sockets, present);
+            return new Connection(connect(host, port, sockets, present, headers()), sockets, present);
         } catch (IllegalArgumentException e) {
             throw new HoldfastException.InvalidArgument(
                     "endpoints",
@@ -380,25 +398,18 @@ public final class Channels implements Endpoints {
     }
 
     /** Sends the present access token and the id of the cluster with each call. */
-    private ClientInterceptor headers(String endpoint, ChannelCredentials present) {
-        boolean hasTls = !(present instanceof InsecureChannelCredentials);
-        AtomicReference<Channel> channel = new AtomicReference<>();
-        ProvedToken afterProof =
-                new ProvedToken(() -> announcedBy.getOrDefault(endpoint, ""), this::tokenHeader, channel::get);
+    private ClientInterceptor headers() {
         return new ClientInterceptor() {
             @Override
             public <Q, R> ClientCall<Q, R> interceptCall(
                     MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
-                channel.set(next);
-                boolean needsProof = !hasTls && announcedBy.containsKey(endpoint) && !token().isEmpty();
-                Metadata headers = needsProof ? new Metadata() : tokenHeader();
+                Metadata headers = tokenHeader();
                 headers.put(TRIES_OTHER_NODES, "true");
                 String cluster = clusterId;
                 if (!cluster.isEmpty()) {
                     headers.put(CLUSTER_ID, cluster);
                 }
-                return MetadataUtils.newAttachHeadersInterceptor(headers)
-                        .interceptCall(method, needsProof ? options.withCallCredentials(afterProof) : options, next);
+                return MetadataUtils.newAttachHeadersInterceptor(headers).interceptCall(method, options, next);
             }
         };
     }

@@ -61,8 +61,18 @@ public record Namespace(String name) {
             }
 
             @Override
-            public void requireCluster(String endpoint, String clusterId) {
-                endpoints.requireCluster(endpoint, clusterId);
+            public void reconnect(String endpoint, boolean isShared) {
+                endpoints.reconnect(endpoint, isShared);
+            }
+
+            @Override
+            public boolean mayUse(String endpoint) {
+                return endpoints.mayUse(endpoint);
+            }
+
+            @Override
+            public int addressCount(String endpoint) {
+                return endpoints.addressCount(endpoint);
             }
 
             @Override

@@ -15,10 +15,10 @@ import io.holdfast.v1.GetNodeStatusResponse;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Consumer;
 
 /** Sends one request to one node, and explains why an endpoint does not answer. Thread safe. */
 final class NodeCalls {
@@ -100,31 +100,39 @@ final class NodeCalls {
                 Context.ROOT);
     }
 
-    /**
-     * Asks a node for its status without waiting.
-     *
-     * @param done runs after the response, and also if there is none
-     */
-    void requestStatus(String endpoint, Consumer<GetNodeStatusResponse> answered, Runnable done) {
+    /** Asks a node for its status without waiting. Cancelling the result cancels the request. */
+    CompletableFuture<GetNodeStatusResponse> requestStatus(String address, long limitNanos) {
+        CompletableFuture<GetNodeStatusResponse> response = new CompletableFuture<>();
         // Outside of the caller's gRPC context, which may be cancelled before the response arrives.
-        Context.ROOT.run(() -> ClusterServiceGrpc.newStub(connections.to(endpoint))
-                .withDeadlineAfter(allowForDistance(STATUS_NANOS), TimeUnit.NANOSECONDS)
-                .getNodeStatus(GetNodeStatusRequest.getDefaultInstance(), new StreamObserver<>() {
-                    @Override
-                    public void onNext(GetNodeStatusResponse status) {
-                        answered.accept(status);
-                    }
+        Context.CancellableContext own = Context.ROOT.withCancellation();
+        var _ = response.whenComplete((_, failure) -> {
+            if (response.isCancelled()) {
+                own.cancel(failure);
+            }
+        });
+        try {
+            requireOpen(own);
+            own.run(() -> ClusterServiceGrpc.newStub(connections.to(address))
+                    .withDeadlineAfter(allowForDistance(limitNanos), TimeUnit.NANOSECONDS)
+                    .getNodeStatus(GetNodeStatusRequest.getDefaultInstance(), new StreamObserver<>() {
+                        @Override
+                        public void onNext(GetNodeStatusResponse status) {
+                            response.complete(status);
+                        }
 
-                    @Override
-                    public void onError(Throwable failure) {
-                        done.run();
-                    }
+                        @Override
+                        public void onError(Throwable failure) {
+                            response.completeExceptionally(failure);
+                        }
 
-                    @Override
-                    public void onCompleted() {
-                        done.run();
-                    }
-                }));
+                        @Override
+                        public void onCompleted() {}
+                    }));
+        } catch (HoldfastException e) {
+            response.completeExceptionally(
+                    Status.UNAVAILABLE.withDescription(e.getMessage()).asRuntimeException());
+        }
+        return response;
     }
 
     /**
@@ -132,7 +140,8 @@ final class NodeCalls {
      *
      * @throws HoldfastException.InvalidArgument if that is true of all configured endpoints
      */
-    CallFailure diagnosed(String endpoint, StatusRuntimeException e) {
+    CallFailure diagnosed(String address, StatusRuntimeException e) {
+        String endpoint = AddressList.endpointOf(address);
         CallFailure failure = CallFailure.of(e);
         if (failure.isLate() && connections.awaitsName(endpoint)) {
             return failure.withMessage("no name server has answered for its name yet");

@@ -22,6 +22,7 @@ final class NodeFailures {
     private static final long MIN_OUTAGE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private static final long WARNING_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
+    private static final String SILENT = "no answer yet";
 
     private final ClientClock clock;
 
@@ -30,18 +31,9 @@ final class NodeFailures {
     private volatile long answeredAtNanos;
 
     // This object's monitor guards the rest.
-    private final Map<String, Node> nodes = new LinkedHashMap<>();
+    private final Map<String, String> problems = new LinkedHashMap<>();
     private long sinceNanos;
     private long warnedAtNanos;
-
-    /**
-     * The state of one endpoint.
-     *
-     * @param problem empty if no attempt has failed yet
-     * @param silenceNanos how long callers have waited in vain since then before they have left
-     * @param countedToNanos up to when that time is counted
-     */
-    private record Node(String problem, long silenceNanos, long countedToNanos) {}
 
     NodeFailures(ClientClock clock) {
         this.clock = clock;
@@ -49,70 +41,59 @@ final class NodeFailures {
         this.warnedAtNanos = answeredAtNanos - WARNING_INTERVAL_NANOS;
     }
 
-    void answered() {
+    void noteAnswer() {
         answeredAtNanos = clock.nanoTime();
         if (!isEmpty) {
             synchronized (this) {
-                nodes.clear();
+                problems.clear();
                 isEmpty = true;
             }
         }
     }
 
-    synchronized void failed(String endpoint, String problem) {
-        put(endpoint, new Node(problem, 0, clock.nanoTime()));
-    }
-
-    /** Records that a caller has left before a response that was due at some time. Returns the sum for the node. */
-    synchronized long callerLeft(String endpoint, long dueNanos) {
-        long now = clock.nanoTime();
-        Node before = nodes.getOrDefault(endpoint, new Node("", 0, dueNanos));
-        long overdue = Math.min(now - dueNanos, Math.min(now - before.countedToNanos(), now - answeredAtNanos));
-        if (overdue <= 0) {
-            return before.silenceNanos();
-        }
-        put(endpoint, new Node(before.problem(), before.silenceNanos() + overdue, now));
-        return before.silenceNanos() + overdue;
-    }
-
-    private void put(String endpoint, Node node) {
-        if (isEmpty) {
+    synchronized void noteFailure(String address, String problem) {
+        if (problems.isEmpty()) {
             sinceNanos = clock.nanoTime();
-            isEmpty = false;
         }
-        nodes.put(endpoint, node);
+        isEmpty = false;
+        problems.put(AddressList.endpointOf(address), problem);
     }
 
-    /** Logs a warning if the client has reached none of these endpoints for a while. */
-    void warnOfOutage(List<String> endpoints, Supplier<String> hint) {
-        if (takeWarning(endpoints)) {
-            String problems = describe();
-            // In another thread, because the log can block and the hint needs a connection.
-            Thread warning = new Thread(() -> LOG.warn("No node answers ({}){}", problems, hint.get()), "holdfast-log");
-            warning.setDaemon(true);
-            warning.start();
+    /** Records that a caller has left. Returns whether its response was due, and no other one has arrived since. */
+    synchronized boolean noteSilence(String address, long dueNanos) {
+        boolean isSilent = clock.nanoTime() - dueNanos >= 0 && dueNanos - answeredAtNanos >= 0;
+        if (isSilent && !problems.containsKey(AddressList.endpointOf(address))) {
+            noteFailure(address, SILENT);
         }
+        return isSilent;
     }
 
-    /** {@return whether the client must now warn that it reaches none of these endpoints} */
-    synchronized boolean takeWarning(List<String> endpoints) {
+    /** Records that an address has won a search. That does not show that calls succeed there. */
+    synchronized void noteStatus(String address) {
+        problems.remove(AddressList.endpointOf(address), SILENT);
+    }
+
+    /** Logs a warning if the client has reached none of these addresses for a while. */
+    synchronized void warnOfOutage(List<String> addresses, Supplier<String> hint) {
         long now = clock.nanoTime();
-        boolean isDue = now - sinceNanos >= MIN_OUTAGE_NANOS
+        if (now - sinceNanos >= MIN_OUTAGE_NANOS
                 && now - warnedAtNanos >= WARNING_INTERVAL_NANOS
-                && endpoints.stream()
-                        .map(nodes::get)
-                        .allMatch(it -> it != null && !it.problem().isEmpty());
-        warnedAtNanos = isDue ? now : warnedAtNanos;
-        return isDue;
+                && addresses.stream().map(AddressList::endpointOf).allMatch(problems::containsKey)) {
+            warnedAtNanos = now;
+            String all = describe();
+            logLater(() -> LOG.warn("No node answers ({}){}", all, hint.get()));
+        }
+    }
+
+    /** Uses another thread, because the log can block, and the caller can be the thread that renews leases. */
+    static void logLater(Runnable line) {
+        Thread.ofPlatform().name("holdfast-log").daemon().start(line);
     }
 
     /** {@return each node that has failed or is silent, with its problem; empty if there is none} */
     synchronized String describe() {
-        return nodes.entrySet().stream()
-                .map(it -> it.getKey() + ": "
-                        + (it.getValue().problem().isEmpty()
-                                ? "no answer yet"
-                                : it.getValue().problem()))
+        return problems.entrySet().stream()
+                .map(it -> it.getKey() + ": " + it.getValue())
                 .collect(Collectors.joining("; "));
     }
 }

@@ -44,6 +44,7 @@ final class NodeSockets extends SocketFactory {
 
     private final String host;
     private final int port;
+    private final int slot;
     private final Optional<String> refusal;
     private final LongConsumer roundTrips;
 
@@ -54,21 +55,20 @@ final class NodeSockets extends SocketFactory {
     // When the latest socket began to connect, or when this object was created.
     private volatile long connectingNanos = System.nanoTime();
 
-    // The address of the latest socket that has connected.
-    private volatile Optional<InetAddress> connectedTo = Optional.empty();
-
     /**
      * Creates a factory.
      *
      * @param host name or address of the node; an IPv6 address without brackets
+     * @param slot the position of the address of the host that is tried first
      * @param refusal why no socket may be opened; empty if there is no such reason
      * @param roundTrips receives the time from the first bytes that a socket sends to the first that it receives, in ns
      */
-    NodeSockets(String host, int port, Optional<String> refusal, LongConsumer roundTrips) {
+    NodeSockets(String host, int port, int slot, Optional<String> refusal, LongConsumer roundTrips) {
         this.refusal = refusal;
         this.roundTrips = roundTrips;
         this.host = host;
         this.port = port;
+        this.slot = slot;
     }
 
     /** {@return when data last arrived, or when this object was created, in terms of {@link System#nanoTime}} */
@@ -84,11 +84,6 @@ final class NodeSockets extends SocketFactory {
     /** {@return how long ago the latest socket began to connect, in ns} */
     long ageNanos() {
         return System.nanoTime() - connectingNanos;
-    }
-
-    /** Lets the next connection begin with another address of the host, because the node at this one may hang. */
-    void avoidAddress() {
-        connectedTo.ifPresent(address -> NAMES.noteFailure(host, address));
     }
 
     /** Returns a resolver that leaves the resolution to this class. */
@@ -157,12 +152,10 @@ final class NodeSockets extends SocketFactory {
             Socket socket = new RecordingSocket();
             int limit = i + 1 < addresses.size() ? NEXT_ADDRESS_MILLIS : CONNECT_TIMEOUT_MILLIS;
             try {
-                socket.connect(new InetSocketAddress(addresses.get(i), toPort), limit);
-                connectedTo = Optional.of(addresses.get(i));
+                socket.connect(new InetSocketAddress(addresses.get((slot + i) % addresses.size()), toPort), limit);
                 return socket;
             } catch (SocketTimeoutException e) {
                 socket.close();
-                NAMES.noteFailure(to, addresses.get(i));
                 // The type tells callers that no request was sent.
                 failure = new ConnectException("no connection within " + limit + " ms");
             } catch (IOException e) {

@@ -96,6 +96,11 @@ public final class RetrySchedule {
         return endNanos - now <= pause + minimum ? OptionalLong.empty() : OptionalLong.of(pause);
     }
 
+    /** {@return how long the call can wait for an address, and still have time for an attempt} */
+    long spareNanos() {
+        return endNanos - clock.nanoTime() - Math.min(MIN_ATTEMPT_NANOS, timeoutNanos / MIN_ATTEMPT_PART);
+    }
+
     /** {@return an extension of the timeout, shortened so that it ends with the caller's wait at the latest} */
     private long withinWait(long nanos) {
         return Math.max(0, Math.min(nanos, maxWaitNanos - (endNanos - startNanos)));

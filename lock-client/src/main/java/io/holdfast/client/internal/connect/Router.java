@@ -6,6 +6,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.client.internal.protocol.CallFailure;
+import io.holdfast.client.spi.Agenda;
 import io.holdfast.client.spi.ClientClock;
 import io.holdfast.client.spi.Endpoints;
 import io.holdfast.v1.AnswerHeader;
@@ -22,7 +23,7 @@ import java.util.function.Function;
  * Sends requests to the leader, and repeats them until a node answers or the timeout ends. Thread safe.
  *
  * <p>A repeated request is the same message with the same id, so the cluster applies it once. Each attempt has a short
- * time limit of its own, because a node can be frozen or unreachable. {@link ClusterView} chooses the node of each
+ * time limit of its own, because a node can be frozen or unreachable. {@link NodeSearch} chooses the node of each
  * attempt, and {@link NodeCalls} sends it.
  */
 public final class Router implements AutoCloseable {
@@ -41,35 +42,47 @@ public final class Router implements AutoCloseable {
     private final SingleFlight leaseTimeRequest;
     private final NodeCalls nodes;
     private final ClusterView cluster;
-    private final NodeDiscovery discovery;
+    private final AddressList addresses;
+    private final NodeFailures failures;
+    private final NodeSearch search;
 
     // Cancelled when the client starts to close. Calls that can wait at a node run in it.
     private final Context.CancellableContext waitingCalls = Context.ROOT.withCancellation();
 
-    /** Creates a router whose timeout includes the time in the queue of this client. */
+    /** Creates a router for any cluster, whose timeout includes the time in the queue of this client. */
     public Router(List<String> endpoints, Endpoints connections, ClientClock clock, Duration timeout) {
-        this(endpoints, connections, clock, timeout, true);
+        this(endpoints, "", connections, clock, Agenda.thread(), timeout, true);
     }
 
     /**
      * Creates a router.
      *
+     * @param identity the only cluster that the client may use; empty for the one that its endpoints lead to
+     * @param agenda runs the races of the client
      * @param timeout how long a call searches for a leader that answers
      * @param includesQueue whether the timeout also runs while a call waits behind others that are being answered
      */
     public Router(
-            List<String> endpoints, Endpoints connections, ClientClock clock, Duration timeout, boolean includesQueue) {
+            List<String> endpoints,
+            String identity,
+            Endpoints connections,
+            ClientClock clock,
+            Agenda agenda,
+            Duration timeout,
+            boolean includesQueue) {
         List<String> configured = List.copyOf(endpoints);
         this.nodes = new NodeCalls(configured, connections, clock);
-        this.cluster = new ClusterView(configured, nodes, connections, clock);
-        this.discovery = new NodeDiscovery(configured, cluster, nodes, connections, clock);
+        this.failures = new NodeFailures(clock);
+        this.addresses = new AddressList(configured, connections);
+        this.cluster = new ClusterView(addresses, identity, failures, connections, clock);
+        this.search = new NodeSearch(cluster, failures, nodes, connections, clock, agenda);
         this.connections = connections;
         this.clock = clock;
         this.timeout = timeout;
         this.maxQueueNanos = includesQueue ? 0 : Long.MAX_VALUE;
         this.calls = new CallLimit(clock);
         this.timeouts = new TimeoutBackoff(clock);
-        this.leaseTimeRequest = new SingleFlight(clock, discovery::noNodeAnswered);
+        this.leaseTimeRequest = new SingleFlight(clock, limit -> search.noNodeAnswered(limit, ""));
     }
 
     /**
@@ -114,7 +127,7 @@ public final class Router implements AutoCloseable {
     public <Q, R> Answered<R> call(
             MethodDescriptor<Q, R> method, Q request, long blockNanos, Duration callTimeout, long maxWaitNanos)
             throws InterruptedException {
-        discovery.requireOneCluster(callTimeout);
+        search.meet(callTimeout);
         long timeoutNanos = callTimeout.toNanos();
         CallKind kind = CallKind.of(method);
         // A call that waits for a lock at the node costs nothing there, and must not keep other calls waiting.
@@ -143,61 +156,64 @@ public final class Router implements AutoCloseable {
         Context context = blockNanos > 0 ? waitingCalls : Context.ROOT;
         while (true) {
             nodes.requireOpen(context);
-            String endpoint = cluster.target();
+            if (!search.awaitAddress(schedule.spareNanos(), context)) {
+                throw noLeader(method, callTimeout, schedule, cause);
+            }
+            String endpoint = addresses.first();
             // A lease counts from here (I3): before the request leaves, and after its wait in the queue of this client.
             ClientClock.Reading sent = clock.read();
             long usualNanos = Math.max(calls.averageNanos(), timeouts.assumedNanos());
-            long limit = schedule.begin(Math.max(usualNanos, allowForDistance(0) / RetrySchedule.ATTEMPT_FACTOR));
+            long limit = schedule.begin(Math.max(usualNanos, nodes.allowForDistance(0) / RetrySchedule.ATTEMPT_FACTOR));
             CallFailure failure;
-            boolean isSent = false;
             try {
-                discovery.verify(endpoint, limit);
-                isSent = true;
                 R response = nodes.send(method, request, endpoint, limit, context);
                 calls.answered(endpoint, sent.nanos(), blockNanos > 0);
                 timeouts.answered(clock.nanoTime() - sent.nanos() - blockNanos);
-                cluster.answered();
-                discovery.refreshMembers(endpoint);
+                failures.noteAnswer();
+                search.refresh(endpoint);
                 return new Answered<>(response, sent);
-            } catch (InterruptedException e) {
-                cluster.callerLeft(endpoint, sent.nanos());
-                throw e;
             } catch (StatusRuntimeException e) {
                 if (Thread.currentThread().isInterrupted()) {
-                    cluster.callerLeft(endpoint, sent.nanos() + blockNanos);
+                    search.callerLeft(endpoint, sent.nanos() + blockNanos);
                 }
                 NodeCalls.requireNotInterrupted();
                 nodes.requireOpen(context);
                 failure = nodes.diagnosed(endpoint, e);
             }
-            cluster.learn(failure);
             if (!failure.isRetryable()) {
                 throw failure.toException(schedule.mayHaveArrived() && !method.isSafe());
             }
-            cluster.failed(endpoint, failure);
+            search.noteFailure(endpoint, failure);
             // "No answer in time" does not replace an earlier cause that says more.
-            cause = failure.isLate() && !cause.isEmpty() ? cause : endpoint + ": " + failure.message();
+            cause = failure.isLate() && !cause.isEmpty()
+                    ? cause
+                    : AddressList.endpointOf(endpoint) + ": " + failure.message();
             // The request stays at a busy node. Another node would forward it there and add to the load.
             if (!failure.isOverload() || !calls.overloaded(endpoint, sent.nanos())) {
-                cluster.skip(endpoint);
+                search.leave(endpoint);
             }
-            if (failure.isLate() && ++lateAttempts % cluster.endpoints().size() == 0) {
+            if (failure.isLate() && ++lateAttempts % addresses.all().size() == 0) {
                 timeouts.allNodesWereLate();
             }
-            OptionalLong pause = schedule.failed(isSent && failure.isIndefinite());
+            OptionalLong pause = schedule.failed(failure.isIndefinite());
             if (pause.isEmpty()) {
-                throw new HoldfastException.Unavailable(
-                        schedule.mayHaveArrived() && !method.isSafe(),
-                        "no leader answered within " + callTimeout.toMillis() + " ms (last: " + cause + ")"
-                                + cluster.tlsHint(endpoint, failure) + NEXT_STEP);
+                throw noLeader(method, callTimeout, schedule, cause);
             }
             clock.sleep(pause.getAsLong());
         }
     }
 
-    /** {@return a time limit for one attempt, raised if the nodes are too far away to answer within it} */
-    public long allowForDistance(long limitNanos) {
-        return nodes.allowForDistance(limitNanos);
+    private HoldfastException noLeader(
+            MethodDescriptor<?, ?> method, Duration callTimeout, RetrySchedule schedule, String lastCause) {
+        return new HoldfastException.Unavailable(
+                schedule.mayHaveArrived() && !method.isSafe(),
+                "no leader answered within " + callTimeout.toMillis() + " ms ("
+                        + (lastCause.isEmpty() ? failures.describe() : "last: " + lastCause) + ")" + NEXT_STEP);
+    }
+
+    /** {@return whether the client may send requests to an endpoint that a member announces} */
+    public boolean mayUse(String endpoint) {
+        return connections.mayUse(endpoint);
     }
 
     /** {@return whether TLS is the reason why a node closes connections; opens a connection to find out} */
@@ -213,12 +229,12 @@ public final class Router implements AutoCloseable {
     public <Q, R> R callNode(String endpoint, MethodDescriptor<Q, R> method, Q request, Duration callTimeout)
             throws InterruptedException {
         try {
-            discovery.verify(endpoint, callTimeout.toNanos());
+            search.meet(callTimeout);
             return nodes.send(method, request, endpoint, callTimeout.toNanos(), Context.ROOT);
         } catch (StatusRuntimeException e) {
             NodeCalls.requireNotInterrupted();
             CallFailure failure = CallFailure.of(e);
-            cluster.learn(failure);
+            search.learn(failure);
             throw failure.isRetryable() && !failure.isOperationRefused()
                     ? new HoldfastException.Unavailable(
                             failure.isIndefinite() && !method.isSafe(),
@@ -251,8 +267,8 @@ public final class Router implements AutoCloseable {
         return cluster;
     }
 
-    public NodeDiscovery discovery() {
-        return discovery;
+    public NodeSearch search() {
+        return search;
     }
 
     /** {@return how many calls may be open now; it follows the load of the cluster} */
@@ -313,7 +329,7 @@ public final class Router implements AutoCloseable {
     }
 
     private void requestLeaseTime(Duration callTimeout) throws InterruptedException {
-        discovery.findNode(callTimeout);
+        search.find(callTimeout);
         if (!cluster.hasRecentLeaseTime()) {
             // That node has not caught up. With its time, the leader would refuse the request as too old.
             ListMembersResponse ofLeader = call(
@@ -322,11 +338,7 @@ public final class Router implements AutoCloseable {
                             0,
                             callTimeout)
                     .response();
-            if (ofLeader.hasHeader()) {
-                cluster.learn(ofLeader.getHeader());
-            } else {
-                discovery.discover(callTimeout);
-            }
+            cluster.learn(ofLeader.getHeader());
         }
     }
 }

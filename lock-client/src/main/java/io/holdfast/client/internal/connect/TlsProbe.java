@@ -71,8 +71,12 @@ final class TlsProbe extends X509ExtendedKeyManager {
         return Optional.of(new TlsMismatch(kind, message));
     }
 
-    private void handshake(String endpoint, byte @Nullable [] authorities)
-            throws IOException, GeneralSecurityException {
+    /** {@return a socket that is not connected, trusts the authorities of a client, and shows no certificate} */
+    static Socket newSocket(TlsChannelCredentials credentials) throws IOException, GeneralSecurityException {
+        return new TlsProbe().socket(credentials.getRootCertificates());
+    }
+
+    private SSLSocket socket(byte @Nullable [] authorities) throws IOException, GeneralSecurityException {
         KeyStore trusted = null; // the authorities of the JVM
         if (authorities != null) {
             trusted = KeyStore.getInstance(KeyStore.getDefaultType());
@@ -85,8 +89,13 @@ final class TlsProbe extends X509ExtendedKeyManager {
         trust.init(trusted);
         SSLContext context = SSLContext.getInstance("TLS");
         context.init(new KeyManager[] {this}, trust.getTrustManagers(), null);
+        return (SSLSocket) context.getSocketFactory().createSocket();
+    }
+
+    private void handshake(String endpoint, byte @Nullable [] authorities)
+            throws IOException, GeneralSecurityException {
         HostAndPort to = HostAndPort.fromString(endpoint);
-        try (SSLSocket socket = (SSLSocket) context.getSocketFactory().createSocket()) {
+        try (SSLSocket socket = socket(authorities)) {
             // Without this check, a wrong host name would be reported as a problem of the client certificate.
             SSLParameters checks = socket.getSSLParameters();
             checks.setEndpointIdentificationAlgorithm("HTTPS");

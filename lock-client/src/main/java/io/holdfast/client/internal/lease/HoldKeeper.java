@@ -284,6 +284,11 @@ public final class HoldKeeper {
                 }
 
                 @Override
+                public void delayed(String why) {
+                    whole.result().delayed(why);
+                }
+
+                @Override
                 public void failed(String why) {
                     failure = why;
                     partDone();

@@ -41,7 +41,7 @@ public final class HoldRegistry {
     private static final int MIN_SWEEP_INTERVAL = 1_024;
 
     private static final String ENDED_IN_CLUSTER = "the lease has ended in the cluster";
-    private static final String CLUSTER_REPLACED = "the cluster was restored from a backup, or replaced by another one";
+    private static final String CLUSTER_REPLACED = "the cluster was restored from a backup";
 
     private final ClientClock clock;
     private final Supplier<String> clusterId;

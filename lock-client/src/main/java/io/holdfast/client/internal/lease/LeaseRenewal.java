@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 public final class LeaseRenewal implements RenewalSender.Result {
     private static final Logger LOG = LoggerFactory.getLogger(LeaseRenewal.class);
     private static final long FIRST_PAUSE_NANOS = 5_000_000;
-    private static final int ATTEMPTS_PER_TTL = 4;
+    static final int LIMITS_PER_TTL = 4;
 
     private final Watchdog watchdog;
     private final ClientClock clock;
@@ -99,9 +99,8 @@ public final class LeaseRenewal implements RenewalSender.Result {
     }
 
     private void send() {
-        // With the usual TTL, a new leader is elected within this time, and three attempts fit into the lease. The time
-        // that is left of the lease does not matter here: other leases are in the same message, and would also fail.
-        long limitNanos = Math.max(1_000_000, lease.ttl().toNanos() / ATTEMPTS_PER_TTL);
+        // With the usual TTL, a new leader is elected within this time.
+        long limitNanos = Math.max(1_000_000, lease.ttl().toNanos() / LIMITS_PER_TTL);
         try {
             watchdog.renewals().renew(new RenewalSender.Due(subject, lease, lease.deadlineNanos(), limitNanos, this));
         } catch (RuntimeException e) {
@@ -136,13 +135,16 @@ public final class LeaseRenewal implements RenewalSender.Result {
         dueNanos = clock.nanoTime() + pauseNanos + clock.jitter(pauseNanos);
         pauseNanos =
                 Math.min(2 * pauseNanos, Math.max(FIRST_PAUSE_NANOS, lease.ttl().toNanos() / 40));
+        delayed(why);
+        check();
+    }
+
+    @Override
+    public void delayed(String why) {
         Duration remaining = lease.remaining();
-        if (!callback.isEnded()) {
-            if (!hasWarned && !remaining.isZero()) {
-                hasWarned = true;
-                callback.atRisk(remaining, why);
-            }
-            check();
+        if (!callback.isEnded() && !hasWarned && !remaining.isZero()) {
+            hasWarned = true;
+            callback.atRisk(remaining, why);
         }
     }
 

@@ -5,6 +5,8 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.client.ClientObserver;
 import io.holdfast.client.Loss;
+import io.holdfast.client.internal.connect.AddressList;
+import io.holdfast.client.internal.connect.Race;
 import io.holdfast.client.internal.connect.Router;
 import io.holdfast.client.internal.protocol.CallFailure;
 import io.holdfast.client.spi.Agenda;
@@ -15,14 +17,18 @@ import io.holdfast.v1.RenewLeasesResponse;
 import io.holdfast.v1.SessionServiceGrpc;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Renews many leases over one stream. Only one message waits for its response at a time; renewals that become due
- * meanwhile go into the next one. If a node does not answer in time, the stream moves to another node.
+ * meanwhile go into the next one. Each message is a {@link Race}, and the stream of its winner stays open.
  *
  * <p>While the renewals are behind, the client sends no new calls. Otherwise its callers could take more locks than it
  * can renew, and it would lose all of them.
@@ -32,10 +38,7 @@ import org.slf4j.LoggerFactory;
 public final class LeaseStream implements RenewalSender {
     private static final Logger LOG = LoggerFactory.getLogger(LeaseStream.class);
 
-    /**
-     * Renewals with a shorter time limit have a stream of their own, or their time-outs would end the stream of the
-     * others.
-     */
+    /** Renewals with a shorter time limit have a stream of their own, or they would hurry the races of the others. */
     private static final long SHORT_LIMIT_NANOS = 500_000_000;
 
     /** A renewal waits for this part of its time limit, so that others can join the message. */
@@ -46,9 +49,6 @@ public final class LeaseStream implements RenewalSender {
     /** With this many renewals, a message does not wait for more. */
     private static final int MANY = 500;
 
-    /** After this time, a stream to a follower moves to the leader. */
-    private static final long MOVE_NANOS = 10_000_000_000L;
-
     private final Router router;
     private final ClientClock clock;
     private final Agenda agenda;
@@ -58,7 +58,7 @@ public final class LeaseStream implements RenewalSender {
     private final List<Due> waiting = new ArrayList<>();
     private int maxLeases = RenewalBatch.MAX_LEASES;
     private @Nullable Stream stream;
-    private @Nullable RenewalBatch sent;
+    private @Nullable Renewal sent;
     private long lastNumber;
     private boolean isBehind;
     private boolean hasWarned;
@@ -90,8 +90,8 @@ public final class LeaseStream implements RenewalSender {
         if (sent == null) {
             plan(due.limitNanos());
         } else {
-            // This renewal waits for that response, so its time limit counts for the response too.
-            expectResponse(sent, due.limitNanos());
+            // This renewal waits for that race, so its TTL counts for the race too.
+            sent.race.hurry(router.search().delayNanos(due.limitNanos() * LeaseRenewal.LIMITS_PER_TTL));
         }
     }
 
@@ -127,12 +127,11 @@ public final class LeaseStream implements RenewalSender {
             // After an outage there can be too many for one message. Those with the least time left go first.
             waiting.sort((one, two) -> Long.signum(one.deadlineNanos() - two.deadlineNanos()));
         }
-        Stream to = stream();
         RenewalBatch batch = RenewalBatch.takeFrom(waiting, maxLeases, ++lastNumber, clock.read());
         setBehind(batch.size() >= MANY && batch.isLate());
-        sent = batch;
-        to.send(batch);
-        expectResponse(batch, batch.limitNanos());
+        Renewal renewal = new Renewal(batch);
+        sent = renewal;
+        renewal.race.start();
     }
 
     private void setBehind(boolean now) {
@@ -152,44 +151,7 @@ public final class LeaseStream implements RenewalSender {
         }
     }
 
-    /** Leaves the node if the response does not arrive in time. */
-    private void expectResponse(RenewalBatch batch, long wantedNanos) {
-        // At most two fifths of the TTL instead of a quarter, so that there is still time for a second node.
-        long limitNanos = Math.min(router.allowForDistance(wantedNanos), wantedNanos / 5 * 8);
-        if (batch.expectResponseBy(clock.nanoTime() + limitNanos)) {
-            var unused = agenda.after(limitNanos, () -> {
-                if (sent == batch && stream != null) {
-                    // If the connection is dead, the next message must not use it: there is time for two or three
-                    // tries.
-                    router.noAnswer(stream.endpoint, batch.age(clock).toNanos());
-                    ended(stream, Status.DEADLINE_EXCEEDED.withDescription("no answer in time"));
-                }
-            });
-        }
-    }
-
-    private Stream stream() {
-        Stream present = stream;
-        String endpoint = router.cluster().renewalTarget();
-        boolean shouldMove = present != null
-                && !present.endpoint.equals(endpoint)
-                && clock.nanoTime() - present.openedNanos > MOVE_NANOS;
-        if (present != null && !shouldMove) {
-            return present;
-        }
-        if (present != null) {
-            present.cancel();
-        }
-        Stream next = new Stream(endpoint);
-        stream = next;
-        return next;
-    }
-
     private void answered(RenewalBatch batch, RenewLeasesResponse response) {
-        if (sent != batch) {
-            return; // too late: these renewals were reported as failed
-        }
-        sent = null;
         maxLeases = Math.min(RenewalBatch.MAX_LEASES, 2 * maxLeases);
         if (observer != ClientObserver.NONE) {
             Duration took = batch.age(clock);
@@ -200,40 +162,6 @@ public final class LeaseStream implements RenewalSender {
             router.answeredDuringPause();
         }
         batch.answered(response);
-        planNext();
-    }
-
-    private void ended(Stream ended, Status status) {
-        ended(ended, status.asRuntimeException());
-    }
-
-    /** Handles the end of a stream, or of the time limit of its message. */
-    private void ended(Stream ended, StatusRuntimeException why) {
-        if (stream != ended) {
-            return;
-        }
-        ended.cancel();
-        stream = null;
-        RenewalBatch batch = sent;
-        sent = null;
-        CallFailure failure = CallFailure.of(why);
-        router.cluster().learn(failure);
-        if (batch != null && failure.isInvalidRequest()) {
-            refused(batch, failure);
-        } else {
-            router.cluster().skip(ended.endpoint);
-            if (batch != null) {
-                reports.record(() -> {
-                    LOG.warn(
-                            "{} did not renew {} leases; trying the next node: {}",
-                            ended.endpoint,
-                            batch.size(),
-                            failure.message());
-                    observer.notRenewed(batch.size());
-                });
-                batch.failed(ended.endpoint + ": " + failure.message());
-            }
-        }
         planNext();
     }
 
@@ -253,23 +181,112 @@ public final class LeaseStream implements RenewalSender {
         }
     }
 
-    /** A stream to one node. */
-    private final class Stream implements StreamObserver<KeepAliveResponse> {
-        final String endpoint;
-        final long openedNanos = clock.nanoTime();
-        private final StreamObserver<KeepAliveRequest> requests;
+    /** The race of one message. */
+    private final class Renewal implements Race.Request {
+        final RenewalBatch batch;
+        final Race race;
+        private final Map<String, String> problems = new LinkedHashMap<>();
+        private final Runnable cancelWarning;
+        private boolean isDelayed;
 
-        // Set before its message is sent, and read when a response arrives.
-        private volatile @Nullable RenewalBatch last;
-
-        Stream(String endpoint) {
-            this.endpoint = endpoint;
-            this.requests = SessionServiceGrpc.newStub(router.channel(endpoint)).keepAlive(this);
+        Renewal(RenewalBatch batch) {
+            this.batch = batch;
+            this.race = router.search().newRace(batch.limitNanos() * LeaseRenewal.LIMITS_PER_TTL, this);
+            this.cancelWarning = agenda.after(batch.limitNanos(), this::reportDelay);
         }
 
-        void send(RenewalBatch batch) {
-            last = batch;
-            requests.onNext(batch.message());
+        @Override
+        public Runnable send(Race.Attempt attempt) {
+            Stream idle = stream;
+            stream = null;
+            if (idle != null && !idle.isFor(attempt.address())) {
+                idle.cancel();
+                idle = null;
+            }
+            Stream used = idle == null ? new Stream(attempt.address()) : idle;
+            used.send(new Message(this, attempt, clock.nanoTime()));
+            return used::cancel;
+        }
+
+        @Override
+        public void failed(String address, StatusRuntimeException why) {
+            CallFailure failure = CallFailure.of(why);
+            router.search().learn(failure);
+            if (failure.isInvalidRequest()) {
+                end();
+                refused(batch, failure);
+                planNext();
+                return;
+            }
+            problems.put(address, failure.message());
+            if (problems.keySet().containsAll(router.cluster().addresses().all())) {
+                reportDelay();
+            }
+        }
+
+        @Override
+        public void lost() {
+            reportDelay();
+            end();
+            batch.failed(describe());
+            planNext();
+        }
+
+        void end() {
+            race.end();
+            cancelWarning.run();
+            sent = null;
+        }
+
+        private void reportDelay() {
+            if (!isDelayed) {
+                isDelayed = true;
+                String why = describe();
+                reports.record(() -> {
+                    LOG.warn("No node has renewed {} leases yet; still trying ({})", batch.size(), why);
+                    observer.notRenewed(batch.size());
+                });
+                batch.renewals().forEach(it -> it.result().delayed(why));
+            }
+        }
+
+        private String describe() {
+            return problems.isEmpty()
+                    ? "no answer in time"
+                    : problems.entrySet().stream()
+                            .map(it -> AddressList.endpointOf(it.getKey()) + ": " + it.getValue())
+                            .distinct()
+                            .collect(Collectors.joining("; "));
+        }
+    }
+
+    /** The message of one attempt. */
+    private record Message(Renewal renewal, Race.Attempt attempt, long sentNanos) {}
+
+    /** A stream to one node. */
+    private final class Stream implements StreamObserver<KeepAliveResponse> {
+        private final String address;
+
+        // The stream has sent this id, so it stays in that epoch.
+        private final String clusterId = router.cluster().clusterId();
+
+        private final StreamObserver<KeepAliveRequest> requests;
+
+        // Set before it is sent, and read when a response arrives.
+        private volatile @Nullable Message last;
+
+        Stream(String address) {
+            this.address = address;
+            this.requests = SessionServiceGrpc.newStub(router.channel(address)).keepAlive(this);
+        }
+
+        boolean isFor(String other) {
+            return address.equals(other) && clusterId.equals(router.cluster().clusterId());
+        }
+
+        void send(Message message) {
+            last = message;
+            requests.onNext(message.renewal.batch.message());
         }
 
         void cancel() {
@@ -278,16 +295,30 @@ public final class LeaseStream implements RenewalSender {
 
         @Override
         public void onNext(KeepAliveResponse response) {
-            RenewalBatch batch = last;
-            if (batch == null || batch.message().getNumber() != response.getNumber()) {
+            Message message = last;
+            if (message == null || message.renewal.batch.message().getNumber() != response.getNumber()) {
                 return;
             }
             RenewLeasesResponse leases = response.getLeases();
+            Optional<String> objection = router.cluster().objection(leases.getHeader());
+            if (objection.isPresent()) {
+                onError(Status.UNAVAILABLE.withDescription(objection.get()).asRuntimeException());
+                return;
+            }
             // At once, and not only when the watchdog has time.
-            batch.extendLeases(leases);
+            message.renewal.batch.extendLeases(leases);
             router.cluster().learn(leases.getHeader());
-            router.discovery().refreshMembers(endpoint);
-            agenda.soon(() -> answered(batch, leases));
+            long tookNanos = clock.nanoTime() - message.sentNanos;
+            agenda.soon(() -> {
+                if (message.attempt.isOpen()) {
+                    message.attempt.win();
+                    message.renewal.end();
+                    stream = this;
+                    router.search().noteResponse(tookNanos);
+                    answered(message.renewal.batch, leases);
+                    router.search().refresh(address);
+                }
+            });
         }
 
         @Override
@@ -295,12 +326,23 @@ public final class LeaseStream implements RenewalSender {
             StatusRuntimeException why = failure instanceof StatusRuntimeException status
                     ? status
                     : Status.fromThrowable(failure).asRuntimeException();
-            agenda.soon(() -> ended(this, why));
+            agenda.soon(() -> {
+                if (stream == this) {
+                    stream = null;
+                    cancel();
+                }
+                Message message = last;
+                if (message != null) {
+                    message.attempt.fail(why);
+                }
+            });
         }
 
         @Override
         public void onCompleted() {
-            agenda.soon(() -> ended(this, Status.UNAVAILABLE.withDescription("the node ended the stream")));
+            onError(Status.UNAVAILABLE
+                    .withDescription("the node ended the stream")
+                    .asRuntimeException());
         }
     }
 }

@@ -34,9 +34,6 @@ final class RenewalBatch {
     // For each renewal: its position in the list of the message that contains it.
     private final int[] positions;
 
-    private long responseDueNanos;
-    private boolean hasResponseDue;
-
     private RenewalBatch(List<Due> due, long number, ClientClock.Reading sent) {
         this.sent = sent;
         this.renewals = List.copyOf(due);
@@ -114,16 +111,6 @@ final class RenewalBatch {
     /** {@return whether half of a lease was over when the message was sent}. A time limit is a quarter of the TTL. */
     boolean isLate() {
         return renewals.stream().anyMatch(it -> it.deadlineNanos() - sent.nanos() < 2 * it.limitNanos());
-    }
-
-    /** Sets when the response is due, if that is earlier than before. Returns whether it is. */
-    boolean expectResponseBy(long atNanos) {
-        if (hasResponseDue && responseDueNanos - atNanos <= 0) {
-            return false;
-        }
-        hasResponseDue = true;
-        responseDueNanos = atNanos;
-        return true;
     }
 
     /** Extends the leases that the cluster has renewed without a notice. Any thread. */

@@ -18,7 +18,7 @@ public interface RenewalSender {
      * A renewal that is due.
      *
      * @param deadlineNanos when the lease ends without a renewal: leases that end soon go first
-     * @param limitNanos how long to wait for a response
+     * @param limitNanos after which time without a response the lease is at risk: a quarter of its TTL
      * @param result receives the result, once
      */
     record Due(Subject subject, LocalLease lease, long deadlineNanos, long limitNanos, Result result) {}
@@ -49,6 +49,9 @@ public interface RenewalSender {
 
         /** Reports that the lease has ended, or cannot be renewed. */
         void refused(Loss loss, String why);
+
+        /** Reports that no node has renewed the lease in time. The sender is still trying. */
+        default void delayed(String why) {}
 
         /** Reports that there was no response, or an error that says nothing about the lease. A retry can succeed. */
         void failed(String why);

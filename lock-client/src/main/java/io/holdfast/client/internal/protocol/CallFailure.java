@@ -32,7 +32,7 @@ public record CallFailure(
         ErrorReason reason, String field, String message, boolean isIndefinite, boolean isLate, long firstIndex) {
     /** How gRPC describes a port that uses another protocol. */
     private static final Pattern OTHER_PROTOCOL =
-            Pattern.compile("End of stream|frame handler|SETTINGS|SSL message|HTTP/2");
+            Pattern.compile("End of stream|frame handler|SETTINGS|SSL message|HTTP/2|ALPN|no_application_protocol");
 
     private static final String NO_JOBS = "the record of jobs needs feature level 13; upgrade all nodes";
 

@@ -13,6 +13,9 @@ public final class ClientVariables {
     /** Some nodes of the cluster. */
     public static final String ENDPOINTS = "HOLDFAST_ENDPOINTS";
 
+    /** The identity of the only cluster that a client may use. */
+    public static final String CLUSTER_IDENTITY = "HOLDFAST_CLUSTER_IDENTITY";
+
     /** The access token itself. */
     public static final String TOKEN = "HOLDFAST_ACCESS_TOKEN";
 
@@ -30,6 +33,13 @@ public final class ClientVariables {
 
     /** A file with the key of that certificate. */
     public static final String KEY = "HOLDFAST_TLS_KEY";
+
+    /** The form of an identity, as a regular expression. */
+    public static final String IDENTITY_FORM = "[0-9a-f]{16}";
+
+    /** That form in words. */
+    public static final String IDENTITY_RULE =
+            "it must be the 16 digits from 0-9 and a-f that 'holdfast cluster status' shows as the identity";
 
     private final Map<String, String> values;
     private final Map<String, String> options;
@@ -126,6 +136,15 @@ public final class ClientVariables {
                             + " cluster that 'holdfast up' started on this machine");
         }
         return text(ENDPOINTS).map(EndpointList::split);
+    }
+
+    /** {@return the identity of the only cluster that a client may use; empty for any} */
+    public Optional<String> clusterIdentity() {
+        Optional<String> identity = text(CLUSTER_IDENTITY);
+        if (identity.isPresent() && !identity.get().matches(IDENTITY_FORM)) {
+            throw new Invalid(CLUSTER_IDENTITY, CLUSTER_IDENTITY + " is \"" + identity.get() + "\"; " + IDENTITY_RULE);
+        }
+        return identity;
     }
 
     /** {@return whether the access token may reach other hosts without TLS; empty if that is not said} */

@@ -78,13 +78,13 @@ public final class KnownAddresses {
     }
 
     /**
-     * Lets the next connection begin with another address, because this one can lead to a node that hangs.
+     * Counts the known addresses of a name, without a lookup.
      *
      * @param name the name
-     * @param address the one that has failed; many callers can report the same
+     * @return their number. An address keeps its position while the name has it
      */
-    public void noteFailure(String name, InetAddress address) {
-        host(name).moveToEnd(address);
+    public int count(String name) {
+        return host(name).count();
     }
 
     private Host host(String name) {
@@ -130,10 +130,8 @@ public final class KnownAddresses {
             return isAsking && addresses.isEmpty();
         }
 
-        synchronized void moveToEnd(InetAddress address) {
-            if (addresses.remove(address)) {
-                addresses.add(address);
-            }
+        synchronized int count() {
+            return addresses.size();
         }
 
         private void ask() {

@@ -126,8 +126,10 @@ class ChannelsIT {
 
         @Override
         public void getNodeStatus(GetNodeStatusRequest request, StreamObserver<GetNodeStatusResponse> out) {
-            GetNodeStatusResponse.Builder status =
-                    GetNodeStatusResponse.newBuilder().setNodeId(id).setLeaderId("n1");
+            GetNodeStatusResponse.Builder status = GetNodeStatusResponse.newBuilder()
+                    .setNodeId(id)
+                    .setLeaderId("n1")
+                    .setServing(true);
             for (int i = 0; i < NODES; i++) {
                 status.addMembers(Member.newBuilder()
                         .setNodeId("n" + (i + 1))
@@ -205,18 +207,17 @@ class ChannelsIT {
     }
 
     @Test
-    void a_token_without_tls_reaches_no_member_that_is_not_on_loopback() {
+    void a_token_without_tls_reaches_only_the_given_endpoints() {
         String endpoint = nodes.get(0).endpoint();
-        // This spelling of the same node counts as another host.
-        String elsewhere = "[::ffff:7f00:1]" + endpoint.substring(endpoint.lastIndexOf(':'));
-        try (Channels channels = Channels.onlyToLoopback(Optional.of(() -> "0123456789abcdef"))) {
+        String elsewhere = nodes.get(1).endpoint();
+        try (Channels channels = Channels.onlyTo(List.of(endpoint), () -> "0123456789abcdef")) {
             GetNodeStatusRequest request = GetNodeStatusRequest.getDefaultInstance();
 
             assertThatThrownBy(() -> ClusterServiceGrpc.newBlockingStub(channels.to(elsewhere))
                             .getNodeStatus(request))
                     .hasRootCauseInstanceOf(ConnectException.class)
                     .rootCause()
-                    .hasMessageContaining("without encryption");
+                    .hasMessageContaining("only the given endpoints");
             assertThat(ClusterServiceGrpc.newBlockingStub(channels.to(endpoint))
                             .getNodeStatus(request)
                             .getNodeId())

@@ -229,6 +229,8 @@ class ManyCallersTest {
 
     @Test
     void a_renewal_does_not_wait_for_the_limit_of_open_calls() throws Exception {
+        Router router = new Router(List.of("n1:1"), network, clock, HOUR);
+        router.search().meet(HOUR);
         AtomicInteger sent = new AtomicInteger();
         network.onRequest = (request, limit) -> {
             if (request instanceof GetNodeStatusRequest) {
@@ -236,7 +238,6 @@ class ManyCallersTest {
                 resumed.join();
             }
         };
-        Router router = new Router(List.of("n1:1"), network, clock, HOUR);
         var unused = start(
                 CallLimit.MIN,
                 () -> router.call(

@@ -44,16 +44,15 @@ class KnownAddressesTest {
     }
 
     @Test
-    void after_a_failure_another_address_comes_first() throws IOException {
-        List<InetAddress> all = List.of(address(1), address(2), address(3));
-        answers.addAll(List.of(all, all));
-        assertThat(known.of("lock")).isEqualTo(all);
+    void an_address_keeps_its_position() throws IOException {
+        answers.addAll(List.of(List.of(address(1), address(2)), List.of(address(3), address(2), address(1))));
 
-        for (int caller = 0; caller < all.size(); caller++) {
-            known.noteFailure("lock", address(1));
+        while (known.of("lock").size() < 3) {
+            Thread.onSpinWait();
         }
 
-        assertThat(known.of("lock")).containsExactly(address(2), address(3), address(1));
+        assertThat(known.count("lock")).isEqualTo(3);
+        assertThat(known.of("lock")).containsExactly(address(1), address(2), address(3));
     }
 
     @Test

@@ -36,7 +36,7 @@ final class HealthCall implements EtcdCall.Handler {
     private void sendIfChanged(boolean isKnown) {
         Status status = !isKnown
                 ? Status.SERVICE_UNKNOWN
-                : call.connection().node().cluster().isServing() ? Status.SERVING : Status.NOT_SERVING;
+                : call.connection().node().cluster().isReady() ? Status.SERVING : Status.NOT_SERVING;
         if (status != sent) {
             sent = status;
             call.sendWithoutHeader(HealthResponse.newBuilder().setStatus(status).build());

@@ -175,13 +175,13 @@ final class JsonGateway extends SimpleChannelInboundHandler<HttpObject> {
                 json.addProperty("etcdcluster", ClusterAnswers.CLUSTER_VERSION);
                 answer(HttpResponseStatus.OK, json);
             } else if (path.equals("/health")) {
-                boolean isServing = connection.node().cluster().isServing();
+                boolean isServing = connection.node().cluster().isReady();
                 json.addProperty("health", Boolean.toString(isServing));
                 answer(isServing ? HttpResponseStatus.OK : HttpResponseStatus.SERVICE_UNAVAILABLE, json);
             } else if (path.equals("/livez")) {
                 answerCheck(true);
             } else if (path.equals("/readyz")) {
-                answerCheck(connection.node().cluster().isServing());
+                answerCheck(connection.node().cluster().isReady());
             } else {
                 startCall(EtcdMethods.json(path, connection.limits().activity()), request);
             }

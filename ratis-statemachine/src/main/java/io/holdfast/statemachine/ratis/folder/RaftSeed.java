@@ -25,13 +25,19 @@ public final class RaftSeed {
      * @param files a folder with the files of the checkpoint
      * @param indexesAhead by how many log indexes the state moves up; the same on all first members
      * @param seed what the id of the new cluster is made from; the same on all first members
+     * @param identity the identity of the new cluster; see {@link ClusterId#identity}
      * @param reader can read the state of the backup
      * @return the id of the new cluster, with the log index of the state, after which its log continues
      * @throws IOException if the node has data already, the files are damaged or written by a newer version, or the
      *     data folder cannot be written
      */
     public static ClusterId plant(
-            RaftNodeConfig config, Path files, long indexesAhead, byte[] seed, Consumer<LockTable> reader)
+            RaftNodeConfig config,
+            Path files,
+            long indexesAhead,
+            byte[] seed,
+            String identity,
+            Consumer<LockTable> reader)
             throws IOException {
         GroupFolder group = GroupFolder.of(config);
         if (!group.isEmpty()) {
@@ -40,7 +46,7 @@ public final class RaftSeed {
         Folders.create(group.root());
         Checkpoint checkpoint =
                 BackupSeed.plant(files, group.root(), config.cluster(), config.keyspaces(), indexesAhead, reader);
-        ClusterId id = ClusterId.ofRestore(checkpoint.index(), seed);
+        ClusterId id = ClusterId.ofRestore(checkpoint.index(), seed).withIdentity(identity);
         NodeIdentity.write(config.folder(), id);
         SavedMembership.MEMBER.write(config.folder());
         // This file is written last. Without it the node does not start, so it never starts with incomplete data. If

@@ -10,7 +10,8 @@ import java.util.regex.Pattern;
 
 /**
  * Distinguishes a cluster from all others, also from those with the same name, and from the one whose backup it was
- * restored from.
+ * restored from. The last half of the id is the cluster's <em>identity</em>, which a restore keeps. So the data of each
+ * version has an identity, and each message with the id contains it.
  *
  * @param value 32 hexadecimal digits
  * @param index log index of the entry from which the id was made, or of the restored state
@@ -18,6 +19,7 @@ import java.util.regex.Pattern;
  */
 public record ClusterId(String value, long index, boolean isRestored) {
     private static final int BYTES = 16;
+    private static final int IDENTITY_START = 16;
     private static final Pattern TEXT = Pattern.compile("([0-9a-f]{32}) (entry|restore) ([0-9]{1,18})");
 
     /**
@@ -38,6 +40,16 @@ public record ClusterId(String value, long index, boolean isRestored) {
      */
     public static ClusterId ofRestore(long index, byte[] seed) {
         return new ClusterId(hash(index, seed), index, true);
+    }
+
+    /** {@return the 16 digits that this cluster shares with the clusters that are restored from its backups} */
+    public String identity() {
+        return value.substring(IDENTITY_START);
+    }
+
+    /** {@return this id with the identity of another cluster} */
+    public ClusterId withIdentity(String identity) {
+        return new ClusterId(value.substring(0, IDENTITY_START) + identity, index, isRestored);
     }
 
     private static String hash(long index, byte[] bytes) {

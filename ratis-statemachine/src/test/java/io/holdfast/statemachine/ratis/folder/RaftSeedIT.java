@@ -60,7 +60,7 @@ class RaftSeedIT {
     @Test
     void a_restored_cluster_has_the_same_state_and_greater_tokens() throws Exception {
         for (String id : new String[] {"n1", "n2", "n3"}) {
-            RaftSeed.plant(restored.config(id), copy, AHEAD, SEED, state -> {});
+            RaftSeed.plant(restored.config(id), copy, AHEAD, SEED, "0".repeat(16), state -> {});
         }
         restored.startAll();
 
@@ -88,7 +88,7 @@ class RaftSeedIT {
     void a_node_with_data_is_not_overwritten() {
         lost.stopAll();
 
-        assertThatThrownBy(() -> RaftSeed.plant(lost.config("n1"), copy, AHEAD, SEED, state -> {}))
+        assertThatThrownBy(() -> RaftSeed.plant(lost.config("n1"), copy, AHEAD, SEED, "0".repeat(16), state -> {}))
                 .hasMessageContaining("is not empty");
     }
 
@@ -104,7 +104,7 @@ class RaftSeedIT {
         bytes[bytes.length / 2] ^= 1;
         Files.write(table, bytes);
 
-        assertThatThrownBy(() -> RaftSeed.plant(restored.config("n1"), copy, AHEAD, SEED, state -> {}))
+        assertThatThrownBy(() -> RaftSeed.plant(restored.config("n1"), copy, AHEAD, SEED, "0".repeat(16), state -> {}))
                 .isInstanceOf(DamagedDataException.class)
                 .hasMessageContaining(table.toString());
         assertThat(GroupFolder.of(restored.config("n1")).isEmpty()).isTrue();
