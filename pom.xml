@@ -107,6 +107,7 @@
     <proto-google-common-protos.version>2.64.1</proto-google-common-protos.version>
     <jackson.version>2.23.1</jackson.version>
     <snakeyaml.version>2.7</snakeyaml.version>
+    <cron-utils.version>9.2.1</cron-utils.version>
     <picocli.version>4.7.7</picocli.version>
     <progressbar.version>0.10.2</progressbar.version>
     <!-- Charts in reports of the fault harness. -->
@@ -405,6 +406,11 @@
         <groupId>org.yaml</groupId>
         <artifactId>snakeyaml</artifactId>
         <version>${snakeyaml.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.cronutils</groupId>
+        <artifactId>cron-utils</artifactId>
+        <version>${cron-utils.version}</version>
       </dependency>
       <dependency>
         <groupId>info.picocli</groupId>

@@ -324,6 +324,24 @@ tests:
         exp_samples:
           - { labels: '{alertname="HoldfastJobFailed", cluster="a", severity="warning"}', value: 1 }
           - { labels: '{alertname="HoldfastJobOverdue", cluster="a", severity="warning"}', value: 1 }
+  - name: a second failed job has an alert of its own, and so have the jobs that Prometheus may not read
+    interval: 1m
+    input_series:
+      - { series: 'holdfast_leading{job="holdfast", cluster="a", instance="a1"}', values: 1x30 }
+      - { series: 'holdfast_jobs_failed{job="holdfast", cluster="a", instance="a1"}', values: 1x20 2x10 }
+      - { series: 'holdfast_job_failed{job="holdfast", cluster="a", instance="a1"}', values: 0x30 }
+      - { series: 'holdfast_job_failed{job="holdfast", cluster="a", instance="a1", name="monthly"}', values: 1x30 }
+      - { series: 'holdfast_job_failed{job="holdfast", cluster="a", instance="a1", name="backup"}', values: _x21 1x10 }
+      - { series: 'holdfast_job_overdue{job="holdfast", cluster="a", instance="a1"}', values: 3x30 }
+      - { series: 'holdfast_job_overdue{job="holdfast", cluster="a", instance="a1", name="export"}', values: 1x30 }
+    promql_expr_test:
+      - <<: *firing
+        expr: count by (alertname, cluster, name, severity) (ALERTS{alertstate="firing", alertname=~".*Job.*"})
+        exp_samples:
+          - { labels: '{alertname="HoldfastJobFailed", cluster="a", name="monthly", severity="warning"}', value: 1 }
+          - { labels: '{alertname="HoldfastJobFailed", cluster="a", name="backup", severity="warning"}', value: 1 }
+          - { labels: '{alertname="HoldfastJobOverdue", cluster="a", name="export", severity="warning"}', value: 1 }
+          - { labels: '{alertname="HoldfastJobOverdue", cluster="a", severity="warning"}', value: 1 }
   - name: the last backup of a is 30 hours old; the node of b has restarted since its backup of 10 hours ago
     interval: 4m
     input_series:

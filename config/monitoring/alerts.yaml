@@ -108,14 +108,21 @@ groups:
         labels: { severity: warning }
         annotations: { summary: "A client has renewed a lock for 6 hours, and may hang: holdfast doctor shows it" }
       # The leader has the newest state. During an election, the last five minutes keep the alert from ending.
+      # Each job that Prometheus may read has an alert with its name. One alert without a name stands for all others.
       - alert: HoldfastJobFailed
-        expr: max by (cluster) (max_over_time((holdfast_jobs_failed{job="holdfast"} * holdfast_leading{job="holdfast"})[5m:1m])) > 0
+        expr: >-
+          max by (cluster, name) (max_over_time((
+          (holdfast_job_failed{job="holdfast"} or on (cluster, instance) holdfast_jobs_failed{job="holdfast"})
+          * on (cluster, instance) group_left holdfast_leading{job="holdfast"})[5m:15s])) > 0
         labels: { severity: warning }
-        annotations: { summary: "The latest run of a job has failed: holdfast jobs shows it" }
+        annotations: { summary: "The latest run of {{ or $labels.name \"a job\" }} has failed: holdfast jobs shows it" }
       - alert: HoldfastJobOverdue
-        expr: max by (cluster) (max_over_time((holdfast_jobs_overdue{job="holdfast"} * holdfast_leading{job="holdfast"})[5m:1m])) > 0
+        expr: >-
+          max by (cluster, name) (max_over_time((
+          (holdfast_job_overdue{job="holdfast"} or on (cluster, instance) holdfast_jobs_overdue{job="holdfast"})
+          * on (cluster, instance) group_left holdfast_leading{job="holdfast"})[5m:15s])) > 0
         labels: { severity: warning }
-        annotations: { summary: "A job has not succeeded as often as it must: holdfast jobs shows it" }
+        annotations: { summary: "{{ or $labels.name \"A job\" }} is overdue: holdfast jobs shows it" }
       # A node forgets a backup that it has sent when it restarts, so Prometheus remembers it. A new cluster gets two hours.
       - alert: HoldfastBackupOld
         expr: >-

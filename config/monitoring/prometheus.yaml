@@ -4,6 +4,7 @@
 #   holdfast certs --client prometheus
 #   holdfast auth create prometheus --allow read=metrics/ > prometheus.token
 #
+# Alerts name only the jobs that this principal may read; --allow read gives it all names.
 # For nodes without them, or for the port bind.metrics, remove scheme, tls_config and authorization.
 global: { scrape_interval: 15s, evaluation_interval: 15s }
 rule_files: [alerts.yaml]

@@ -2,15 +2,15 @@
 
 import { identify, may, prefixes } from './access.js'
 import { connection, get, text } from './api.js'
-import { announce, number, problemText, repeat, visible } from './ui.js'
+import { worstJobs } from './job-links.js'
+import { announce, number, problemText, repeat } from './ui.js'
 import { UNKNOWN_DEADLOCKS, deadlocks, lacksDeadlocks, ownerKey } from './waits.js'
 
 const SAMPLES = 60
 const SMOOTHED = 5
-const NAMED_JOBS = 3
 
 /** Sends `change` after each update. `samples` are the values of the charts, two seconds apart. */
-export const cluster = Object.assign(new EventTarget(), { own: '', httpPorts: new Map(), members: [], limits: [], waits: null, probableDeadlock: [], lacksDeadlocks: false, badJobs: [], samples: [], leader: '', term: 0, problem: null })
+export const cluster = Object.assign(new EventTarget(), { own: '', httpPorts: new Map(), members: [], limits: [], waits: null, probableDeadlock: [], lacksDeadlocks: false, badJobs: {}, samples: [], leader: '', term: 0, problem: null })
 
 export function follow() {
   // Each read has its own loop, because some wait for a leader.
@@ -30,8 +30,8 @@ export function follow() {
   keep(900, ofAllLocks('/v1/limits'), it => { cluster.limits = it.limits || [] }, () => { cluster.limits = [] })
   keep(900, ofAllLocks('/v1/waits'), it => Object.assign(cluster, { waits: it.edges || null, probableDeadlock: it.probableDeadlock || [], lacksDeadlocks: lacksDeadlocks(it) }),
     () => Object.assign(cluster, { waits: null, probableDeadlock: [], lacksDeadlocks: false }))
-  keep(4900, () => identify().then(() => prefixes('READ').length > 0 && get('/v1/jobs', { onlyProblems: true, pageSize: NAMED_JOBS + 1 })),
-    it => { cluster.badJobs = it.jobs || [] }, () => { cluster.badJobs = [] })
+  keep(4900, () => identify().then(() => prefixes('READ').length > 0 && worstJobs({ onlyProblems: true })),
+    it => { cluster.badJobs = it || {} }, () => { cluster.badJobs = {} })
   keep(2000, () => text('/metrics'), readMetrics, () => { cluster.samples = [] })
 }
 
@@ -187,14 +187,8 @@ function diagnose() {
   if (cluster.lacksDeadlocks) {
     return { level: 'warn', title: 'The cluster works, but the state of its locks is not known.', advice: UNKNOWN_DEADLOCKS, more }
   }
-  if (cluster.badJobs.length) {
-    const named = cluster.badJobs.slice(0, NAMED_JOBS).map(it => `${visible(it.name)} ${it.state === 'FAILED' ? 'has failed' : 'is overdue'}.`)
-    return {
-      level: 'warn',
-      title: `The cluster works, but ${cluster.badJobs.length === 1 ? 'a job needs' : 'some jobs need'} attention.`,
-      advice: `${named.join(' ')} The page Jobs shows ${cluster.badJobs.length > NAMED_JOBS ? 'the others' : 'more'}.`,
-      more,
-    }
+  if (cluster.badJobs.jobs?.length) {
+    return { level: 'warn', title: `The cluster works, but ${cluster.badJobs.jobs.length === 1 ? 'a job needs' : 'some jobs need'} attention.`, advice: '', more }
   }
   return {
     level: 'good',

@@ -2,6 +2,7 @@
 
 import { callerName, identify, may } from './access.js'
 import { get, getOrStale, post } from './api.js'
+import { relatedJobs } from './job-links.js'
 import {
   confirm, duration, field, h, leaseBar, live, number, originText, ownerName, ownerText, plural, problemText, sessionHex, sessionLink, table,
   time, visible,
@@ -35,6 +36,7 @@ export const eventText = event => [
 ].filter(Boolean).join(', ')
 
 export function lock(root, { name = '' }) {
+  const jobs = name ? relatedJobs('Jobs with this lock', { lock: name }) : () => false
   return live(root, 500, async signal => {
     await identify()
     const [now, history, waits] = await Promise.all([
@@ -43,10 +45,10 @@ export function lock(root, { name = '' }) {
       may('READ') && get('/v1/waits', { name }, { signal }).catch(() => ({})),
     ])
     return { ...now, history, edges: waits.edges || [], probable: waits.probableDeadlock || [], isDeadlockUnknown: lacksDeadlocks(waits) }
-  }, data => page(name, data))
+  }, data => page(name, data, jobs()))
 }
 
-function page(name, { lock: now, history, edges, probable, isDeadlockUnknown, isStale }) {
+function page(name, { lock: now, history, edges, probable, isDeadlockUnknown, isStale }, jobs) {
   const holders = now?.holders || []
   const waiters = now?.waiters || []
   const past = holds(history.events || [])
@@ -55,6 +57,7 @@ function page(name, { lock: now, history, edges, probable, isDeadlockUnknown, is
   return [
     h('h1', { class: name.length > 80 ? 'lock-name long' : 'lock-name' }, h('bdi', null, visible(name))),
     h('p', { class: 'summary' }, summary(now, holders, past, isStale)),
+    jobs,
     deadlockNote(cycle, probable.some(it => it.name === name) ? probable : []),
     isDeadlockUnknown && cycle.length === 0 && h('p', { class: 'quiet' }, UNKNOWN_DEADLOCKS),
     holders.length > 0 && [h('h2', null, holders.length > 1 ? `Holders (${number(now.holderCount)})` : 'Holder'), holderTable(name, holders, past)],

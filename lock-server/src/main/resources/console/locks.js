@@ -2,6 +2,7 @@
 
 import { isLimited, listLocks, partialNote, scanner, scopeNote, topLocks } from './access.js'
 import { inUse } from './cluster.js'
+import { jobsWith } from './job-links.js'
 import { duration, empty, errorNote, h, leaseBar, live, lockLink, lockName, number, ownerName, plural, repeat, staleNote, table, tableHead, update, visible } from './ui.js'
 
 const PAGE_SIZE = 500
@@ -60,8 +61,10 @@ function search(root, text) {
   const has = value => value?.toLowerCase().includes(text.toLowerCase())
   const isMatch = hold => has(hold.owner?.id) || has(hold.ownerLabel) || has(hold.origin?.address) || has(hold.origin?.name)
   const scan = scanner(it => has(it.name) || it.holders.some(isMatch), MOST_FOUND)
+  const jobs = jobsWith(text)
   return live(root, 2000, scan, ({ found, searched, isComplete }) => [
     toolbar(null, `${number(found.length)}${isComplete && found.length < MOST_FOUND ? '' : '+'}`),
+    jobs(),
     !isComplete && h('p', { class: 'note' }, `${number(searched)} locks searched so far…`),
     isComplete && found.length < MOST_FOUND && !found.some(it => it.name.startsWith(text)) && h('p', { class: 'note' }, noneBegins(text),
       found.length ? ' These locks have the text in their name or holder. ' : ' No name or holder contains it. ', historyLink(text)),
@@ -118,6 +121,7 @@ function allLocks(root, prefix) {
   let isStale = false
   let isReading = false
   let drawnFrom = 0
+  const jobs = prefix ? jobsWith(prefix) : () => false
   const stopping = new AbortController()
   const { signal } = stopping
   root.querySelector('.table')?.scrollTo(0, 0)
@@ -198,6 +202,7 @@ function allLocks(root, prefix) {
       problem && problem.status !== 0 && errorNote(problem),
       isStale && staleNote(header),
       toolbar('', !problem && (total !== undefined || count || !hasMore) ? `${number(total ?? count)}${hasMore && total === undefined ? '+' : ''}` : ''),
+      jobs(),
       prefix && count > 0 && h('p', { class: 'path' }, searchLink(prefix)),
       count === 0 && !hasMore && !problem && (prefix
         ? empty(noneBegins(prefix), [searchLink(prefix), ' · ', historyLink(prefix)])

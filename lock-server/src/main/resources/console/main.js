@@ -1,12 +1,13 @@
 // Starts the console: header, navigation, search, and one view at a time.
 
-import { listLocks } from './access.js'
+import { listLocks, may } from './access.js'
 import { account, tokenForm } from './account.js'
-import { connection } from './api.js'
+import { connection, get } from './api.js'
 import { clients } from './clients.js'
 import { cluster, consoleOf, follow, health } from './cluster.js'
 import { elections } from './elections.js'
 import { events } from './events.js'
+import { jobLink } from './job-links.js'
 import { jobs } from './jobs.js'
 import { lock } from './lock.js'
 import { locks } from './locks.js'
@@ -44,7 +45,7 @@ function show() {
   main.className = view || 'overview'
   stop = VIEWS[view](main, values)
   // A screen reader begins with the new view, and the keyboard continues there.
-  if (shown !== view && document.activeElement !== search) main.focus({ preventScroll: true })
+  if ((shown !== view || view === 'jobs') && document.activeElement !== search) main.focus({ preventScroll: true })
   shown = view
 }
 
@@ -70,6 +71,9 @@ search.form.addEventListener('submit', async event => {
   if (found.length === 1 && found[0].name === prefix) {
     search.blur()
     location.hash = lockLink(prefix)
+  } else if (found.length === 0 && may('READ', prefix) && await get('/v1/job', { name: prefix }).then(it => it.job, () => false)) {
+    search.blur()
+    location.hash = jobLink(prefix)
   } else if (found.length < 2) {
     // Other names can contain the text. That view also explains an error.
     location.hash = `#/locks?contains=${encodeURIComponent(prefix)}`

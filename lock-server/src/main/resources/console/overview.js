@@ -3,6 +3,7 @@
 import { isLimited, partialNote, scopeNote, topLocks } from './access.js'
 import { cluster, health, inUse, waiting } from './cluster.js'
 import { duration, empty, h, lockName, number, ownerText, plural, problemText, repeat, time, update } from './ui.js'
+import { jobsNote } from './job-links.js'
 import { nodeTable } from './nodes.js'
 import { deadlockNote } from './waits.js'
 
@@ -14,7 +15,7 @@ const LISTS = [
 
 export function overview(root) {
   const rankings = {}
-  const render = () => update(root, sentence(),
+  const render = () => update(root, sentence(), jobsNote('Jobs that need attention', cluster.badJobs),
     scopeNote('Counts and deadlocks need the permission read for all locks.'), deadlockNote(cluster.waits || [], cluster.probableDeadlock),
     !isLimited() && figures(), lists(rankings), h('h2', null, 'Nodes'), nodeTable())
   cluster.addEventListener('change', render)

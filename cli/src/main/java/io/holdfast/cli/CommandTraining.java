@@ -62,7 +62,7 @@ final class CommandTraining {
         run("acquire b", plain, 1); // the lock is held
         if (watchdog.isPresent()) {
             run(
-                    "run job --once-per 1d --expect-every 1d --max-time 2h --ttl 1m",
+                    "run job --schedule @daily --max-time 2h -E 0",
                     Stream.concat(plain.stream(), Stream.of(arguments[3])).toList());
             watchdog.get().exit(0);
         }

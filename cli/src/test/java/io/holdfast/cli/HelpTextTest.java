@@ -13,11 +13,15 @@ final class HelpTextTest {
     private static final int COLUMNS = 80;
     private static final int LINES = 40;
 
+    /** This command has the options of a lock, of a process and of a schedule. */
+    private static final int LINES_OF_RUN = 50;
+
     @Test
     void the_help_of_every_command_fits_one_screen() {
         assertThat(commands(Main.commandLine(List.of()))).hasSizeGreaterThan(30).allSatisfy(command -> {
             String help = command.getUsageMessage();
-            assertThat(help.lines().count()).as(help).isLessThanOrEqualTo(LINES);
+            int most = command.getCommandName().equals("run") ? LINES_OF_RUN : LINES;
+            assertThat(help.lines().count()).as(help).isLessThanOrEqualTo(most);
             assertThat(help.lines())
                     .as(help)
                     .allSatisfy(it -> assertThat(TextTable.width(it)).isLessThanOrEqualTo(COLUMNS));

@@ -8,16 +8,22 @@ import java.util.Optional;
 /**
  * The record of a job. Its times are those of the leader's clock.
  *
- * @param name the job and its lock
+ * @param name the job
  * @param state its state in one word
  * @param expectedEvery how often it must succeed; empty if that is not set
- * @param due when it becomes overdue without another success; empty if it never does
- * @param isOverdue whether that moment has passed, also if the job has failed
+ * @param due when it becomes overdue without another run; empty if it never does
+ * @param isOverdue whether it has missed that moment, also if the job has failed
  * @param running the runs that hold the lock now, newest first
  * @param runs the latest runs that have ended, newest first
  * @param lastSuccess the latest run that has succeeded
- * @param skipped the number of starts that found their work done by another one
+ * @param skipped the number of starts that found their period taken, or the job paused
  * @param withoutLock the number of starts that did not get the lock
+ * @param lock the lock of its latest start
+ * @param schedule the schedule of its latest start that had one; otherwise empty
+ * @param zone the time zone of that schedule, if it is a cron expression; otherwise empty
+ * @param next the first scheduled time after its latest run; empty if it is not watched by a schedule
+ * @param pausedUntil empty if it is not paused
+ * @param errorOutput what its latest failed run has reported; empty in a list
  */
 public record JobInfo(
         String name,
@@ -29,17 +35,29 @@ public record JobInfo(
         List<Run> runs,
         Optional<Run> lastSuccess,
         long skipped,
-        long withoutLock) {
-    /** The state of a job: the first of these that applies, so the worst is first. */
+        long withoutLock,
+        String lock,
+        String schedule,
+        String zone,
+        Optional<Instant> next,
+        Optional<Instant> pausedUntil,
+        String errorOutput) {
+    /** The state of a job, from worst to best. */
     public enum State {
         /** The latest run that has ended was a failure. */
         FAILED,
-        /** It has not succeeded as often as it must. */
+        /** It has missed a scheduled time, or has not succeeded as often as it must. */
         OVERDUE,
         /** A run holds the lock. */
         RUNNING,
+        /** Somebody has acknowledged its problem, and no run has ended since. */
+        ACKNOWLEDGED,
+        /** Its starts are skipped, and it counts neither as failed nor as overdue. */
+        PAUSED,
         /** No run has begun. */
         NOT_RUN,
+        /** The result of its latest run is not known. */
+        UNKNOWN,
         /** Its latest run has succeeded. */
         OK
     }

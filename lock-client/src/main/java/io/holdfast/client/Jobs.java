@@ -7,6 +7,7 @@ import io.holdfast.client.internal.connect.Router;
 import io.holdfast.client.internal.protocol.ProcessLabel;
 import io.holdfast.client.internal.protocol.RequestFields;
 import io.holdfast.client.internal.protocol.ResponseReader;
+import io.holdfast.v1.AcknowledgeJobRequest;
 import io.holdfast.v1.ChangeJobResponse;
 import io.holdfast.v1.ExpectJobRequest;
 import io.holdfast.v1.ForgetJobRequest;
@@ -18,6 +19,7 @@ import io.holdfast.v1.JobServiceGrpc;
 import io.holdfast.v1.JobTerms;
 import io.holdfast.v1.ListJobsRequest;
 import io.holdfast.v1.ListJobsResponse;
+import io.holdfast.v1.PauseJobRequest;
 import io.holdfast.v1.RequestTag;
 import java.time.Duration;
 import java.time.Instant;
@@ -45,8 +47,7 @@ public final class Jobs {
      * @param prefix the start of their names; empty for all jobs
      * @param onlyProblems whether to list only jobs that have failed or are overdue
      * @return the jobs, the worst first, and then by name
-     * @throws HoldfastException if no leader answers in time, the request is invalid, or the cluster is below feature
-     *     level 13
+     * @throws HoldfastException if no leader answers in time, or the request is invalid
      * @throws InterruptedException if the thread is interrupted
      */
     public List<JobInfo> list(String prefix, boolean onlyProblems) throws InterruptedException {
@@ -101,6 +102,44 @@ public final class Jobs {
     }
 
     /**
+     * Skips the starts of a job for a time, in which it counts neither as failed nor as overdue.
+     *
+     * @param name the job
+     * @param duration up to 400 days; zero ends a pause
+     * @param next the first scheduled time after the pause; if empty, a schedule is watched again from the next start
+     *     on
+     * @return false if the job is unknown
+     * @throws HoldfastException as {@link #list}, or if the cluster is below feature level 14
+     * @throws InterruptedException if the thread is interrupted
+     */
+    public boolean pause(String name, Duration duration, Optional<Instant> next) throws InterruptedException {
+        PauseJobRequest.Builder request = PauseJobRequest.newBuilder()
+                .setName(RequestFields.text("name", name))
+                .setDurationMs(duration.toMillis())
+                .setNextWallTimeMs(next.map(Instant::toEpochMilli).orElse(0L));
+        return change(
+                JobServiceGrpc.getPauseJobMethod(), tag -> request.setTag(tag).build());
+    }
+
+    /**
+     * Ends the alert of a job until it fails or becomes overdue again. Its runs stay.
+     *
+     * @param name the job
+     * @param next its next scheduled time; if empty, a missed schedule is watched again from the next start on
+     * @return false if the job is unknown
+     * @throws HoldfastException as {@link #pause}
+     * @throws InterruptedException if the thread is interrupted
+     */
+    public boolean acknowledge(String name, Optional<Instant> next) throws InterruptedException {
+        AcknowledgeJobRequest.Builder request = AcknowledgeJobRequest.newBuilder()
+                .setName(RequestFields.text("name", name))
+                .setNextWallTimeMs(next.map(Instant::toEpochMilli).orElse(0L));
+        return change(
+                JobServiceGrpc.getAcknowledgeJobMethod(),
+                tag -> request.setTag(tag).build());
+    }
+
+    /**
      * Deletes the record of a job.
      *
      * @param name the job
@@ -117,17 +156,18 @@ public final class Jobs {
     /**
      * Prepares the record of one start of a job. Sends nothing.
      *
-     * @param name the job and its lock
+     * @param name the job
      * @param host who runs it, for people, up to 256 bytes; if empty, the user, host and name of this process
      * @param expectedEvery how often it must succeed, 1 s to 400 days; zero keeps the present setting
      * @return the start
      */
     public JobStart start(String name, String host, Duration expectedEvery) {
         JobTerms terms = JobTerms.newBuilder()
+                .setName(RequestFields.text("name", name))
                 .setHost(ProcessLabel.or(host))
                 .setExpectedEveryMs(expectedEvery.toMillis())
                 .build();
-        return new JobStart(this, router, acquirer, name, terms);
+        return new JobStart(this, router, acquirer, terms);
     }
 
     /** {@return whether the request has changed the record} */
@@ -138,7 +178,7 @@ public final class Jobs {
                 .getIsUnchanged();
     }
 
-    private static JobInfo info(Job job) {
+    static JobInfo info(Job job) {
         if (job.getState() == Job.State.UNRECOGNIZED) {
             throw ResponseReader.unknownResult();
         }
@@ -152,10 +192,16 @@ public final class Jobs {
                 job.getRunsList().stream().map(Jobs::run).toList(),
                 job.hasLastSuccess() ? Optional.of(run(job.getLastSuccess())) : Optional.empty(),
                 job.getSkipped(),
-                job.getWithoutLock());
+                job.getWithoutLock(),
+                job.getLock().isEmpty() ? job.getName() : job.getLock(),
+                job.getSchedule(),
+                job.getZone(),
+                ResponseReader.time(job.getNextWallTimeMs()),
+                ResponseReader.time(job.getPausedUntilWallTimeMs()),
+                job.getErrorOutput());
     }
 
-    private static JobInfo.Run run(JobRun run) {
+    static JobInfo.Run run(JobRun run) {
         if (run.getResult() == JobRun.Result.UNRECOGNIZED) {
             throw ResponseReader.unknownResult();
         }

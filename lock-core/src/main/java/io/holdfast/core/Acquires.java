@@ -12,6 +12,7 @@ import io.holdfast.core.model.Limit;
 import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.model.RequestedLock;
+import io.holdfast.core.view.HoldView;
 import io.holdfast.core.view.WaitForEdge;
 import java.util.List;
 import java.util.Objects;
@@ -60,6 +61,13 @@ final class Acquires {
         if (lock != null && lock.capacity != acquire.terms().mode().capacity()) {
             Outcome otherKind = new Outcome.OtherKind(lock.name, lock.capacity);
             return finish(acquire, context, FinishedRequest.Answer.OTHER_KIND, otherKind);
+        }
+        if (!state.jobs().admit(acquire)) {
+            return held(acquire, context);
+        }
+        Optional<HoldView> marker = lock == null ? state.jobs().markerHold(acquire.name()) : Optional.empty();
+        if (marker.isPresent()) {
+            return finish(acquire, context, FinishedRequest.Answer.HELD, new Outcome.Held(marker));
         }
         if (context.hasHoldOrWaiter()) {
             return acquireAgain(acquire, context);

@@ -431,6 +431,8 @@ final class GrantOperations {
                 leaveQueue(first, first.expiryReason(state.clockNanos()));
             } else if (state.isEndedByRestore(first)) {
                 leaveQueue(first, EndReason.EXPIRED);
+            } else if (state.jobs().skipsWaiter(lock.name, first.lease.owner())) {
+                leaveQueue(first, EndReason.TIMED_OUT);
             } else if (canBeGranted(first)) {
                 dequeue(first);
                 grantRequested(first);

@@ -91,6 +91,11 @@ final class KeyspaceHolds implements KeyspaceLocks {
     }
 
     @Override
+    public boolean isInUse(LockName name) {
+        return state.lock(name) != null;
+    }
+
+    @Override
     public Optional<String> limitReached(LockName name, String principal) {
         return state.refusalOfNewLocks(List.of(name))
                 .or(() -> state.refusalOfLockCount(null, principal, 1))

@@ -461,7 +461,9 @@ public final class LockTable {
      * @return the lock, or empty if nobody holds it or waits for it
      */
     public Optional<LockView> lock(LockName name, int maxWaiters) {
-        return Optional.ofNullable(state.lock(name)).map(lock -> lock.view(viewNanos(), maxWaiters));
+        return Optional.ofNullable(state.lock(name))
+                .map(lock -> lock.view(viewNanos(), maxWaiters))
+                .or(() -> jobs().markerHold(name).map(it -> new LockView(name, List.of(it), List.of(), 0, 0)));
     }
 
     /**

@@ -97,7 +97,7 @@ final class JobsTest {
         assertThat(store.table.jobs().bytes()).isEqualTo(bytes);
 
         Command skipped =
-                command(new JobCommand.Report(holder.name, "", new JobTerms("b", 0), "", 0, RunEnd.SKIPPED, 0));
+                command(new JobCommand.Report(holder.name, "", new JobTerms("b", 0), "", 0, RunEnd.SKIPPED, 0, ""));
         store.run(skipped);
         store.run(skipped);
 
@@ -130,13 +130,13 @@ final class JobsTest {
 
         long due = 1_000_000 + ofHours(11).toMillis();
         for (String name : List.of("never", "daily")) {
-            assertThat(job(name).isOverdue(due)).isFalse();
-            assertThat(job(name).isOverdue(due + 1)).isTrue();
+            assertThat(store.table.jobs().isOverdue(job(name), due)).isFalse();
+            assertThat(store.table.jobs().isOverdue(job(name), due + 1)).isTrue();
         }
         new Start("daily", "").end(RunEnd.SUCCESS, 0);
         store.run(command(new JobCommand.Expect(new LockName("never"), "", 0)));
-        assertThat(job("daily").isOverdue(due + 1)).isFalse();
-        assertThat(job("never").isOverdue(Long.MAX_VALUE)).isFalse();
+        assertThat(store.table.jobs().isOverdue(job("daily"), due + 1)).isFalse();
+        assertThat(store.table.jobs().isOverdue(job("never"), Long.MAX_VALUE)).isFalse();
     }
 
     @ParameterizedTest
@@ -206,6 +206,9 @@ final class JobsTest {
 
     @Test
     void the_stored_forms_do_not_change() {
+        store = new TestStore();
+        store.run(new Command.RaiseFeatureLevel(ReplayLevels.JOBS));
+        store.wallTimeMillis = 1_000_000;
         Start start = new Start("é", "shop", ofDays(1), Duration.ZERO);
         start.end(RunEnd.SUCCESS, 0);
         new Start("é", "shop");
@@ -217,7 +220,7 @@ final class JobsTest {
                         Map.entry("oÃ©\0o2", "Ã©\no2\nshop\ncron@web\n327680\n1000000\n0\nRUNNING\n0"));
         LockName name = new LockName("a");
         assertThat(List.of(
-                        new JobCommand.Report(name, "p", new JobTerms("h", 1), "o", 2, RunEnd.SIGNAL, 9),
+                        new JobCommand.Report(name, "p", new JobTerms("h", 1), "o", 2, RunEnd.SIGNAL, 9, ""),
                         new JobCommand.Expect(name, "p", 5),
                         new JobCommand.Forget(name)))
                 .allSatisfy(it -> assertThat(JobCommand.decode(it.encode())).isEqualTo(it))
@@ -300,7 +303,8 @@ final class JobsTest {
         }
 
         void end(RunEnd how, int code) {
-            store.run(command(new JobCommand.Report(name, principal, new JobTerms("", 0), owner, token(), how, code)));
+            store.run(command(
+                    new JobCommand.Report(name, principal, new JobTerms("", 0), owner, token(), how, code, "")));
             store.release(name.value(), owner);
         }
     }

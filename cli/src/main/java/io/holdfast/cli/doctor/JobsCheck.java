@@ -24,8 +24,6 @@ final class JobsCheck {
         List<JobInfo> problems;
         try {
             problems = client.jobs().list("", true);
-        } catch (HoldfastException.FeatureLevelTooLow e) {
-            return Optional.empty(); // such a cluster records no jobs
         } catch (HoldfastException e) {
             return Optional.of(Finding.unknown("jobs", "not known: " + e.getMessage()));
         }
@@ -41,7 +39,10 @@ final class JobsCheck {
         return Optional.of(Finding.of(
                 "jobs",
                 messages,
-                List.of(jobs + options, "if a job is retired: " + jobs + " NAME --forget" + options),
+                List.of(
+                        jobs + options,
+                        "to end the alert: " + jobs + " NAME --ack" + options,
+                        "if a job is retired: " + jobs + " NAME --forget" + options),
                 ""));
     }
 }

@@ -14,7 +14,6 @@ import io.holdfast.cli.output.LockText;
 import io.holdfast.cli.output.ShellWords;
 import io.holdfast.client.History;
 import io.holdfast.client.HoldfastClient;
-import io.holdfast.client.HoldfastException;
 import io.holdfast.client.Inspection;
 import io.holdfast.client.JobInfo;
 import io.holdfast.client.LockEvent;
@@ -88,11 +87,7 @@ public final class HistoryCommand extends ClientCommand {
     }
 
     private List<JobInfo.Run> runsOfJob(HoldfastClient client) throws InterruptedException {
-        try {
-            return client.jobs().get(name).map(JobInfo::runs).orElse(List.of());
-        } catch (HoldfastException.FeatureLevelTooLow e) {
-            return List.of();
-        }
+        return client.jobs().get(name).map(JobInfo::runs).orElse(List.of());
     }
 
     /** Shows the events. The end of a hold also has the result of its run, if the lock is that of a job. */

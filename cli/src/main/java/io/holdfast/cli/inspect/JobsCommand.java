@@ -8,12 +8,17 @@ import io.holdfast.cli.output.ExitCode;
 import io.holdfast.cli.output.JobText;
 import io.holdfast.cli.output.JsonObject;
 import io.holdfast.cli.output.Printer;
+import io.holdfast.cli.schedule.CronSchedule;
 import io.holdfast.client.HoldfastClient;
+import io.holdfast.client.HoldfastException;
 import io.holdfast.client.JobInfo;
 import io.holdfast.client.Jobs;
 import io.holdfast.protocol.InvisibleCharacters;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -31,10 +36,13 @@ import picocli.CommandLine.Parameters;
             "Examples:",
             "  holdfast jobs",
             "  holdfast jobs nightly-report",
-            "  holdfast jobs nightly-report --expect-every 1d",
+            "  holdfast jobs nightly-report --pause 3d",
+            "  holdfast jobs --follow",
             "  holdfast jobs --prefix import/2026- --forget"
         })
 public final class JobsCommand extends ClientCommand {
+    private static final Duration FOLLOW_INTERVAL = Duration.ofSeconds(2);
+
     @Parameters(
             index = "0",
             arity = "0..1",
@@ -60,10 +68,31 @@ public final class JobsCommand extends ClientCommand {
     @Option(names = "--forget", description = "Delete the record of NAME, or all with --prefix.")
     private boolean forgets;
 
+    @Option(
+            names = "--pause",
+            paramLabel = "TIME",
+            converter = ExpectedTime.class,
+            description = "Skip the starts of NAME and mute it: 1s to 400d.")
+    private @Nullable Duration pause;
+
+    @Option(names = "--resume", description = "End the pause of NAME.")
+    private boolean resumes;
+
+    @Option(names = "--ack", description = "End the alert of NAME, and keep its runs.")
+    private boolean acknowledges;
+
+    @Option(
+            names = {"-f", "--follow"},
+            description = "Print a line when a job fails, is overdue or recovers.")
+    private boolean follows;
+
     @Override
     protected ExitCode run(HoldfastClient client) throws InterruptedException {
         checkOptions();
         Jobs jobs = client.jobs();
+        if (follows) {
+            return follow(new JobChanges(jobs, prefix, Optional.ofNullable(name)));
+        }
         if (name == null) {
             return forgets ? forgetAll(jobs) : list(jobs);
         }
@@ -84,16 +113,64 @@ public final class JobsCommand extends ClientCommand {
                         "the store has no room for another job; see 'cluster limits', or forget other jobs");
             }
         }
+        if (pause != null || resumes || acknowledges) {
+            mute(jobs, jobs.get(job).orElseThrow(() -> unknown(job)));
+        }
         JobInfo info = jobs.get(job).orElseThrow(() -> unknown(job));
         return print(JobText.json(info), JobText.details(info));
+    }
+
+    /** Nodes have no calendar, so this command tells them from which scheduled time on the job is watched again. */
+    private void mute(Jobs jobs, JobInfo job) throws InterruptedException {
+        Duration duration = pause == null ? Duration.ZERO : pause;
+        Optional<Instant> next =
+                CronSchedule.of(job).map(it -> it.after(Instant.now().plus(duration)));
+        if (!(acknowledges ? jobs.acknowledge(job.name(), next) : jobs.pause(job.name(), duration, next))) {
+            throw new CommandFailure(
+                    ExitCode.NO,
+                    "LIMIT_REACHED",
+                    "name",
+                    "the store has no room for this change; see 'cluster limits'");
+        }
+    }
+
+    /** Continues through an outage, and reports it like a failure, because no job is watched or runs meanwhile. */
+    private ExitCode follow(JobChanges changes) throws InterruptedException {
+        boolean isReachable = true;
+        while (!Printer.isClosed()) {
+            try {
+                List<JobChanges.Line> lines = changes.next();
+                if (!isReachable) {
+                    print(new JsonObject().put("event", "REACHABLE"), "the cluster answers again");
+                }
+                isReachable = true;
+                lines.forEach(it -> print(it.json(), it.text()));
+            } catch (HoldfastException.Unavailable e) {
+                if (isReachable) {
+                    print(
+                            new JsonObject().put("event", "UNREACHABLE"),
+                            "the cluster does not answer, so no job is watched");
+                }
+                isReachable = false;
+            }
+            Thread.sleep(FOLLOW_INTERVAL);
+        }
+        return ExitCode.YES;
     }
 
     private void checkOptions() {
         if (name != null && !prefix.isEmpty()) {
             throw CommandFailure.usage("prefix", "NAME and --prefix exclude each other; leave one out");
         }
-        if (expected != null && (name == null || forgets)) {
-            throw CommandFailure.usage("expect-every", "--expect-every needs NAME, and excludes --forget");
+        long changes = Stream.of(expected != null, pause != null, resumes, acknowledges)
+                .filter(it -> it)
+                .count();
+        if (changes + (forgets ? 1 : 0) + (follows ? 1 : 0) > 1) {
+            throw CommandFailure.usage(
+                    "", "--expect-every, --pause, --resume, --ack, --forget and --follow exclude each other");
+        }
+        if (changes > 0 && name == null) {
+            throw CommandFailure.usage("name", "--expect-every, --pause, --resume and --ack need NAME");
         }
         if (forgets && name == null && prefix.isEmpty()) {
             throw CommandFailure.usage("forget", "--forget needs NAME or --prefix");

@@ -12,6 +12,7 @@ import io.holdfast.cli.output.ExitCode;
 import io.holdfast.cli.output.LockJson;
 import io.holdfast.cli.output.LockText;
 import io.holdfast.cli.process.GracefulStop;
+import io.holdfast.cli.process.Supervisor;
 import io.holdfast.client.Acquisition;
 import io.holdfast.client.Grant;
 import io.holdfast.client.HoldfastClient;
@@ -99,7 +100,10 @@ public final class ElectCommand implements Callable<Integer> {
                 LockedRun.request(name, owner, lease).withMaxWait(wait).withValue(value);
         if (!command.isEmpty()) {
             LockedRun.Refusal refusal = new LockedRun.Refusal(ExitCode.NO.code(), false);
-            return new LockedRun(request, command, LockedRun.Rules.usual(lease.ttl(), leftovers.linger()))
+            return new LockedRun(
+                            request,
+                            Supervisor.Work.of(command),
+                            LockedRun.Rules.usual(lease.ttl(), leftovers.linger()))
                     .run(cluster, refusal, refusal);
         }
         try (HoldfastClient client = cluster.client()) {

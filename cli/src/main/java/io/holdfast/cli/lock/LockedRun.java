@@ -28,7 +28,6 @@ import io.holdfast.client.ReleaseResult;
 import io.holdfast.protocol.InvisibleCharacters;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -40,11 +39,14 @@ final class LockedRun {
     /** The longest time by which an unconfirmed release delays the end of this process. */
     private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(3);
 
-    /** The same for a report without a lock. Usually the cluster has just answered, or cannot be reached at all. */
+    /**
+     * The same for a report without a lease, or after a signal. Usually the cluster has just answered, or cannot be
+     * reached at all.
+     */
     private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(2);
 
     private final LockRequest request;
-    private final List<String> command;
+    private final Supervisor.Work work;
     private final Rules rules;
 
     /**
@@ -52,17 +54,15 @@ final class LockedRun {
      *
      * @param grace the time between SIGTERM and SIGKILL
      * @param linger how long the processes that the command leaves behind may continue
-     * @param period present if the command runs only once in each period
-     * @param record tells the cluster about this start
-     * @param isQuiet whether to leave out warnings, and the report of a skipped start
+     * @param job empty if the command is no job, such as that of an elected leader
+     * @param isQuiet whether to leave out warnings
      */
     record Rules(
             Supervisor.OnLost onLost,
             Duration grace,
             Optional<Duration> maxTime,
             Supervisor.Linger linger,
-            Optional<OncePerPeriod> period,
-            RunRecord record,
+            Optional<RunRecord.Terms> job,
             boolean isQuiet) {
 
         /** {@return the rules for a command that runs for as long as it has the lock} */
@@ -73,7 +73,6 @@ final class LockedRun {
                     Optional.empty(),
                     linger,
                     Optional.empty(),
-                    RunRecord.NONE,
                     false);
         }
     }
@@ -92,9 +91,9 @@ final class LockedRun {
         }
     }
 
-    LockedRun(LockRequest request, List<String> command, Rules rules) {
+    LockedRun(LockRequest request, Supervisor.Work work, Rules rules) {
         this.request = request;
-        this.command = command;
+        this.work = work;
         this.rules = rules;
     }
 
@@ -112,10 +111,10 @@ final class LockedRun {
      * Runs the command.
      *
      * @param ifLocked applies if the lock is not obtained
-     * @param ifPeriodTaken applies if another run has this period
+     * @param ifSkipped applies if the job is paused, or another run has this period
      * @return the exit code of this process
      */
-    int run(ClientOptions cluster, Refusal ifLocked, Refusal ifPeriodTaken) throws InterruptedException {
+    int run(ClientOptions cluster, Refusal ifLocked, Refusal ifSkipped) throws InterruptedException {
         Optional<StandbyRenewal> standby = StandbyRenewal.ofThisProcess();
         if (standby.isPresent()) {
             try (HoldfastClient client = cluster.client()) {
@@ -123,11 +122,12 @@ final class LockedRun {
                 return ExitCode.LOST.code();
             }
         }
-        Optional<Executables.Problem> problem = Executables.problem(command.get(0));
+        Optional<Executables.Problem> problem = Executables.problem(work.words().getFirst());
         if (problem.isPresent()) {
             Printer.note("holdfast: " + problem.get().message());
             try (HoldfastClient client = cluster.client()) {
-                recordWithoutLock(client, JobResult.EXIT_CODE, problem.get().exitCode());
+                recordWithoutLock(
+                        record(client), JobResult.EXIT_CODE, problem.get().exitCode());
             }
             return problem.get().exitCode();
         }
@@ -135,138 +135,122 @@ final class LockedRun {
                 Supervisor supervisor = Supervisor.prepare(request.name(), this::tell)) {
             try {
                 return acquireAndRun(client, supervisor, ifLocked);
-            } catch (OncePerPeriod.Skipped e) {
-                if (e.cause() == OncePerPeriod.Cause.SAME_START ? !ifPeriodTaken.isQuiet() : !rules.isQuiet()) {
+            } catch (RunRecord.Skipped e) {
+                if (e.hasFailed() ? !rules.isQuiet() : !ifSkipped.isQuiet()) {
                     tell(String.valueOf(e.getMessage()));
                 }
-                return e.cause() == OncePerPeriod.Cause.FAILED_RUN ? ExitCode.NO.code() : ifPeriodTaken.exitCode();
-            } finally {
-                if (rules.period().isPresent()) {
-                    rules.period().get().end(client, supervisor.hasStarted(), this::tell);
-                }
+                return e.hasFailed() ? ExitCode.NO.code() : ifSkipped.exitCode();
             }
         } catch (IOException e) {
             throw new CommandFailure(ExitCode.INTERNAL, "CANNOT_RUN", "", "cannot run the command: " + e.getMessage());
         }
     }
 
+    private Optional<RunRecord> record(HoldfastClient client) {
+        return rules.job()
+                .map(job -> new RunRecord(client, job, message -> {
+                    if (!rules.isQuiet()) {
+                        tell(message);
+                    }
+                }));
+    }
+
     private int acquireAndRun(HoldfastClient client, Supervisor supervisor, Refusal ifLocked)
-            throws InterruptedException, OncePerPeriod.Skipped {
+            throws InterruptedException, RunRecord.Skipped {
         CommandSignals signals = new CommandSignals(supervisor);
         WaitingLine waiting = new WaitingLine(request.name());
+        Optional<RunRecord> record = record(client);
+        Acquisition answer;
         try {
-            return switch (acquire(client, signals, waiting)) {
-                case Acquisition.Granted it -> run(client, it.grant(), supervisor, signals);
-                case Acquisition.NotGranted no -> {
-                    recordWithoutLock(client, JobResult.NO_LOCK, 0);
-                    Acquisition.NotGranted known = ifLocked.isQuiet() ? no : waiting.withHolder(client, no);
-                    yield ifLocked.report(() -> "not obtained: " + LockText.whyNotGranted(request.name(), known));
-                }
-            };
+            answer = signals.interrupting(() -> record.isPresent()
+                    ? record.get().acquire(request, waiting)
+                    : client.acquire(request, waiting::show));
+        } catch (RunRecord.Skipped e) {
+            recordWithoutLock(record, JobResult.SKIPPED, 0);
+            throw e;
         } catch (InterruptedException e) {
-            if (supervisor.hasStarted()) {
-                throw e;
-            }
             tell("stopped waiting");
+            recordWithoutLock(record, JobResult.NO_LOCK, 0);
             return signals.exitCode();
         }
+        return switch (answer) {
+            case Acquisition.Granted it -> run(client, it.grant(), record, supervisor, signals);
+            case Acquisition.NotGranted no -> {
+                recordWithoutLock(record, JobResult.NO_LOCK, 0);
+                Acquisition.NotGranted known = ifLocked.isQuiet() ? no : waiting.withHolder(client, no);
+                yield ifLocked.report(() -> "not obtained: " + LockText.whyNotGranted(request.name(), known));
+            }
+        };
     }
 
-    private Acquisition acquire(HoldfastClient client, CommandSignals signals, WaitingLine waiting)
-            throws InterruptedException, OncePerPeriod.Skipped {
-        try {
-            return signals.interrupting(() -> rules.period().isPresent()
-                    ? rules.period().get().acquire(client, rules.record(), waiting)
-                    : rules.record().acquire(client, request, waiting));
-        } catch (OncePerPeriod.Skipped e) {
-            recordWithoutLock(client, JobResult.SKIPPED, 0);
-            throw e;
+    private static void recordWithoutLock(Optional<RunRecord> record, JobResult result, int code)
+            throws InterruptedException {
+        if (record.isPresent()) {
+            var unused = TimedRequests.send(REPORT_TIMEOUT, () -> record.get().endedWithoutLock(result, code));
         }
     }
 
-    private void recordWithoutLock(HoldfastClient client, JobResult result, int code) throws InterruptedException {
-        var unused = TimedRequests.send(REPORT_TIMEOUT, () -> rules.record().endedWithoutLock(client, result, code));
-    }
-
-    private int run(HoldfastClient client, Grant grant, Supervisor supervisor, CommandSignals signals)
-            throws InterruptedException, OncePerPeriod.Skipped {
+    private int run(
+            HoldfastClient client,
+            Grant grant,
+            Optional<RunRecord> record,
+            Supervisor supervisor,
+            CommandSignals signals)
+            throws InterruptedException, RunRecord.Skipped {
         KeepAlive renewing = client.keepAlive(grant, new Listener(supervisor));
         End end = endWith(ExitCode.INTERNAL.code());
-        boolean wasTaken;
+        boolean wasHeld;
         try {
-            end = runUnder(grant, client, supervisor, signals);
-            if (supervisor.hasStarted()) {
-                recordEnd(client, end.exitCode());
+            if (record.isPresent()) {
+                record.get().requireOpenMarker();
             }
-        } catch (OncePerPeriod.Skipped e) {
+            end = runUnder(grant, supervisor);
+        } catch (RunRecord.Skipped e) {
             end = new End(0, JobResult.SKIPPED, 0);
             throw e;
         } finally {
             renewing.close();
-            wasTaken = !release(client, grant, end);
-        }
-        int exitCode = end.exitCode();
-        if (!wasTaken || exitCode == ExitCode.LOST.code()) {
-            return exitCode;
-        }
-        tell("lock lost: it was released or revoked by somebody else before the command ended");
-        if (exitCode != 0 || rules.onLost() == Supervisor.OnLost.WARN) {
-            return exitCode;
-        }
-        recordEnd(client, ExitCode.LOST.code());
-        return ExitCode.LOST.code();
-    }
-
-    private End runUnder(Grant grant, HoldfastClient client, Supervisor supervisor, CommandSignals signals)
-            throws InterruptedException, OncePerPeriod.Skipped {
-        End lost = new End(ExitCode.LOST.code(), JobResult.LOST_LOCK, 0);
-        if (rules.period().isPresent()) {
-            boolean isHeld = signals.interrupting(() -> {
-                rules.period().get().begin(client);
-                return grant.isHeld();
-            });
-            if (!isHeld && rules.onLost() == Supervisor.OnLost.KILL) {
-                tell("lock lost before the start of the command");
-                return lost;
+            wasHeld = !grant.remaining().isZero();
+            End known = wasHeld ? end : new End(ExitCode.LOST.code(), JobResult.LOST_LOCK, 0);
+            if (record.isEmpty() || report(record.get(), grant, known, supervisor.errorOutput(), signals)) {
+                wasHeld = wasHeld && release(client, grant);
             }
         }
+        if (wasHeld || end.exitCode() == ExitCode.LOST.code()) {
+            return end.exitCode();
+        }
+        tell("lock lost: it expired, or somebody else released or revoked it, before the command ended");
+        return end.exitCode() == 0 ? ExitCode.LOST.code() : end.exitCode();
+    }
+
+    private End runUnder(Grant grant, Supervisor supervisor) throws InterruptedException {
         Supervisor.Outcome outcome = supervisor.run(
                 new GrantLease(grant),
                 new Supervisor.Order(
-                        command,
+                        work,
                         environment(grant),
                         rules.onLost(),
                         rules.grace(),
                         rules.maxTime(),
                         rules.linger(),
                         rules.isQuiet()));
+        int exitCode = outcome.lost().isPresent() ? ExitCode.LOST.code() : outcome.exitCode();
+        if (!supervisor.hasStarted()) {
+            return new End(exitCode, JobResult.NO_LOCK, 0); // another start can have the period
+        }
         if (outcome.lost().isPresent()) {
-            return lost;
+            return new End(exitCode, JobResult.LOST_LOCK, 0);
         }
         if (outcome.isOverTime()) {
             return new End(ExitCode.OVER_TIME.code(), JobResult.TIME_LIMIT, 0);
         }
         return outcome.signal().isPresent()
-                ? new End(outcome.exitCode(), JobResult.SIGNAL, outcome.signal().getAsInt())
-                : endWith(outcome.exitCode());
+                ? new End(exitCode, JobResult.SIGNAL, outcome.signal().getAsInt())
+                : endWith(exitCode);
     }
 
     private static End endWith(int exitCode) {
         return new End(exitCode, exitCode == 0 ? JobResult.SUCCESS : JobResult.EXIT_CODE, exitCode);
-    }
-
-    private void recordEnd(HoldfastClient client, int exitCode) throws InterruptedException {
-        if (rules.period().isEmpty()) {
-            return;
-        }
-        try {
-            rules.period().get().ended(client, exitCode);
-        } catch (HoldfastException e) {
-            if (exitCode == 0) {
-                tell("the success of the command was not recorded, so other hosts do not know of it: "
-                        + e.getMessage());
-            }
-        }
     }
 
     private static String ownerId(Grant grant) {
@@ -281,20 +265,25 @@ final class LockedRun {
     }
 
     /**
-     * Records the end of the run and releases the lock, but does not wait long: the lease of a lock that is not
-     * released expires.
+     * {@return whether the cluster has answered the report} Without it, the run counts as failed when its lease ends.
+     */
+    private boolean report(RunRecord record, Grant grant, End end, String errorOutput, CommandSignals signals) {
+        boolean isAnswered = TimedRequests.send(
+                REPORT_TIMEOUT, grant.remaining(), signals, () -> record.ended(grant, end, errorOutput));
+        if (!isAnswered && end.result() != JobResult.LOST_LOCK) {
+            tell("the cluster has not confirmed the end of this run, and may record it as a vanished host");
+        }
+        return isAnswered;
+    }
+
+    /**
+     * Releases the lock, but does not wait long: the lease of a lock that is not released expires.
      *
      * @return false if the cluster says that the hold had already ended
      */
-    private boolean release(HoldfastClient client, Grant grant, End end) throws InterruptedException {
-        if (grant.remaining().isZero()) {
-            End lost = new End(end.exitCode(), JobResult.LOST_LOCK, 0);
-            var unused = TimedRequests.send(REPORT_TIMEOUT, () -> rules.record().ended(client, grant, lost));
-            return true;
-        }
+    private boolean release(HoldfastClient client, Grant grant) throws InterruptedException {
         AtomicBoolean wasHeld = new AtomicBoolean(true);
         boolean isAnswered = TimedRequests.send(RELEASE_TIMEOUT, () -> {
-            rules.record().ended(client, grant, end);
             try {
                 // After its lease, the hold can have expired while the request was on its way.
                 long deadline = grant.deadlineNanos();
@@ -311,7 +300,9 @@ final class LockedRun {
     }
 
     private void tell(String message) {
-        Printer.note("holdfast: " + InvisibleCharacters.showName(request.name()) + ": " + message);
+        Printer.note("holdfast: "
+                + InvisibleCharacters.showName(
+                        rules.job().map(RunRecord.Terms::name).orElse(request.name())) + ": " + message);
     }
 
     /** The lease of a grant, as the supervisor needs it. */

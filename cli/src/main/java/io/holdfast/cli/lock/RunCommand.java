@@ -1,8 +1,8 @@
 package io.holdfast.cli.lock;
 
+import io.holdfast.cli.options.Arguments;
 import io.holdfast.cli.options.ClientOptions;
 import io.holdfast.cli.options.CommandWords;
-import io.holdfast.cli.options.ExpectedTime;
 import io.holdfast.cli.options.LeaseOptions;
 import io.holdfast.cli.options.LingerOption;
 import io.holdfast.cli.options.NameConverter;
@@ -12,20 +12,21 @@ import io.holdfast.cli.output.Durations;
 import io.holdfast.cli.output.ExitCode;
 import io.holdfast.cli.output.Printer;
 import io.holdfast.cli.process.Supervisor;
+import io.holdfast.client.JobStart;
 import io.holdfast.client.LockRequest;
 import io.holdfast.client.Mode;
-import io.holdfast.protocol.InvisibleCharacters;
 import java.time.Duration;
-import java.time.ZoneId;
-import java.time.ZonedDateTime;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 /** {@code holdfast run}. */
 @Command(
@@ -34,16 +35,23 @@ import picocli.CommandLine.Parameters;
         footer = {
             "",
             "All words from CMD on belong to CMD. It inherits environment, files and signals, and sees"
-                    + " $HOLDFAST_NAME, $HOLDFAST_TOKEN and $HOLDFAST_OWNER.",
-            "Exit code: that of CMD (128 + n after signal n, 126/127 not started), -E not obtained, 0 another run has"
-                    + " this period (1 if it failed), 2 bad input, 3 no leader, 4 lease lost, 70 internal error,"
+                    + " $HOLDFAST_NAME, $HOLDFAST_TOKEN and $HOLDFAST_OWNER. With --schedule, the defaults are up to"
+                    + " --ttl 1m and --timeout 5m.",
+            "Exit code: that of CMD (128 + n after signal n, 126/127 not started), 1 not obtained or this period's run"
+                    + " has failed, 2 bad input, 3 no leader, 4 lease lost, 70 internal error, 79 skipped,"
                     + " 124 --max-time or --linger over.",
             "",
             "Examples:",
-            "  holdfast run nightly-report --once-per 1d --max-time 2h ./report.sh"
+            "  holdfast run report --schedule '0 2 * * 1-5' --max-time 2h ./report.sh",
+            "  holdfast run compact --lock index --wait 10m -c 'cd /app && ./compact.sh'"
         })
 public final class RunCommand implements Callable<Integer> {
     private static final Duration LONGEST_MAX_TIME = Duration.ofDays(400);
+
+    private static final int MAX_RETRIES = 1_000;
+
+    @Spec
+    private CommandSpec spec;
 
     @Mixin
     private ClientOptions cluster = new ClientOptions();
@@ -52,16 +60,32 @@ public final class RunCommand implements Callable<Integer> {
             index = "0",
             paramLabel = "NAME",
             converter = NameConverter.class,
-            description = "The lock, 1 to 512 bytes.")
+            description = "The job, 1 to 512 bytes.")
     private String name = "";
 
     @Parameters(
             index = "1..*",
-            arity = "1..*",
+            arity = "0..*",
             paramLabel = "CMD",
             parameterConsumer = CommandWords.class,
             description = "The command and its arguments.")
     private List<String> command = List.of();
+
+    @Option(
+            names = {"-c", "--command"},
+            paramLabel = "STRING",
+            description = "Run this with $SHELL -c, in place of CMD.")
+    private @Nullable String shellText;
+
+    @Option(
+            names = "--lock",
+            paramLabel = "LOCK",
+            converter = NameConverter.class,
+            description = "A lock that several jobs share (default: NAME).")
+    private @Nullable String lock;
+
+    @Mixin
+    private ScheduleOptions schedule = new ScheduleOptions();
 
     @Mixin
     private LeaseOptions lease = new LeaseOptions();
@@ -107,27 +131,16 @@ public final class RunCommand implements Callable<Integer> {
     @Mixin
     private LingerOption leftovers = new LingerOption();
 
-    @Option(
-            names = "--once-per",
-            paramLabel = "DURATION",
-            converter = Durations.Converter.class,
-            description = "Run on only one host in each period, 1s to 31d.")
-    private @Nullable Duration period;
+    @Option(names = "--retries", paramLabel = "N", description = "Repeat a failed CMD up to N times, under the lock.")
+    private int retries;
 
-    @Option(names = "--repeat-failed", description = "With --once-per: wait, and run CMD if that host fails.")
-    private boolean repeatsFailed;
-
-    @Option(
-            names = "--expect-every",
-            paramLabel = "TIME",
-            converter = ExpectedTime.class,
-            description = "The job is overdue without a success in this time.")
-    private Duration expected = Duration.ZERO;
+    @Option(names = "--keep-stderr", description = "Record the last 2 KiB of stderr if CMD fails.")
+    private boolean keepsErrors;
 
     @Option(
             names = {"-E", "--conflict-exit-code"},
             paramLabel = "CODE",
-            description = "Exit code if the lock is not obtained (default: 1).")
+            description = "Exit code if not obtained (1) or skipped (79).")
     private @Nullable Integer conflictExitCode;
 
     @Option(
@@ -140,6 +153,11 @@ public final class RunCommand implements Callable<Integer> {
         if (conflictExitCode != null && (conflictExitCode < 0 || conflictExitCode > 255)) {
             throw CommandFailure.usage("-E", "-E is " + conflictExitCode + "; it must be 0 to 255");
         }
+        Supervisor.Work work = work();
+        Optional<JobStart.Period> period = schedule.period(this::warn);
+        if (schedule.hasCronExpression()) {
+            useDefaultsForBatchJobs(period.orElseThrow());
+        }
         Duration longest = Supervisor.longestGrace(lease.ttl());
         if (grace != null && (grace.isNegative() || grace.compareTo(longest) > 0)) {
             throw CommandFailure.usage(
@@ -151,49 +169,82 @@ public final class RunCommand implements Callable<Integer> {
             throw CommandFailure.usage(
                     "max-time", "--max-time is " + Durations.text(maxTime) + "; it must be more than 0, up to 400d");
         }
-        Duration usualWait = repeatsFailed ? LockRequest.FOREVER : Duration.ZERO;
-        LockRequest request = LockedRun.request(name, owner, lease)
-                .withMaxWait(wait == null ? usualWait : wait)
+        Arguments.requireUtf8(name);
+        NameConverter.checkNewLock(name);
+        LockRequest request = LockedRun.request(lock == null ? name : lock, owner, lease)
+                .withMaxWait(maxWait(period))
                 .withTerms(terms.terms());
+        if (schedule.repeatsFailed() && !(request.terms().mode() instanceof Mode.Exclusive)) {
+            throw CommandFailure.usage(
+                    "repeat-failed", "--repeat-failed needs an exclusive lock; leave out --shared and --permits");
+        }
+        Optional<Duration> limit = Optional.ofNullable(maxTime);
         LockedRun.Rules rules = new LockedRun.Rules(
                 onLost,
                 grace == null ? Supervisor.usualGrace(lease.ttl()) : grace,
-                Optional.ofNullable(maxTime),
+                limit,
                 leftovers.linger(),
-                oncePerPeriod(request),
-                new RunRecord(name, expected, this::warn),
+                Optional.of(new RunRecord.Terms(name, schedule.expected(), limit, period, schedule.repeatsFailed())),
                 isQuiet);
-        return new LockedRun(request, command, rules).run(cluster, refusal(ExitCode.NO), refusal(ExitCode.YES));
+        // Cron sends a mail for any output, so there is none if another host may run the command.
+        boolean isSilent = isQuiet || !Printer.isWatched();
+        int ifLocked = Objects.requireNonNullElse(conflictExitCode, ExitCode.NO.code());
+        int ifSkipped = Objects.requireNonNullElse(conflictExitCode, ExitCode.SKIPPED.code());
+        return new LockedRun(request, work, rules)
+                .run(
+                        cluster,
+                        new LockedRun.Refusal(ifLocked, isQuiet || (ifLocked == 0 && isSilent)),
+                        new LockedRun.Refusal(ifSkipped, isSilent));
+    }
+
+    private Supervisor.Work work() {
+        if (retries < 0 || retries > MAX_RETRIES) {
+            throw CommandFailure.usage("retries", "--retries is " + retries + "; it must be 0 to " + MAX_RETRIES);
+        }
+        if (command.isEmpty() == (shellText == null)) {
+            throw CommandFailure.usage(
+                    "command",
+                    command.isEmpty()
+                            ? "the command is missing; give CMD or -c STRING"
+                            : "-c takes one word and excludes CMD; put the whole command in quotes");
+        }
+        if (shellText == null) {
+            return new Supervisor.Work(command, true, retries, keepsErrors);
+        }
+        Arguments.requireUtf8(shellText);
+        String shell = Optional.ofNullable(System.getenv("SHELL"))
+                .filter(it -> !it.isEmpty())
+                .orElse("/bin/sh");
+        return new Supervisor.Work(List.of(shell, "-c", shellText), false, retries, keepsErrors);
+    }
+
+    /**
+     * A scheduled job should outlast a short outage, but neither its lease nor its search should reach the next start.
+     */
+    private void useDefaultsForBatchJobs(JobStart.Period period) {
+        long seconds = Duration.between(period.begin(), period.end()).toSeconds();
+        useDefault("--ttl", Duration.ofSeconds(Math.clamp(seconds / 4, 10, 60)));
+        useDefault("--timeout", Duration.ofSeconds(Math.clamp(seconds / 2, 10, 300)));
+    }
+
+    private void useDefault(String option, Duration value) {
+        if (!spec.commandLine().getParseResult().hasMatchedOption(option)) {
+            spec.findOption(option).setValue(value);
+        }
+    }
+
+    /** A start that repeats failed runs waits until its period ends, because the next start then takes its place. */
+    private Duration maxWait(Optional<JobStart.Period> period) {
+        if (!schedule.repeatsFailed()) {
+            return wait == null ? Duration.ZERO : wait;
+        }
+        Duration rest = period.map(it -> Duration.between(it.start(), it.end())).orElseThrow();
+        return wait == null || wait.compareTo(rest) > 0 ? rest : wait;
     }
 
     private void warn(String message) {
         if (!isQuiet) {
-            Printer.note("holdfast: " + InvisibleCharacters.showName(name) + ": " + message);
+            Printer.note("holdfast: " + message);
         }
-    }
-
-    private Optional<OncePerPeriod> oncePerPeriod(LockRequest request) {
-        if (period == null && repeatsFailed) {
-            throw CommandFailure.usage("repeat-failed", "--repeat-failed needs --once-per");
-        }
-        if (repeatsFailed && !(request.terms().mode() instanceof Mode.Exclusive)) {
-            throw CommandFailure.usage(
-                    "repeat-failed", "--repeat-failed needs an exclusive lock; leave out --shared and --permits");
-        }
-        if (period == null) {
-            return Optional.empty();
-        }
-        JobPeriod present = JobPeriod.at(ZonedDateTime.now(ZoneId.systemDefault()), period);
-        if (!isQuiet) {
-            present.warning().ifPresent(warning -> Printer.note("holdfast: " + warning));
-        }
-        return Optional.of(new OncePerPeriod(present, request, repeatsFailed));
-    }
-
-    private LockedRun.Refusal refusal(ExitCode usual) {
-        int code = conflictExitCode == null ? usual.code() : conflictExitCode;
-        // With exit code 0, another machine may run the command. Cron sends a mail for any output, so there must be
-        // none.
-        return new LockedRun.Refusal(code, isQuiet || (code == 0 && !Printer.isWatched()));
     }
 }

@@ -1,5 +1,6 @@
 package io.holdfast.cli.lock;
 
+import io.holdfast.cli.process.CommandSignals;
 import java.time.Duration;
 
 /** Sends the last requests of a process, which may delay its end only for a short time. */
@@ -13,18 +14,31 @@ final class TimedRequests {
 
     /** {@return whether the requests have ended within the limit} Otherwise they are interrupted. */
     static boolean send(Duration limit, Requests requests) throws InterruptedException {
-        Thread sending = Thread.ofPlatform()
-                .daemon()
-                .name("holdfast-last-requests")
-                .start(() -> {
-                    try {
-                        requests.send();
-                    } catch (InterruptedException e) {
-                        Thread.currentThread().interrupt();
-                    }
-                });
+        Thread sending = start(requests);
         boolean hasEnded = sending.join(limit);
         sending.interrupt();
         return hasEnded;
+    }
+
+    /** {@return the same, with a longer limit that applies unless a signal tells this process to stop} */
+    static boolean send(Duration limit, Duration longer, CommandSignals signals, Requests requests) {
+        Thread sending = start(requests);
+        try {
+            return sending.join(limit) || signals.interrupting(() -> sending.join(longer.minus(limit)));
+        } catch (InterruptedException e) {
+            return false; // by that signal
+        } finally {
+            sending.interrupt();
+        }
+    }
+
+    private static Thread start(Requests requests) {
+        return Thread.ofPlatform().daemon().name("holdfast-last-requests").start(() -> {
+            try {
+                requests.send();
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        });
     }
 }

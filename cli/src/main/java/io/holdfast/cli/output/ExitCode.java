@@ -17,6 +17,9 @@ public enum ExitCode {
     /** The software has a bug; the message asks for a report. */
     INTERNAL(70),
 
+    /** A start of a job was skipped. Few commands exit with this code, so a service manager can accept it. */
+    SKIPPED(79),
+
     /**
      * A command, or work that it had left, was stopped at a time limit. The program {@code timeout} has the same code
      * for that.

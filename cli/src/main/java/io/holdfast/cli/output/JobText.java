@@ -4,6 +4,7 @@ import io.holdfast.client.JobInfo;
 import io.holdfast.client.JobInfo.Run;
 import io.holdfast.client.JobResult;
 import io.holdfast.protocol.InvisibleCharacters;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
@@ -11,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Shows jobs and their runs, as text and as JSON. */
@@ -23,7 +25,7 @@ public final class JobText {
     /** {@return one line for each job, with its newest run} */
     public static String table(List<JobInfo> jobs) {
         return TextTable.of(
-                List.of("JOB", "STATE", "LAST START", "TOOK", "RESULT", "HOST", "LAST SUCCESS", "EXPECTED EVERY"),
+                List.of("JOB", "STATE", "LAST START", "TOOK", "RESULT", "HOST", "LAST SUCCESS", "NEXT", "SCHEDULE"),
                 jobs.stream().map(JobText::row).toList());
     }
 
@@ -38,7 +40,8 @@ public final class JobText {
                 run.map(JobText::result).orElse(NONE),
                 run.map(JobText::host).orElse(NONE),
                 job.lastSuccess().map(it -> time(it.start())).orElse("never"),
-                job.expectedEvery().map(Durations::text).orElse(NONE));
+                job.next().map(JobText::time).orElse(NONE),
+                schedule(job));
     }
 
     /** {@return the runs of a job that have not ended, and then the others} */
@@ -55,12 +58,13 @@ public final class JobText {
                         + job.lastSuccess()
                                 .map(it -> time(it.start()) + " on " + host(it))
                                 .orElse("never"),
-                "  expected      "
-                        + job.expectedEvery()
-                                .map(it -> "every " + Durations.text(it) + "; overdue "
-                                        + (job.isOverdue() ? "since " : "from ")
-                                        + time(job.due().orElseThrow()))
-                                .orElse("at no time; set it with --expect-every"),
+                "  lock          " + InvisibleCharacters.showName(job.lock()),
+                "  schedule      " + schedule(job),
+                "  next          " + job.next().map(JobText::time).orElse(NONE),
+                "  overdue       "
+                        + job.due()
+                                .map(it -> (job.isOverdue() ? "since " : "from ") + time(it))
+                                .orElse("never; start the job with --schedule or --expect-every"),
                 "  other starts  " + job.skipped() + " skipped, " + job.withoutLock() + " without the lock"));
         List<List<String>> runs = allRuns(job)
                 .map(it -> List.of(
@@ -72,6 +76,12 @@ public final class JobText {
                 .toList();
         if (!runs.isEmpty()) {
             lines.add("\n" + TextTable.of(List.of("START", "TOOK", "RESULT", "HOST", "TOKEN"), runs));
+        }
+        if (!job.errorOutput().isEmpty()) {
+            lines.add("\nError output of the latest failed run:");
+            job.errorOutput()
+                    .lines()
+                    .forEach(it -> lines.add("  " + InvisibleCharacters.escape(it.replace("\t", "    "))));
         }
         return String.join("\n", lines);
     }
@@ -87,27 +97,53 @@ public final class JobText {
             return name + " has failed on " + host(run) + " at " + time(run.start()) + " (" + result(run) + ")"
                     + (job.isOverdue() ? ", and is overdue; " : "; ") + success;
         }
-        return name + " is overdue: it must succeed every "
-                + job.expectedEvery().map(Durations::text).orElse(NONE) + ", and " + success;
+        String missed = job.next()
+                .filter(it -> it.isBefore(job.due().orElse(it)))
+                .map(it -> "no run has begun for " + time(it))
+                .or(() -> job.expectedEvery().map(it -> "it must succeed every " + Durations.text(it)))
+                .orElse("a clock was wrong");
+        return name + " is overdue: " + missed + ", and " + success;
     }
 
     /** {@return a run in one line} */
     public static String summary(Run run) {
-        boolean isFailure = run.result() != JobResult.SUCCESS
-                && run.result() != JobResult.FINISHED
-                && run.result() != JobResult.RUNNING;
-        return (isFailure ? "run failed with " : "run: ") + result(run);
+        return (run.result().isFailure() ? "run failed with " : "run: ") + result(run);
     }
 
-    private static String state(JobInfo job) {
-        String state = EventText.words(job.state().name());
-        return job.isOverdue() && job.state() == JobInfo.State.FAILED ? state + ", overdue" : state;
+    /** {@return when a job runs, and how often it must succeed} */
+    public static String schedule(JobInfo job) {
+        return schedule(job.schedule(), job.zone(), job.expectedEvery());
     }
 
-    private static String result(Run run) {
+    /** {@return the same for the parts of a schedule, each of which can be empty} */
+    public static String schedule(String schedule, String zone, Optional<Duration> expected) {
+        String text = Stream.of(
+                        (schedule + " " + zone).strip(),
+                        expected.map(it -> "every " + Durations.text(it)).orElse(""))
+                .filter(it -> !it.isEmpty())
+                .collect(Collectors.joining(", "));
+        return text.isEmpty() ? NONE : InvisibleCharacters.escape(text);
+    }
+
+    /** {@return the state of a job, with each further fact that applies} */
+    public static String state(JobInfo job) {
+        String state = EventText.words(job.state().name())
+                + job.pausedUntil().map(it -> " until " + time(it)).orElse("");
+        if (job.isOverdue() && job.state() == JobInfo.State.FAILED) {
+            state += ", overdue";
+        }
+        return job.running().isEmpty() || job.state() == JobInfo.State.RUNNING
+                ? state
+                : state + ", running since " + time(job.running().getFirst().start());
+    }
+
+    /** {@return how a run has ended} */
+    public static String result(Run run) {
         return switch (run.result()) {
             case EXIT_CODE -> "exit code " + run.code();
             case SIGNAL -> "signal " + run.code();
+            case FINISHED -> "unknown";
+            case RESTORED -> "unknown (restored)";
             case VANISHED -> "vanished host";
             default -> EventText.words(run.result().name());
         };
@@ -117,7 +153,8 @@ public final class JobText {
         return InvisibleCharacters.escape(run.host());
     }
 
-    private static String time(Instant time) {
+    /** {@return a time in the zone of this host} */
+    public static String time(Instant time) {
         return SECONDS.format(time.atZone(ZoneId.systemDefault()));
     }
 
@@ -127,6 +164,12 @@ public final class JobText {
                 .put("name", job.name())
                 .put("state", job.state())
                 .put("overdue", job.isOverdue())
+                .put("lock", job.lock())
+                .putUnlessEmpty("schedule", job.schedule())
+                .putUnlessEmpty("zone", job.zone())
+                .putIfPresent("next", job.next())
+                .putIfPresent("pausedUntil", job.pausedUntil())
+                .putUnlessEmpty("errorOutput", job.errorOutput())
                 .putIfPresent("expectedEveryMs", job.expectedEvery())
                 .putIfPresent("due", job.due())
                 .put("skipped", job.skipped())

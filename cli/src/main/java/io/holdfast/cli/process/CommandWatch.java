@@ -69,6 +69,7 @@ final class CommandWatch {
     private boolean isInGracePeriod;
     private boolean hasNotice;
     private boolean isOverTime;
+    private boolean wasDisturbed;
     private @Nullable String stopSignal;
 
     // The processes of other users at the last search, and the time of the next one.
@@ -89,6 +90,7 @@ final class CommandWatch {
             Supervisor.Lease lease,
             Supervisor.Order order,
             StopTimes times,
+            long overTimeAt,
             BootClock clock,
             Optional<JobWatchdog> watchdog,
             BlockingQueue<Event> events,
@@ -102,7 +104,7 @@ final class CommandWatch {
         this.events = events;
         this.messages = messages;
         this.servers = order.linger().servers();
-        this.overTimeAt = order.maxTime().map(it -> clock.now() + it.toNanos()).orElse(Long.MAX_VALUE);
+        this.overTimeAt = overTimeAt;
         boolean canStopAll = Libc.call("geteuid") == 0;
         this.searchAt = canStopAll || order.onLost() == OnLost.WARN ? Long.MAX_VALUE : clock.now() + CHECK_NANOS / 2;
     }
@@ -117,6 +119,11 @@ final class CommandWatch {
             var unused = job.signalAll("KILL");
             throw e;
         }
+    }
+
+    /** {@return whether this process was told to stop, or the lock was lost or revoked} */
+    boolean wasDisturbed() {
+        return wasDisturbed || hasNotice;
     }
 
     private Outcome watch() throws InterruptedException {
@@ -240,6 +247,7 @@ final class CommandWatch {
             }
             case Event.Noticed(String name) -> notice(name);
             case Event.Orphaned() -> {
+                wasDisturbed = true;
                 if (order.onLost() == OnLost.KILL) {
                     lose("the holdfast process was killed", clock.now() + ORPHAN_GRACE_NANOS);
                 }
@@ -255,6 +263,7 @@ final class CommandWatch {
     private void notice(String signal) {
         if (Signals.stopsProcess(signal)) {
             stopSignal = signal;
+            wasDisturbed = true;
         }
     }
 
@@ -391,6 +400,7 @@ final class CommandWatch {
 
     private void lose(String reason, long deadline) {
         isInGracePeriod = false;
+        wasDisturbed = true;
         if (order.onLost() == OnLost.WARN) {
             if (phase == Phase.RUNNING) {
                 phase = Phase.CONTINUING;

@@ -59,9 +59,10 @@ record Inheritance(
         return new Inheritance(List.of(), environment, Set.of(0, 1, 2), 0, 0, OptionalInt.empty());
     }
 
-    /** {@return the original bytes of the last words of the command line} */
-    List<byte[]> original(List<String> command) {
-        return words.isEmpty()
+    /** {@return the original bytes of the words of a command, as far as they are known} */
+    List<byte[]> original(Supervisor.Work work) {
+        List<String> command = work.words();
+        return words.isEmpty() || !work.endsCommandLine()
                 ? command.stream().map(it -> it.getBytes(UTF_8)).toList()
                 : bytes(words.subList(words.size() - command.size(), words.size()));
     }

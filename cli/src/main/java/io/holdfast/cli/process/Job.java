@@ -8,13 +8,16 @@ import java.lang.foreign.MemorySegment;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,10 +37,17 @@ final class Job {
     /** For this long, only servers must be left. The shell of an ending su can look like one for a moment. */
     private static final long SETTLE_NANOS = 100_000_000;
 
+    // The thread of an earlier attempt still waits for children if that attempt has left a server. It can therefore
+    // receive the end of the present command, which it finds here. Guarded by the monitor of the map.
+    private static final Map<Integer, Consumer<Event>> COMMANDS = new HashMap<>();
+
     private final long self = ProcessHandle.current().pid();
     private final int pid;
     private final boolean hasOwnGroup;
     private final boolean adoptsOrphans;
+
+    // The group that the command shares with holdfast and its caller, which must not get signals; otherwise 0.
+    private final long callersGroup;
 
     // Written by the thread that waits for children.
     private volatile boolean hasEnded;
@@ -47,16 +57,23 @@ final class Job {
     // server.
     private @Nullable Set<Long> fixedServers;
 
+    // The process groups of the job that are known to exist. One call signals a group, however large it is.
+    private final Set<Long> groups = new HashSet<>();
+
     private Set<Long> settling = Set.of();
     private long settlingSince;
 
     // Without a subreaper, a process cannot be found again after a stop has ended its parent.
     private final Set<ProcessHandle> remembered = new HashSet<>();
 
-    private Job(int pid, boolean hasOwnGroup, boolean adoptsOrphans) {
+    private Job(int pid, boolean hasOwnGroup, boolean adoptsOrphans, long callersGroup) {
+        this.callersGroup = callersGroup;
         this.pid = pid;
         this.hasOwnGroup = hasOwnGroup;
         this.adoptsOrphans = adoptsOrphans;
+        if (hasOwnGroup) {
+            groups.add((long) pid);
+        }
     }
 
     /**
@@ -64,7 +81,8 @@ final class Job {
      *
      * @param events gets the end of the command, and the ends of its orphans
      */
-    static Job start(Supervisor.Order order, Optional<JobWatchdog> watchdog, Consumer<Event> events)
+    static Job start(
+            Supervisor.Order order, Optional<ErrorTail> errors, Optional<JobWatchdog> watchdog, Consumer<Event> events)
             throws Spawn.Failure {
         boolean hasOwnGroup = watchdog.isEmpty() || !watchdog.get().hasTerminal();
         // This JVM must survive the signals for the group of holdfast, such as Ctrl-Z and SIGKILL. In another group of
@@ -73,11 +91,19 @@ final class Job {
             Libc.call("setsid");
         }
         Inheritance inherited = watchdog.map(JobWatchdog::inheritance).orElseGet(Inheritance::ofThisJvm);
-        int pid = Spawn.start(order.command(), order.environment(), inherited, hasOwnGroup);
+        long callersGroup = hasOwnGroup ? 0 : Libc.call("getpgid", 0);
+        Job job;
+        synchronized (COMMANDS) {
+            int pid = Spawn.start(order.work(), order.environment(), inherited, errors, hasOwnGroup);
+            job = new Job(pid, hasOwnGroup, watchdog.isPresent() && Libc.IS_LINUX, callersGroup);
+            COMMANDS.put(pid, end -> {
+                job.hasEnded = true;
+                events.accept(end);
+            });
+        }
         if (!hasOwnGroup) {
             Libc.call("setsid");
         }
-        Job job = new Job(pid, hasOwnGroup, watchdog.isPresent() && Libc.IS_LINUX);
         Thread.ofPlatform().daemon().name("holdfast-job").start(() -> job.awaitChildren(events));
         return job;
     }
@@ -88,6 +114,11 @@ final class Job {
 
     /** {@return the processes of the job that run now} */
     List<Long> members() {
+        return members(_ -> {});
+    }
+
+    /** Calls the visitor when the children of a process are known, because a signal can give them another parent. */
+    private List<Long> members(LongConsumer visitor) {
         Set<Long> servers = servers();
         Set<Long> seen = new LinkedHashSet<>();
         Deque<Long> open = new ArrayDeque<>(roots());
@@ -95,6 +126,7 @@ final class Job {
             long session = ProcessTable.session(next);
             if (session >= 0 && !servers.contains(session) && seen.add(next)) {
                 open.addAll(ProcessTable.children(next));
+                visitor.accept(next);
             }
         }
         seen.removeIf(ProcessTable::isZombie);
@@ -109,6 +141,7 @@ final class Job {
         if (!hasEnded) {
             return false;
         }
+        forgetEndedGroups();
         if (!adoptsOrphans) {
             return members().isEmpty();
         }
@@ -158,16 +191,41 @@ final class Job {
         }
     }
 
-    /** Sends signals to all processes of the job, and returns these processes. */
+    /**
+     * Sends signals to all processes of the job, and returns those that still run. The known process groups get them
+     * before the search, and each other group when its first process is found, so the size of the job delays nothing.
+     */
     List<Long> signalAll(String... signals) {
-        List<Long> members = members();
-        if (!adoptsOrphans) {
+        if (!adoptsOrphans) { // a process cannot be found after the end of its parent
+            List<Long> members = members();
             members.forEach(member -> ProcessHandle.of(member).ifPresent(remembered::add));
+            members.forEach(member -> send(member, signals));
+            return members;
         }
+        forgetEndedGroups();
+        groups.forEach(group -> send(-group, signals));
+        Set<Long> signalled = new HashSet<>();
+        LongConsumer visitor = member -> {
+            long group = Libc.call("getpgid", member);
+            if (group == callersGroup && signalled.add(member)) {
+                send(member, signals);
+            } else if (group != callersGroup && group > 1 && groups.add(group)) {
+                send(-group, signals);
+            }
+        };
+        var unused = members(visitor);
+        return members(visitor); // the signal can have ended a parent before the first search has reached it
+    }
+
+    private static void send(long target, String... signals) {
         for (String signal : signals) {
-            members.forEach(member -> Libc.call("kill", member, Signals.number(signal)));
+            Libc.call("kill", target, Signals.number(signal));
         }
-        return members;
+    }
+
+    /** Another program can get the id of a group that has ended. */
+    private void forgetEndedGroups() {
+        groups.removeIf(group -> Libc.call("kill", -group, 0) != 0);
     }
 
     /** {@return the processes whose descendants are the job} */
@@ -199,9 +257,12 @@ final class Job {
                 events.accept(new Event.Changed());
                 return;
             }
-            if (child == pid && !hasEnded) {
-                hasEnded = true;
-                events.accept(ended(Libc.intIn(status)));
+            Consumer<Event> ofCommand;
+            synchronized (COMMANDS) {
+                ofCommand = COMMANDS.remove(child);
+            }
+            if (ofCommand != null) {
+                ofCommand.accept(ended(Libc.intIn(status)));
             } else if (hasEnded) {
                 events.accept(new Event.Changed());
             }

@@ -60,7 +60,7 @@ public final class JobWatchdog {
 
     private final Path folder;
     private final RandomAccessFile orders;
-    private final boolean hasTerminal = canOpenTerminal();
+    private volatile boolean hasTerminal = canOpenTerminal();
 
     // After Ctrl-Z, the watchdog reads nothing, and the pipe can fill up.
     private final Executor writer = Executors.newSingleThreadExecutor(
@@ -115,6 +115,11 @@ public final class JobWatchdog {
         return hasTerminal;
     }
 
+    /** This JVM leaves the session of the terminal at the first start, so later attempts get its signals passed on. */
+    void leaveTerminal() {
+        hasTerminal = false;
+    }
+
     Inheritance inheritance() {
         return ready.join();
     }
@@ -165,6 +170,7 @@ public final class JobWatchdog {
 
     void end() {
         order("end");
+        hasCommand = false;
     }
 
     /** {@return the servers of the job, if the watchdog has begun to stop it} */

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /** Starts a command with its {@link Inheritance}, which {@link ProcessBuilder} cannot pass on. */
@@ -21,6 +22,7 @@ final class Spawn {
     private static final int SETSIGDEF = 0x04;
     private static final int SETSIGMASK = 0x08;
     private static final int LINUX_SETSID = 0x80;
+    private static final int STDERR = 2;
     private static final int ENOENT = 2;
     private static final int ENOEXEC = 8;
 
@@ -56,16 +58,24 @@ final class Spawn {
      * Starts a command as a child of this JVM.
      *
      * @param variables are added to the environment; an empty value removes a variable
+     * @param errors gets its stderr, if present
      * @param hasOwnGroup whether it leads a new process group, and on Linux a new session
      * @return its pid
      */
-    static int start(List<String> command, Map<String, String> variables, Inheritance inherited, boolean hasOwnGroup)
+    static int start(
+            Supervisor.Work work,
+            Map<String, String> variables,
+            Inheritance inherited,
+            Optional<ErrorTail> errors,
+            boolean hasOwnGroup)
             throws Failure {
+        List<String> command = work.words();
         try (Arena arena = Arena.ofConfined()) {
             long actions = struct(arena, 0);
             long attributes = struct(arena, 0);
             Libc.call("posix_spawn_file_actions_init", actions);
             Libc.call("posix_spawnattr_init", attributes);
+            errors.ifPresent(it -> Libc.call("posix_spawn_file_actions_adddup2", actions, it.writeEnd(), STDERR));
             closeOwnDescriptors(actions, inherited.descriptors());
             long ignored = ignore(inherited.ignoredSignals());
             Libc.call("posix_spawnattr_setsigdefault", attributes, struct(arena, ~ignored));
@@ -79,7 +89,7 @@ final class Spawn {
 
             MemorySegment pid = arena.allocate(JAVA_INT);
             long environment = Libc.strings(arena, inherited.environmentWith(variables));
-            List<byte[]> words = new ArrayList<>(inherited.original(command));
+            List<byte[]> words = new ArrayList<>(inherited.original(work));
             int error = spawn(arena, pid, actions, attributes, words, environment);
             if (error == ENOEXEC) { // a script without #!, which execvp gives to the shell
                 String script =

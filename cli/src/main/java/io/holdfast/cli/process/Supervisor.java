@@ -1,5 +1,7 @@
 package io.holdfast.cli.process;
 
+import io.holdfast.cli.output.Durations;
+import io.holdfast.cli.output.Printer;
 import io.holdfast.protocol.InvisibleCharacters;
 import java.io.IOException;
 import java.time.Duration;
@@ -9,6 +11,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
@@ -18,12 +21,16 @@ import java.util.function.Consumer;
  * and {@link #signalled}. A {@link JobWatchdog} stops the command if this process dies or is frozen.
  */
 public final class Supervisor implements AutoCloseable {
+    private static final Duration FIRST_RETRY_PAUSE = Duration.ofSeconds(1);
+    private static final Duration MAX_RETRY_PAUSE = Duration.ofMinutes(1);
+
     private final String lock;
     private final Consumer<String> messages;
     private final BootClock clock;
     private final Optional<JobWatchdog> watchdog;
     private final BlockingQueue<Event> events = new LinkedBlockingQueue<>();
     private boolean hasStarted;
+    private String errorOutput = "";
 
     /** What to do when the lease is lost. */
     public enum OnLost {
@@ -71,34 +78,53 @@ public final class Supervisor implements AutoCloseable {
     }
 
     /**
+     * What to run.
+     *
+     * @param words the program and its arguments
+     * @param endsCommandLine whether these are the last words of the command line, which has their original bytes
+     * @param retries how often the command is repeated if it fails
+     * @param keepsErrors whether to keep the end of its stderr
+     */
+    public record Work(List<String> words, boolean endsCommandLine, int retries, boolean keepsErrors) {
+        /** Copies the list. */
+        public Work {
+            words = List.copyOf(words);
+        }
+
+        /** {@return one attempt of the command at the end of the command line} */
+        public static Work of(List<String> words) {
+            return new Work(words, true, 0, false);
+        }
+    }
+
+    /**
      * What to run, and how.
      *
-     * @param command the program and its arguments
+     * @param work the command
      * @param environment variables to add; an empty value removes a variable
      * @param onLost what to do when the lease is lost
      * @param grace the time between SIGTERM and SIGKILL
-     * @param maxTime after which the command is stopped
+     * @param maxTime after which the command is stopped; it counts from the first attempt
      * @param linger how long the processes that the command leaves behind may continue
      * @param isQuiet whether to leave out warnings about what might happen
      */
     public record Order(
-            List<String> command,
+            Work work,
             Map<String, String> environment,
             OnLost onLost,
             Duration grace,
             Optional<Duration> maxTime,
             Linger linger,
             boolean isQuiet) {
-        /** Copies the collections. */
+        /** Copies the map. */
         public Order {
-            command = List.copyOf(command);
             environment = Map.copyOf(environment);
         }
 
         /** Creates an order without a time limit, whose leftover processes are stopped at once. */
         public Order(List<String> command, Map<String, String> environment, OnLost onLost, Duration grace) {
             this(
-                    command,
+                    Work.of(command),
                     environment,
                     onLost,
                     grace,
@@ -179,7 +205,7 @@ public final class Supervisor implements AutoCloseable {
 
     /**
      * Runs a command until it ends or its lease is lost. Then gives the processes that it has left some time, stops
-     * them, and waits for those that cannot be stopped.
+     * them, and waits for those that cannot be stopped. Repeats a failed command as the order says.
      *
      * @param lease the lease, which is held now
      * @param order what to run
@@ -200,6 +226,38 @@ public final class Supervisor implements AutoCloseable {
             messages.accept("lock lost before the start of the command");
             return new Outcome(Signals.exitCode("TERM"), Optional.of("its lease ended before the start"));
         }
+        long overTimeAt = order.maxTime().map(it -> clock.now() + it.toNanos()).orElse(Long.MAX_VALUE);
+        Duration pause = FIRST_RETRY_PAUSE;
+        for (int retries = order.work().retries(); ; retries--) {
+            Attempt attempt = attempt(lease, order, times, overTimeAt);
+            long retryAt = clock.now() + pause.toNanos();
+            if (!attempt.canBeRepeated() || retries == 0 || retryAt >= overTimeAt) {
+                return attempt.outcome();
+            }
+            if (!order.isQuiet() && Printer.isWatched()) {
+                messages.accept("the command has failed with exit code "
+                        + attempt.outcome().exitCode() + "; repeating it in " + Durations.text(pause));
+            }
+            if (!awaitRetry(retryAt)) {
+                return attempt.outcome();
+            }
+            times = StopTimes.of(lease, order.grace(), clock);
+            if (clock.now() >= times.termAt() || lease.revocation().isPresent()) {
+                return attempt.outcome();
+            }
+            watchdog.ifPresent(JobWatchdog::leaveTerminal);
+            pause = Duration.ofSeconds(Math.min(2 * pause.toSeconds(), MAX_RETRY_PAUSE.toSeconds()));
+        }
+    }
+
+    /**
+     * One execution of the command.
+     *
+     * @param canBeRepeated whether it has failed by itself, and not because something has told it to stop
+     */
+    private record Attempt(Outcome outcome, boolean canBeRepeated) {}
+
+    private Attempt attempt(Lease lease, Order order, StopTimes times, long overTimeAt) throws InterruptedException {
         watchdog.ifPresent(it -> {
             if (order.onLost() == OnLost.KILL) {
                 it.lease(times);
@@ -208,13 +266,43 @@ public final class Supervisor implements AutoCloseable {
             it.start(InvisibleCharacters.showName(lock));
         });
         hasStarted = true;
+        Optional<ErrorTail> errors = order.work().keepsErrors() ? ErrorTail.open() : Optional.empty();
         try {
-            Job job = Job.start(order, watchdog, events::add);
-            return new CommandWatch(job, lease, order, times, clock, watchdog, events, messages).awaitEnd();
+            Job job = Job.start(order, errors, watchdog, events::add);
+            CommandWatch watch =
+                    new CommandWatch(job, lease, order, times, overTimeAt, clock, watchdog, events, messages);
+            Outcome outcome = watch.awaitEnd();
+            return new Attempt(outcome, outcome.exitCode() != 0 && !outcome.isOverTime() && !watch.wasDisturbed());
         } catch (Spawn.Failure e) {
             messages.accept(String.valueOf(e.getMessage()));
-            return new Outcome(e.exitCode(), Optional.empty());
+            return new Attempt(new Outcome(e.exitCode(), Optional.empty()), false);
+        } finally {
+            if (errors.isPresent()) {
+                errorOutput = errors.get().finish();
+            }
         }
+    }
+
+    /** {@return false if this process is told to stop before a time, or the lock is lost} */
+    private boolean awaitRetry(long time) throws InterruptedException {
+        while (true) {
+            switch (events.poll(time - clock.now(), TimeUnit.NANOSECONDS)) {
+                case null -> {
+                    return true;
+                }
+                case Event.Signalled(String name) when !Signals.stopsProcess(name) -> {}
+                case Event.Noticed(String name) when !Signals.stopsProcess(name) -> {}
+                case Event.Renewed _, Event.Changed _ -> {}
+                default -> {
+                    return false;
+                }
+            }
+        }
+    }
+
+    /** {@return the end of the stderr of the last attempt, if the order has asked for it} */
+    public String errorOutput() {
+        return errorOutput;
     }
 
     /** {@return whether {@link #run} has started the command; a signal or an error can prevent that} */

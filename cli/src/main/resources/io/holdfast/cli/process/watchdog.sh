@@ -35,12 +35,14 @@ open() {
 
 watch() {
   folder=$1 java=$2 orders=$3 answers=$4 others=$5 words=() code=70 ended='' name='' command='' hold='' standby=''
-  has_servers='' servers='' term_at='' kill_at='' is_stopping='' has_survivors=''
+  has_servers='' servers='' term_at='' kill_at='' is_stopping='' has_survivors='' groups='' sending='' seen=0
   trap '' PIPE
   # shellcheck disable=SC2064
   for signal in TERM INT HUP QUIT USR1 USR2 ALRM WINCH; do trap "pass_on $signal" $signal; done
   while LC_ALL=C IFS= read -r -d '' word; do words+=("$word"); done <"$folder/words"
   exec 3>&2 2>/dev/null # processes end while this script looks at them
+  is_running $$
+  own_group=$group
   echo ready >&"$answers"
   while :; do
     # All orders come first: after Ctrl-Z, they contain the renewals.
@@ -53,10 +55,10 @@ watch() {
       start) code=4 ended='' name="holdfast: $value" ;;
       lease) term_at=${value% *} kill_at=${value#* } ;;
       hold) hold=$value ;;
-      command) command=${value% *} has_servers=${value#* } ;;
+      command) command=${value% *} has_servers=${value#* } groups=" -${value% *}" ;;
       standby) start_standby ;;
       stopping) is_stopping=yes servers=$value ;;
-      end) kill_at='' && stop_standby ;;
+      end) kill_at='' is_stopping='' servers='' groups='' && stop_standby ;;
       exit) code=$value ;;
     esac
   done
@@ -82,17 +84,18 @@ look_at_clock() {
 watch_lease() {
   pause=0.5 && look_at_clock
   [ -n "$kill_at" ] || return
+  kill -s 0 -- $groups || groups='' # another program can get the id of a group that has ended
   if [ -z "$is_stopping" ] && [ "$now" -ge "$term_at" ]; then
     is_stopping=yes && find_servers
     echo "expired $servers" >&"$answers"
-    find_job && kill -s TERM $members && kill -s CONT $members
+    stop_job TERM
     echo "$name: $1; stopping its command" >&3 &
     look_at_clock
   fi
   if [ -z "$is_stopping" ]; then left=$((term_at - now)); else left=$((kill_at - now)); fi
   if [ $left -gt 0 ]; then
     [ $left -ge 50 ] || printf -v pause 0.%02d $left
-  elif has_ended; then
+  elif stop_job KILL && has_ended; then
     stop_standby
   elif kill -s KILL $members; then
     pause=0.02
@@ -112,6 +115,33 @@ outlive_java() {
   done
 }
 
+# stop_job SIGNAL: signals the known process groups first, and each other one when the search finds its first process. The
+# size of the job therefore delays nothing. The second search finds the children of parents that the signal has ended.
+stop_job() {
+  sending=$1 singles=yes
+  [ -z "$groups" ] || send $groups
+  if [ -e /proc/$$/task/$$/children ]; then
+    find_job
+    singles='' && find_job
+  elif [ -n "$command" ] && ! kill -s 0 -- $groups; then
+    send "$command"
+  fi
+  sending=''
+}
+
+# A stopped process handles SIGTERM only when it continues.
+send() {
+  kill -s "$sending" -- "$@"
+  [ "$sending" = KILL ] || kill -s CONT -- "$@"
+}
+
+# A long search must not delay SIGKILL.
+keep_deadline() {
+  [ $((++seen % 64)) = 0 ] && [ -n "$kill_at" ] && [ -n "$is_stopping" ] && look_at_clock && [ "$now" -ge "$kill_at" ] || return
+  [ -z "$groups" ] || kill -s KILL -- $groups
+  [ -z "$sending" ] || sending=KILL
+}
+
 has_ended() { ! find_job && ! find_job; } # one search can miss the child of a process that has just ended
 
 list_children() {
@@ -119,11 +149,12 @@ list_children() {
   for file in /proc/"$1"/task/*/children; do list='' && read -r list <"$file" || children="$children $list"; done
 }
 
-# Sets $session, and fails for a zombie.
+# Sets $group and $session, and fails for a zombie.
 is_running() {
+  keep_deadline
   stat='' && read -r -d '' stat <"/proc/$1/stat"
   set -- ${stat##*) }
-  session=${4-hidden} && [ "${1-}:${18-}" != Z:1 ]
+  group=${3-hidden} session=${4-hidden} && [ "${1-}:${18-}" != Z:1 ]
 }
 
 # The rule of Job.java: a server has lost its parent, and leads a session.
@@ -144,12 +175,30 @@ find_job() {
 }
 
 add_descendants() {
-  local pid && list_children "$1"
-  for pid in $children; do
+  list_children "$1"
+  add_listed $children
+}
+
+add_listed() {
+  local pid first=''
+  # Among very many children, those of groups without a signal come first. grep finds them much faster than this loop.
+  if [ -n "$sending" ] && [ $# -gt 64 ]; then
+    first=$(cd /proc && grep -sLE "\) . [0-9]+ ($own_group${groups// -/|}) " "${@/%//stat}")
+  fi
+  for pid in ${first//\/stat/} "$@"; do
     [[ " $others $standby " != *" $pid "* ]] || continue
     if [ "$pid" != "$java" ] && is_running "$pid"; then
       [[ " $servers " != *" $session "* ]] || continue
-      members="$members $pid"
+      members+=" $pid"
+      if [ -n "$sending" ] && [[ $group == "$own_group" || $group == hidden ]]; then
+        # At a terminal, the job shares the group of this script. Its children are listed before the signal can end it.
+        list_children "$pid"
+        [ -z "$singles" ] || send "$pid"
+        add_listed $children
+        continue
+      elif [ -n "$sending" ] && [[ "$groups " != *" -$group "* ]]; then
+        groups+=" -$group" && send "-$group"
+      fi
     fi
     add_descendants "$pid"
   done

@@ -5,25 +5,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.holdfast.cli.CommandLineRun;
+import io.holdfast.cli.schedule.FixedPeriods;
 import io.holdfast.client.Acquisition;
-import io.holdfast.client.Grant;
 import io.holdfast.client.HeldLock;
-import io.holdfast.client.Holder;
+import io.holdfast.client.JobInfo;
+import io.holdfast.client.JobStart;
 import io.holdfast.client.LockRequest;
-import io.holdfast.client.Owner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.LocalDate;
-import java.time.LocalTime;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -56,8 +55,6 @@ final class CronJobIT {
     private final ZoneOffset zone =
             ZoneOffset.ofHours(12 - ZonedDateTime.now(ZoneOffset.UTC).getHour());
 
-    private final int minuteOfDay = LocalTime.now(ZoneOffset.UTC).toSecondOfDay() / 60;
-
     @BeforeAll
     static void startNode() throws Exception {
         node = new TestNodes(nodeFolder, 1);
@@ -77,147 +74,182 @@ final class CronJobIT {
     }
 
     @Test
-    void a_job_runs_once_in_its_period_even_if_it_fails_and_the_history_shows_the_failure() throws Exception {
-        String line = "run once --label web --once-per 1d sh -c 'echo ran; exit 3'";
+    void a_scheduled_time_runs_once_and_a_skipped_start_is_silent_but_no_success() throws Exception {
+        String line = "run nightly --schedule @daily --zone " + zone;
 
-        assertThat(end(holdfast(line))).isEqualTo(new CommandLineRun(3, "ran\n", ""));
-        CommandLineRun retry = end(holdfast(line.replace("--label", "-E 0 --label")));
-        assertThat(retry.code()).isEqualTo(1);
-        assertThat(retry.out()).isEmpty();
-        assertThat(retry.err()).contains("the run of this period by web has failed with exit code 3");
-        assertThat(end(holdfast(line.replace("--label", "--repeat-failed --label")))
-                        .code())
-                .isEqualTo(1);
-        assertThat(CommandLineRun.of("history", "once", "--endpoints", node.endpoints())
-                        .out())
+        assertThat(inThisJvm(line, "echo ran >>runs")).isEqualTo(new CommandLineRun(0, "", ""));
+        assertThat(inThisJvm(line, "echo ran >>runs")).isEqualTo(new CommandLineRun(79, "", ""));
+        assertThat(inThisJvm(line + " -E 0", "echo ran >>runs")).isEqualTo(new CommandLineRun(0, "", ""));
+
+        assertThat(folder.resolve("runs")).hasContent("ran");
+        JobInfo job = node.client().jobs().get("nightly").orElseThrow();
+        assertThat(job.skipped()).isEqualTo(2);
+        assertThat(job.next())
+                .hasValue(LocalDate.now(zone).plusDays(1).atStartOfDay().toInstant(zone));
+        assertThat(inThisJvm("list --prefix nightly").out()).doesNotContain("nightly");
+    }
+
+    @Test
+    void a_failed_run_keeps_its_period_until_a_start_asks_to_repeat_it() {
+        String line = "run once --once-per 1d --zone " + zone;
+
+        assertThat(inThisJvm(line, "exit 3")).isEqualTo(new CommandLineRun(3, "", ""));
+        CommandLineRun later = inThisJvm(line + " -E 0", "exit 0");
+        assertThat(later.code()).isEqualTo(1);
+        assertThat(later.err()).contains("the run of this period on ", "has failed (exit code 3)", "--repeat-failed");
+        assertThat(inThisJvm("history once").out())
                 .containsSubsequence("acquired", "released", "run failed with exit code 3");
+
+        assertThat(inThisJvm(line + " --repeat-failed", "exit 0").code()).isZero();
+        assertThat(inThisJvm(line + " --repeat-failed", "exit 0").code()).isEqualTo(79);
     }
 
     @Test
-    void a_start_is_silent_while_the_run_of_its_period_continues_and_fails_if_that_host_has_vanished()
-            throws Exception {
-        String line = "run vanishes --once-per 1d --ttl 1h --label ";
-        Process first = holdfast(line + "web-1 sh -c 'echo $HOLDFAST_OWNER; exec sleep 1000'");
-        Owner owner = new Owner.OneShot(first.inputReader().readLine());
-        assertThat(end(holdfast(line + "web-2 echo ran"))).isEqualTo(new CommandLineRun(0, "", ""));
-
-        var unused = node.client().release("vanishes", owner, OptionalLong.empty()); // as if its lease had expired
-
-        CommandLineRun retry = end(holdfast(line + "web-2 echo ran"));
-        assertThat(retry.code()).isEqualTo(1);
-        assertThat(retry.err()).contains("by web-1 has ended without a result");
-    }
-
-    @Test
-    void a_start_that_an_older_run_prevents_says_who_ran_the_job_and_when() throws Exception {
-        // The marker as each version writes it, for a start at 02:00.
+    void a_marker_of_the_last_release_takes_the_period() throws Exception {
         var unused = node.client()
-                .acquire(LockRequest.of(marker("older"))
-                        .withLabel("cron@web-1")
-                        .withTtl(Duration.ofSeconds(46 * 3_600 - 10)));
+                .acquire(LockRequest.of("older@1d@" + LocalDate.now(zone).atStartOfDay())
+                        .withTtl(Duration.ofDays(1)));
 
-        CommandLineRun skipped = end(holdfast("run older --once-per 1d -E 0 echo ran"));
-
-        assertThat(skipped.code()).isZero();
-        assertThat(skipped.out()).isEmpty();
-        assertThat(skipped.err())
-                .containsPattern("older: skipped: cron@web-1 started this job at \\S+ (02:00:00|01:59:59)");
-    }
-
-    @Test
-    void a_host_that_dies_before_the_start_of_its_command_leaves_the_period_to_another_one() throws Exception {
-        Grant reservation = ((Acquisition.Granted)
-                        node.client().acquire(LockRequest.of(marker("open")).withTtl(Duration.ofSeconds(3))))
-                .grant();
-
-        assertThat(end(holdfast("run open --once-per 1d echo ran"))).isEqualTo(new CommandLineRun(0, "ran\n", ""));
-        assertThat(reservation.remaining()).isZero();
-    }
-
-    @Test
-    void the_marker_has_a_short_lease_until_the_command_starts() throws Exception {
-        Process run;
-        try (HeldLock earlier = node.client().tryLock("short", Duration.ZERO)) {
-            assertThat(earlier).isNotNull();
-            run = holdfast("run short --once-per 1d --wait 1m echo ran");
-            await().atMost(Duration.ofSeconds(60))
-                    .until(() -> node.client().get("short", false).orElseThrow().waiterCount() == 1);
-            assertThat(ttlOfMarker("short")).isEqualTo(Duration.ofSeconds(10));
-        }
-
-        assertThat(end(run).out()).isEqualTo("ran\n");
-        assertThat(ttlOfMarker("short")).isGreaterThan(Duration.ofDays(1));
-    }
-
-    @Test
-    void a_late_renewal_of_the_short_lease_does_not_shorten_the_marker() throws Exception {
-        try (HeldLock earlier = node.client().tryLock("late", Duration.ZERO)) {
-            assertThat(earlier).isNotNull();
-            holdfast("run late --once-per 1d --wait 1m true");
-            await().atMost(Duration.ofSeconds(60))
-                    .until(() -> node.client().get("late", false).orElseThrow().waiterCount() == 1);
-            Duration extended = Duration.ofHours(1);
-
-            // The run renews after this extension, as if its renewal had been delayed.
-            var unused = node.client()
-                    .renew(marker("late"), holderOfMarker("late").owner(), OptionalLong.empty(), Optional.of(extended));
-            long start = System.nanoTime();
-            await().atMost(Duration.ofSeconds(60)).until(() -> {
-                Duration waited = Duration.ofNanos(System.nanoTime() - start);
-                Holder marker = holderOfMarker("late");
-                return marker.ttl().minus(marker.remaining()).plusSeconds(1).compareTo(waited) < 0;
-            });
-
-            assertThat(ttlOfMarker("late")).isEqualTo(extended);
-        }
+        assertThat(inThisJvm("run older --once-per 1d --zone " + zone, "exit 0"))
+                .isEqualTo(new CommandLineRun(79, "", ""));
     }
 
     @Test
     void a_run_before_midnight_prevents_the_start_after_it_only_on_another_host() throws Exception {
-        String line = "exec " + LAUNCHER + " run border --once-per 1d ";
-        assertThat(end(shell(node, zoneWithTime(-2) + line + "echo ran")).out()).isEqualTo("ran\n");
+        Instant midnight = Instant.parse("2027-01-05T00:00:00Z");
+        FixedPeriods days = new FixedPeriods(Duration.ofDays(1), ZoneOffset.UTC);
+        List<Boolean> grants = new ArrayList<>();
+        for (String host : List.of("web-1", "web-2", "web-1")) {
+            JobStart start = node.client()
+                    .jobs()
+                    .start("border", host, Duration.ZERO)
+                    .withPeriod(days.periodAt(midnight.plusSeconds(grants.isEmpty() ? -60 : 5)), false);
+            Acquisition answer = start.acquire(LockRequest.of("border"), _ -> {});
+            grants.add(answer instanceof Acquisition.Granted);
+            if (answer instanceof Acquisition.Granted granted) {
+                var unused = node.client().release(granted.grant());
+            }
+        }
 
-        assertThat(end(shell(node, zoneWithTime(0) + line + "--label other echo ran"))
-                        .err())
-                .contains("skipped");
-        assertThat(end(shell(node, zoneWithTime(0) + line + "echo ran"))).isEqualTo(new CommandLineRun(0, "ran\n", ""));
+        assertThat(grants).containsExactly(true, false, true);
     }
 
     @Test
-    @Tag("extended") // CI runs the tests above
-    void a_period_that_an_earlier_run_blocks_is_reported_and_stays_open() throws Exception {
-        String line = "run blocked --once-per 1d echo ran";
-        try (HeldLock earlier = node.client().tryLock("blocked", Duration.ZERO)) {
-            assertThat(earlier).isNotNull();
-            CommandLineRun refused = end(holdfast(line));
+    void a_period_that_another_job_blocks_is_reported_and_stays_open() throws Exception {
+        String line = "run blocked --lock shared --once-per 1d --zone " + zone;
+        try (HeldLock other = node.client().tryLock("shared", Duration.ZERO)) {
+            assertThat(other).isNotNull();
+            CommandLineRun refused = inThisJvm(line, "exit 0");
             assertThat(refused.code()).isEqualTo(1);
-            assertThat(refused.err()).contains("not obtained: blocked is locked by");
-            assertThat(end(holdfast("run blocked --once-per 1d --repeat-failed --wait 100ms echo ran"))
-                            .code())
-                    .isEqualTo(1);
+            assertThat(refused.err()).contains("not obtained: shared is locked by");
         }
 
-        assertThat(end(holdfast(line)).out()).isEqualTo("ran\n");
+        assertThat(inThisJvm(line, "[ $HOLDFAST_NAME = shared ]").code()).isZero();
     }
 
     @Test
-    void a_waiting_host_repeats_a_failed_job_but_not_a_successful_one() throws Exception {
-        String line = "run again --once-per 1d --repeat-failed sh -c 'echo ran; read -r code; exit $code'";
-        Process first = holdfast(line);
-        assertThat(first.inputReader().readLine()).isEqualTo("ran");
-        List<Process> others = new ArrayList<>();
-        for (int waiters = 1; waiters <= 2; waiters++) {
-            others.add(holdfast(line));
-            others.getLast().outputWriter().append("0\n").flush();
-            await().atMost(Duration.ofSeconds(60))
-                    .until(() -> node.client().get("again", false).orElseThrow().waiterCount() == others.size());
+    void a_start_that_changes_the_schedule_says_so_once() {
+        assertThat(inThisJvm("run two --expect-every 5m", "exit 0").err()).isEmpty();
+        assertThat(inThisJvm("run two", "exit 0").err()).isEmpty();
+
+        String line = "run two --schedule @daily --zone UTC";
+        assertThat(inThisJvm(line, "exit 0").err()).contains("from 'every 5m 0s' to '0 0 * * * UTC'", "--lock");
+        assertThat(inThisJvm(line, "exit 0").err()).isEmpty();
+        assertThat(inThisJvm("jobs two").out()).doesNotContain("every 5m");
+    }
+
+    @Test
+    void a_paused_job_is_skipped_and_an_acknowledged_one_keeps_its_runs() throws Exception {
+        assertThat(inThisJvm("run paused --schedule @daily --zone " + zone, "exit 3")
+                        .code())
+                .isEqualTo(3);
+        assertThat(inThisJvm("jobs paused --pause 1w").out()).contains("paused until");
+        assertThat(inThisJvm("run paused", "exit 0")).isEqualTo(new CommandLineRun(79, "", ""));
+        assertThat(node.client().jobs().list("paused", true)).isEmpty();
+        assertThat(node.client().jobs().get("paused").orElseThrow().next())
+                .hasValue(LocalDate.now(zone).plusDays(8).atStartOfDay().toInstant(zone));
+
+        assertThat(inThisJvm("jobs paused --resume").out()).containsPattern("state +failed");
+        assertThat(inThisJvm("jobs paused --ack").out()).contains("acknowledged", "exit code 3");
+        assertThat(node.client().jobs().list("paused", true)).isEmpty();
+    }
+
+    @Test
+    void a_failed_job_that_runs_again_shows_both_facts() throws Exception {
+        assertThat(inThisJvm("run both", "exit 3").code()).isEqualTo(3);
+        var unused = node.client().jobs().start("both", "web", Duration.ZERO).acquire(LockRequest.of("both"), _ -> {});
+
+        assertThat(inThisJvm("jobs --prefix both").out()).contains("failed, running since ", "exit code 3");
+    }
+
+    @Test
+    void the_record_has_the_end_of_stderr_only_on_request() throws Exception {
+        String script = "seq 20000 >&2; printf 'caf\\303\\251 \\377 is full\\n' >&2; exit 3";
+        assertThat(inThisJvm("run why", "exit 3").code()).isEqualTo(3);
+        assertThat(node.client().jobs().get("why").orElseThrow().errorOutput()).isEmpty();
+
+        assertThat(inThisJvm("run why --keep-stderr", script).err())
+                .startsWith("1\n2\n")
+                .hasLineCount(20_001);
+
+        String kept = node.client().jobs().get("why").orElseThrow().errorOutput();
+        assertThat(kept).endsWith("20000\ncafé \ufffd is full\n");
+        assertThat(kept.getBytes(UTF_8)).hasSize(2_048);
+        assertThat(inThisJvm("jobs why").out()).contains("  café ");
+    }
+
+    /** With the launcher, because the first attempt leaves a server, for which the JVM then still waits. */
+    @Test
+    void retries_repeat_a_failed_command_under_the_same_lock() throws Exception {
+        CommandLineRun run = end(holdfast("run retried -c 'echo $HOLDFAST_TOKEN; [ -e server ] && exit;"
+                + " setsid -f sleep 20 >server 2>&1; exit 3' --retries 5"));
+
+        assertThat(run.code()).isZero();
+        assertThat(run.err()).isEmpty();
+        long token = node.client()
+                .jobs()
+                .get("retried")
+                .orElseThrow()
+                .lastSuccess()
+                .orElseThrow()
+                .token();
+        assertThat(run.out()).isEqualTo(token + "\n" + token + "\n");
+        assertThat(inThisJvm("run retried --retries 1", "echo try >>tries; exit 3")
+                        .code())
+                .isEqualTo(3);
+        assertThat(folder.resolve("tries")).hasContent("try\ntry");
+    }
+
+    @Test
+    void a_command_that_continues_after_the_loss_of_its_lock_is_no_success() throws Exception {
+        CompletableFuture<CommandLineRun> run = inBackground("run warned --on-lost warn --ttl 1m");
+        long token = node.client()
+                .jobs()
+                .get("warned")
+                .orElseThrow()
+                .running()
+                .getFirst()
+                .token();
+        var unused = node.client().holds().revoke("warned", token, Duration.ZERO, "test", "");
+
+        Files.createFile(folder.resolve("end"));
+
+        assertThat(run.get().code()).isEqualTo(4);
+    }
+
+    @Test
+    void a_job_that_ends_during_an_outage_reports_its_success_afterwards() throws Exception {
+        CompletableFuture<CommandLineRun> run = inBackground("run outage --ttl 5m --timeout 2s");
+        node.stop("n1");
+        try {
+            Files.createFile(folder.resolve("end"));
+            await().during(Duration.ofSeconds(4)).atMost(Duration.ofMinutes(1)).until(() -> !run.isDone());
+        } finally {
+            node.start("n1");
         }
 
-        first.outputWriter().append("7\n").flush();
-
-        assertThat(first.waitFor()).isEqualTo(7);
-        assertThat(end(others.get(0))).isEqualTo(new CommandLineRun(0, "ran\n", ""));
-        assertThat(end(others.get(1))).isEqualTo(new CommandLineRun(0, "", ""));
+        assertThat(run.get().code()).isZero();
+        assertThat(node.client().jobs().get("outage").orElseThrow().state()).isEqualTo(JobInfo.State.OK);
     }
 
     @Test
@@ -256,11 +288,19 @@ final class CronJobIT {
                         "job --linger 401d",
                         "--linger is 401d 0h; it must be 0 to 400d",
                         "job --repeat-failed",
-                        "--repeat-failed needs --once-per",
+                        "--repeat-failed needs --schedule or --once-per",
                         "job --once-per 1d --repeat-failed --shared",
                         "--repeat-failed needs an exclusive lock",
-                        "x".repeat(500) + " --once-per 1d",
-                        "NAME has 500 bytes; with --once-per, it can have at most 492")
+                        "job --once-per 1d --schedule @daily",
+                        "--schedule and --once-per exclude each other",
+                        "job --schedule @daily --zone Mars",
+                        "--zone 'Mars' is unknown",
+                        "job --expect-every 1M",
+                        "'1M' is ambiguous",
+                        "job --retries -1",
+                        "--retries is -1; it must be 0 to 1000",
+                        "job -c true",
+                        "-c takes one word and excludes CMD")
                 .forEach((options, message) -> {
                     CommandLineRun run = CommandLineRun.of(
                             ("run " + options + " --endpoints " + node.endpoints() + " true").split(" ", -1));
@@ -270,7 +310,7 @@ final class CronJobIT {
     }
 
     @Test
-    @Tag("extended") // CI runs the first test of this class, and JobPeriodTest
+    @Tag("extended") // CI runs the first test of this class, and ScheduleYearTest
     @Timeout(600)
     void three_hosts_with_different_clocks_run_a_short_job_once_in_each_of_20_periods() throws Exception {
         long period = 8_000;
@@ -283,7 +323,8 @@ final class CronJobIT {
                     shell(
                             cluster,
                             "FAKETIME_DONT_FAKE_MONOTONIC=1 FAKETIME_FORCE_MONOTONIC_FIX=0 faketime -f +"
-                                    + ahead / 1_000 + " " + LAUNCHER + " run short --once-per 8s sh -c 'echo " + round
+                                    + ahead / 1_000 + " " + LAUNCHER + " run short --once-per 8s -E 0 sh -c 'echo "
+                                    + round
                                     + " >>runs'");
                     if (round == 10 && ahead == 5_000) {
                         cluster.stop(cluster.client().clusterStatus().leader().orElseThrow());
@@ -300,22 +341,26 @@ final class CronJobIT {
         }
     }
 
-    private String marker(String job) {
-        return job + "@1d@" + LocalDate.now(zone).atStartOfDay();
+    /** Starts a job that ends with the file {@code end}, and waits for its command. */
+    private CompletableFuture<CommandLineRun> inBackground(String line) {
+        CompletableFuture<CommandLineRun> run = CompletableFuture.supplyAsync(
+                () -> inThisJvm(line, "touch begun; while [ -e begun ] && [ ! -e end ]; do sleep 0.05; done"),
+                task -> Thread.ofPlatform().daemon().start(task));
+        await().atMost(Duration.ofMinutes(1)).until(() -> Files.exists(folder.resolve("begun")));
+        return run;
     }
 
-    private Duration ttlOfMarker(String job) throws InterruptedException {
-        return holderOfMarker(job).ttl();
-    }
-
-    private Holder holderOfMarker(String job) throws InterruptedException {
-        return node.client().get(marker(job), false).orElseThrow().holders().getFirst();
-    }
-
-    /** {@return a command that sets a zone in which it was that many minutes after midnight when the test began} */
-    private String zoneWithTime(int minutes) {
-        int offset = Math.floorMod(720 - minuteOfDay, 1_440) - 720 + minutes;
-        return "export TZ=" + variableFor(offset * 60) + "; ";
+    /** A script runs in the folder of the test. It must not write to stdout, which belongs to the test runner. */
+    private CommandLineRun inThisJvm(String line, String... script) {
+        List<String> words = new ArrayList<>(List.of(line.split(" ", -1)));
+        words.addAll(List.of("--endpoints", node.endpoints()));
+        if (!line.contains("--timeout")) {
+            words.addAll(List.of("--timeout", "1m"));
+        }
+        for (String text : script) {
+            words.addAll(List.of("sh", "-c", "cd " + folder + "; " + text));
+        }
+        return CommandLineRun.of(words.toArray(String[]::new));
     }
 
     /** TZ counts to the west. */

@@ -100,6 +100,20 @@ final class GuardIT {
     }
 
     @Test
+    @Tag("nightly") // CI runs the test above
+    void a_job_with_thousands_of_processes_is_stopped_in_time_too() throws Exception {
+        Process supervisor = supervise(TTL, FOR_EVER, "for i in {1..4000}; do sleep 100 & done\n" + Heartbeat.FAMILY);
+        await().atMost(Duration.ofSeconds(90)).until(() -> Files.exists(file("leader")));
+        Heartbeat.awaitAll(folder);
+
+        Proc.signal("STOP", jvm(supervisor));
+
+        await().until(() -> Proc.isStopped(jvm(supervisor)));
+        Heartbeat.awaitSilence(folder);
+        assertThat(Heartbeat.last(folder)).isLessThan(deadline());
+    }
+
+    @Test
     @Tag("faults")
     void without_renewals_no_process_runs_at_the_deadline() throws Exception {
         Process supervisor = supervise(TTL, 1, Heartbeat.FAMILY);

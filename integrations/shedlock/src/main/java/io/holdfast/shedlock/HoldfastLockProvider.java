@@ -24,6 +24,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import net.javacrumbs.shedlock.core.AbstractSimpleLock;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;
+import net.javacrumbs.shedlock.core.LockingTaskExecutor;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -42,8 +43,8 @@ import org.slf4j.LoggerFactory;
  * <p>If no node answers, the job is skipped, and the provider logs a warning. If the lock of a running job is revoked,
  * the provider notices that within 3 s and interrupts the thread of the job.
  *
- * <p>The cluster records each run. ShedLock does not tell a provider whether a job has thrown an exception, so a run
- * that ends under its lock is recorded as {@link JobResult#FINISHED}.
+ * <p>The cluster records each run. ShedLock does not tell a provider whether a job has thrown an exception. The result
+ * of a run is therefore unknown, unless the job runs within {@link #recordResult}, as with the Spring starter.
  */
 public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HoldfastLockProvider.class);
@@ -86,6 +87,31 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoC
             throw new IllegalStateException("the current thread runs no job that is locked with Holdfast");
         }
         return run.lease.grant().token();
+    }
+
+    /**
+     * Runs the work of the job that the current thread runs, and records it as a success, or as a failure if it throws
+     * an exception. Outside of a job, it only runs the work.
+     *
+     * @param <T> type of the result
+     * @param work all its work
+     * @return the result of the work
+     * @throws Throwable what the work throws
+     */
+    public static <T> @Nullable T recordResult(LockingTaskExecutor.TaskWithResult<T> work) throws Throwable {
+        Run run = unfinished(INNERMOST_RUN.get());
+        if (run == null) {
+            return work.call();
+        }
+        try {
+            T result = work.call();
+            run.ended(JobResult.SUCCESS, "");
+            return result;
+        } catch (Throwable e) {
+            // Its message can contain secrets.
+            run.ended(JobResult.EXCEPTION, e.getClass().getName());
+            throw e;
+        }
     }
 
     /**
@@ -176,8 +202,6 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoC
     private static void record(String name, Report report) throws InterruptedException {
         try {
             report.send();
-        } catch (HoldfastException.FeatureLevelTooLow e) {
-            LOG.debug("The cluster does not record job {}", name, e);
         } catch (HoldfastException e) {
             LOG.warn("A start of job {} is not recorded: {}", name, e.getMessage());
         }
@@ -219,10 +243,19 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoC
         // Written by the thread that unlocks or extends.
         volatile boolean isFinished;
 
+        // Written by the thread of the job.
+        volatile JobResult result = JobResult.FINISHED;
+        volatile String error = "";
+
         Run(JobStart start, JobLease lease, @Nullable Run outer) {
             this.start = start;
             this.lease = lease;
             this.outer = outer;
+        }
+
+        void ended(JobResult how, String why) {
+            result = how;
+            error = why;
         }
 
         void finish() {
@@ -270,8 +303,8 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoC
         /** Releases the lock when {@code lockAtLeastFor} is over. Returns false if it was lost before. */
         private boolean release() throws InterruptedException {
             Grant grant = run.lease.grant();
-            JobResult end = run.lease.hasInterrupted() ? JobResult.LOST_LOCK : JobResult.FINISHED;
-            record(name, () -> run.start.ended(grant, end, 0));
+            JobResult end = run.lease.hasInterrupted() ? JobResult.LOST_LOCK : run.result;
+            record(name, () -> run.start.ended(grant, end, 0, run.error));
             Duration rest = lockConfiguration.getLockAtLeastFor().minus(run.lease.age());
             if (rest.compareTo(JobLease.SHORTEST) >= 0) {
                 // An owner that nobody uses: its lease expires, even if this process ends now.

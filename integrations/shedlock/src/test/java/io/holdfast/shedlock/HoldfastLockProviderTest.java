@@ -89,7 +89,8 @@ class HoldfastLockProviderTest {
         JobInfo job = holdfast.newClient().jobs().get("job").orElseThrow();
 
         assertThat(job.runs()).extracting(JobInfo.Run::result).containsExactly(JobResult.VANISHED, JobResult.FINISHED);
-        assertThat(job.lastSuccess().orElseThrow().token()).isEqualTo(token);
+        assertThat(job.runs().getLast().token()).isEqualTo(token);
+        assertThat(job.lastSuccess()).isEmpty();
         assertThat(job.skipped()).isEqualTo(1);
     }
 

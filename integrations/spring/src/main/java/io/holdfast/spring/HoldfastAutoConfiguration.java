@@ -15,6 +15,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Qualifier;
+import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -139,6 +140,12 @@ public final class HoldfastAutoConfiguration {
         @ConditionalOnMissingBean(LockProvider.class)
         HoldfastLockProvider holdfastLockProvider(HoldfastClient client) {
             return new HoldfastLockProvider(client);
+        }
+
+        @Bean
+        @ConditionalOnClass(name = "net.javacrumbs.shedlock.spring.annotation.SchedulerLock")
+        static BeanPostProcessor holdfastJobResults() {
+            return new ScheduledJobResults();
         }
     }
 

@@ -1,12 +1,15 @@
 package io.holdfast.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.holdfast.client.AccessAdmin;
 import io.holdfast.client.HeldLock;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
+import io.holdfast.client.JobInfo;
+import io.holdfast.client.JobResult;
 import io.holdfast.client.PermissionInfo;
 import io.holdfast.client.observe.MicrometerObserver;
 import io.holdfast.server.tls.CertificateAuthority;
@@ -24,16 +27,25 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.locks.Lock;
 import net.javacrumbs.shedlock.core.LockProvider;
+import net.javacrumbs.shedlock.spring.annotation.EnableSchedulerLock;
+import net.javacrumbs.shedlock.spring.annotation.SchedulerLock;
+import org.aopalliance.intercept.MethodInterceptor;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.aop.Advisor;
+import org.springframework.aop.support.NameMatchMethodPointcutAdvisor;
+import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.boot.health.contributor.Status;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Role;
 import org.springframework.integration.support.leader.LockRegistryLeaderInitiator;
 import org.springframework.integration.support.locks.DefaultLockRegistry;
 import org.springframework.integration.support.locks.ExpirableLockRegistry;
@@ -67,6 +79,67 @@ class HoldfastAutoConfigurationIT {
                     .doesNotHaveBean(LockRegistryLeaderInitiator.class)
                     .doesNotHaveBean(MicrometerObserver.class);
         });
+    }
+
+    /**
+     * The advice that is not ShedLock's stands for a transaction, whose commit can fail after the method has returned.
+     */
+    @Configuration(proxyBeanMethods = false)
+    @EnableSchedulerLock(defaultLockAtMostFor = "1m")
+    static class ScheduledWork {
+        @Bean
+        Report report() {
+            return new Report();
+        }
+
+        @Bean
+        @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+        static Advisor commit() {
+            NameMatchMethodPointcutAdvisor advisor = new NameMatchMethodPointcutAdvisor((MethodInterceptor) call -> {
+                var unused = call.proceed();
+                throw new UnsupportedOperationException("commit");
+            });
+            advisor.setMappedName("writeAndCommit");
+            return advisor;
+        }
+    }
+
+    static class Report {
+        @SchedulerLock(name = "report")
+        public void write(Runnable work) {
+            work.run();
+        }
+
+        @SchedulerLock(name = "report")
+        public void writeAndCommit() {}
+    }
+
+    @Test
+    void a_scheduled_method_has_failed_if_it_throws_and_has_succeeded_if_it_returns() {
+        application
+                .withPropertyValues("holdfast.namespace=jobs")
+                .withUserConfiguration(ScheduledWork.class)
+                .run(context -> {
+                    Report report = context.getBean(Report.class);
+                    report.write(() -> {});
+                    assertThatThrownBy(report::writeAndCommit).hasMessage("commit");
+                    assertThatThrownBy(() -> report.write(() -> {
+                                throw new IllegalStateException("secret");
+                            }))
+                            .hasMessage("secret");
+
+                    JobInfo job = holdfast.client().jobs().get("jobs/report").orElseThrow();
+                    assertThat(job.runs())
+                            .extracting(JobInfo.Run::result)
+                            .containsExactly(JobResult.EXCEPTION, JobResult.EXCEPTION, JobResult.SUCCESS);
+                    assertThat(job.errorOutput()).isEqualTo("java.lang.IllegalStateException");
+                    assertThat(context.getBean(HoldfastClient.class)
+                                    .jobs()
+                                    .get("report")
+                                    .orElseThrow()
+                                    .lock())
+                            .isEqualTo("report");
+                });
     }
 
     @Test

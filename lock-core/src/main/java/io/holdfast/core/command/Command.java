@@ -25,7 +25,7 @@ public sealed interface Command {
      */
     default int featureLevel() {
         if (plain() instanceof Acquire it && it.job.isPresent()) {
-            return ReplayLevels.JOBS;
+            return it.job.get().featureLevel();
         }
         if (wantedTtlNanos() > Bounds.MAX_TTL_BELOW_LEVEL_9_NANOS) {
             return ReplayLevels.LONG_LEASES;

@@ -13,10 +13,12 @@ import java.util.TreeSet;
  * deletes its own records.
  *
  * <p>The principal with the most bytes loses a record. If one namespace has most of these bytes, it is a record of that
- * namespace. Watched jobs go last. Any other job stays as long after its last start as it was in use before it.
+ * namespace. Watched jobs go last, and jobs with a period or a pause before them. Any other job stays as long after its
+ * last start as it was in use before it.
  */
 final class EvictionOrder {
     private static final Comparator<JobRecord> FIRST_TO_GO = Comparator.comparing(JobRecord::isWatched)
+            .thenComparingLong(JobRecord::decidesUntilMillis)
             .thenComparingLong(job -> 2 * job.lastMillis() - job.firstMillis())
             .thenComparing(JobRecord::name);
 

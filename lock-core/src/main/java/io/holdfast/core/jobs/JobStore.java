@@ -36,6 +36,7 @@ final class JobStore {
     private final KeyspaceLocks locks;
     private final NavigableMap<String, JobRecord> jobs = new TreeMap<>();
     private final NavigableMap<String, OpenRun> open = new TreeMap<>();
+    private final NavigableMap<String, OpenRun> openByJob = new TreeMap<>();
     private final EvictionOrder evictions = new EvictionOrder();
     final UnsavedRecords<String> unsaved = new UnsavedRecords<>(String::length);
     private long jobBytes;
@@ -51,6 +52,10 @@ final class JobStore {
 
     private static String idOfOpen(LockName name, String owner) {
         return OPEN + Bytes.encodeUtf8(name.value() + "\0" + owner);
+    }
+
+    private static String keyByJob(OpenRun run) {
+        return run.job().value() + "\0" + run.owner() + "\0" + run.lock().value();
     }
 
     // ---- records
@@ -72,6 +77,18 @@ final class JobStore {
 
     /** Stores a record, with fewer runs if there is no room for all. Returns whether it is stored. */
     boolean put(JobRecord wanted) {
+        return put(wanted, false);
+    }
+
+    /**
+     * Stores a record also in a full store, because its period would otherwise run twice. The growth is bounded,
+     * because the limits have admitted the hold of its run.
+     */
+    void putInAnyCase(JobRecord job) {
+        var unused = put(job, true);
+    }
+
+    private boolean put(JobRecord wanted, boolean isForced) {
         Optional<JobRecord> before = job(wanted.name());
         String principal = wanted.principal();
         long room = room(principal) + before.map(JobRecord::bytes).orElse(0L);
@@ -83,7 +100,7 @@ final class JobStore {
         long growth = job.bytes() - before.map(JobRecord::bytes).orElse(0L);
         boolean fits = job.bytes() <= room
                 || (before.isPresent() ? growth <= locks.freeBytesWithReserve() : evictOwn(principal, growth - room));
-        if (!fits) {
+        if (!fits && !isForced) {
             return false;
         }
         before.ifPresent(this::uncount);
@@ -109,11 +126,16 @@ final class JobStore {
         return Math.min(locks.freeBytes(), locks.share(principal).keyspaceBytes(StoreShare.Use.FOR_LOCK));
     }
 
-    /** Deletes records of a principal that nobody watches. Returns whether that has freed the bytes. */
+    /**
+     * Deletes records of a principal that nobody watches and no start needs. Returns whether that has freed the bytes.
+     */
     boolean evictOwn(String principal, long bytes) {
         long goal = evictions.bytesOf(principal) - bytes;
         for (int i = 0; i < MAX_EVICTIONS && goal >= 0 && evictions.bytesOf(principal) > goal; i++) {
-            evictions.firstOf(principal).filter(job -> !job.isWatched()).ifPresent(this::remove);
+            evictions
+                    .firstOf(principal)
+                    .filter(job -> !job.isWatched() && job.decidesUntilMillis() <= locks.wallTimeMillis())
+                    .ifPresent(this::remove);
         }
         return evictions.bytesOf(principal) <= goal;
     }
@@ -144,33 +166,43 @@ final class JobStore {
         return !open.isEmpty();
     }
 
-    Optional<OpenRun> open(LockName name, String owner) {
-        return Optional.ofNullable(open.get(idOfOpen(name, owner)));
+    Optional<OpenRun> open(LockName lock, String owner) {
+        return Optional.ofNullable(open.get(idOfOpen(lock, owner)));
     }
 
-    Collection<OpenRun> openRuns(LockName name) {
-        String first = idOfOpen(name, "");
-        return open.subMap(first, first + Character.MAX_VALUE).values();
+    Collection<OpenRun> openRuns(LockName job) {
+        return openByJob.subMap(job.value() + "\0", job.value() + "\1").values();
+    }
+
+    Collection<OpenRun> openRuns(LockName job, String owner) {
+        String key = job.value() + "\0" + owner;
+        return openByJob.subMap(key + "\0", key + "\1").values();
     }
 
     /** Stores a run. It needs no check of the room, because the limits have admitted its hold or waiter. */
     void put(OpenRun run) {
-        Optional<OpenRun> before = open(run.name(), run.owner());
-        before.ifPresent(it -> count(it, -1));
+        Optional<OpenRun> before = open(run.lock(), run.owner());
+        before.ifPresent(this::uncount);
         add(run);
-        unsaved.changed(idOfOpen(run.name(), run.owner()), before.isPresent());
+        unsaved.changed(idOfOpen(run.lock(), run.owner()), before.isPresent());
     }
 
     void remove(OpenRun run) {
-        String id = idOfOpen(run.name(), run.owner());
+        String id = idOfOpen(run.lock(), run.owner());
         open.remove(id);
-        count(run, -1);
+        uncount(run);
         unsaved.deleted(id);
     }
 
     private void add(OpenRun run) {
-        open.put(idOfOpen(run.name(), run.owner()), run);
+        open.put(idOfOpen(run.lock(), run.owner()), run);
+        openByJob.put(keyByJob(run), run);
         count(run, 1);
+    }
+
+    private void uncount(OpenRun run) {
+        openByJob.remove(keyByJob(run));
+        count(run, -1);
     }
 
     private void count(OpenRun run, int sign) {

@@ -18,13 +18,29 @@ public enum RunEnd {
     LOST_LOCK,
     /** The lease has expired, and the host has not reported since. */
     VANISHED,
-    /** The job has not run, because another start had done the work. Only counted. */
+    /** The job has not run, because another start had its period, or the job was paused. Only counted. */
     SKIPPED,
     /** The job has not run, because it did not get its lock. Only counted. */
-    NO_LOCK;
+    NO_LOCK,
+    /** The job has thrown an exception. */
+    EXCEPTION,
+    /** The job ran during the backup from which the store was restored, so its result is lost. */
+    RESTORED;
 
-    /** {@return whether the run has ended, and no failure is known} */
-    public boolean isGood() {
-        return this == SUCCESS || this == FINISHED;
+    /** {@return whether the job has ended, and nobody knows with what result} */
+    public boolean isUnknown() {
+        return this == FINISHED || this == RESTORED;
+    }
+
+    /** {@return whether the job has run, and has failed} */
+    public boolean isFailure() {
+        return switch (this) {
+            case EXIT_CODE, SIGNAL, TIME_LIMIT, LOST_LOCK, VANISHED, EXCEPTION -> true;
+            case RUNNING, SUCCESS, FINISHED, SKIPPED, NO_LOCK, RESTORED -> false;
+        };
+    }
+
+    boolean isOnlyCounted() {
+        return this == SKIPPED || this == NO_LOCK;
     }
 }

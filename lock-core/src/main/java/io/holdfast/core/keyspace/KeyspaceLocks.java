@@ -66,6 +66,9 @@ public interface KeyspaceLocks {
      */
     Optional<OtherOwner> otherOwner(LockName name);
 
+    /** {@return whether any client holds a lock or waits for it} Changes nothing. */
+    boolean isInUse(LockName name);
+
     /**
      * Checks the limits of the store before a key is created, except {@link #freeBytes}. Keys that the same command has
      * created are not counted yet.

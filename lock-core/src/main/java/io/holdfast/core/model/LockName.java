@@ -27,9 +27,8 @@ public record LockName(String value) implements Comparable<LockName> {
     }
 
     /**
-     * {@return whether {@code holdfast run --once-per} marks a period with this name, as in
-     * {@code report@1d@2027-01-04T00:00}}. Such a lock is meant to last long and to expire. Only monitoring treats it
-     * differently.
+     * {@return whether {@code holdfast run --once-per} of version 0.8.0 marks a period with this name, as in
+     * {@code report@1d@2027-01-04T00:00}}. Such a lock is meant to last long and to expire.
      */
     public boolean isPeriodMarker() {
         int second = value.lastIndexOf('@');

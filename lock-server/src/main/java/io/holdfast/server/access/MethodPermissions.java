@@ -85,11 +85,18 @@ public final class MethodPermissions {
                 it -> it.getPrefix().isEmpty() ? List.of() : List.of(it.getPrefix()));
         on(ACQUIRE, JobServiceGrpc.getReportJobMethod(), it -> it.getName());
         on(ACQUIRE, JobServiceGrpc.getExpectJobMethod(), it -> it.getName());
+        on(ACQUIRE, JobServiceGrpc.getPauseJobMethod(), it -> it.getName());
+        on(ACQUIRE, JobServiceGrpc.getAcknowledgeJobMethod(), it -> it.getName());
         on(ACQUIRE, JobServiceGrpc.getForgetJobMethod(), it -> it.getName());
 
         on(WATCH, WatchServiceGrpc.getWatchMethod(), it -> it.hasName() ? it.getName() : it.getPrefix());
 
-        on(ACQUIRE, LockServiceGrpc.getAcquireMethod(), AcquireRequest::getName);
+        onEach(
+                ACQUIRE,
+                LockServiceGrpc.getAcquireMethod(),
+                (AcquireRequest it) -> it.getJob().getName().isEmpty()
+                        ? List.of(it.getName())
+                        : List.of(it.getName(), it.getJob().getName()));
         on(ACQUIRE, LockServiceGrpc.getGiveUpMethod(), GiveUpRequest::getName);
         on(ACQUIRE, LockServiceGrpc.getReleaseMethod(), it -> it.getName());
         on(ACQUIRE, LockServiceGrpc.getRenewMethod(), it -> it.getName());

@@ -39,7 +39,9 @@ public final class ApiServices {
             WatchHub watchers,
             ClientLimits limits) {
         Runnable onTooLarge = limits.counts(ClientLimits.Port.CLIENT).tooLarge()::increment;
-        CommandMapper commands = new CommandMapper(() -> store.featureLevel().leaseTimeNanos());
+        CommandMapper commands = new CommandMapper(
+                () -> store.featureLevel().leaseTimeNanos(),
+                () -> store.featureLevel().value());
         ResponseMapper responses = new ResponseMapper(identity.nodeId(), cluster::clusterId);
         sessions = new SessionEndpoint(store, router, reads, commands, responses, config);
         backups = new BackupSender(identity.nodeId(), operations, BACKUP_TIMEOUT);
@@ -66,7 +68,11 @@ public final class ApiServices {
                                 responses),
                         new WatchEndpoint(watchers, cluster::restoredIndex),
                         new JobEndpoint(
-                                router, new JobMapper(() -> store.featureLevel().leaseTimeNanos()), responses),
+                                router,
+                                new JobMapper(
+                                        () -> store.featureLevel().leaseTimeNanos(),
+                                        () -> store.featureLevel().value()),
+                                responses),
                         new AccessEndpoint(store, router, reads, responses))
                 .map(service -> StrictRequests.parse(service.bindService(), config.maxRequestBytes(), onTooLarge))
                 .map(service -> ServerInterceptors.intercept(service, new ClusterIdCheck(identity, cluster)))

@@ -4,13 +4,15 @@ import io.grpc.MethodDescriptor;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Command;
+import io.holdfast.core.command.JobTerms;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.jobs.JobKeyspace;
 import io.holdfast.core.jobs.JobRecord;
+import io.holdfast.core.jobs.JobView;
 import io.holdfast.core.jobs.RecordedRun;
 import io.holdfast.core.model.Bounds;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.LockName;
-import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.server.access.CallProperties;
 import io.holdfast.server.access.Caller;
 import io.holdfast.server.api.convert.JobMapper;
@@ -18,7 +20,7 @@ import io.holdfast.server.api.convert.RequestValidator;
 import io.holdfast.server.api.convert.ResponseMapper;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import io.holdfast.server.routing.LeaderRouter;
-import io.holdfast.v1.AccessRule.Permission;
+import io.holdfast.v1.AcknowledgeJobRequest;
 import io.holdfast.v1.ChangeJobResponse;
 import io.holdfast.v1.ExpectJobRequest;
 import io.holdfast.v1.ForgetJobRequest;
@@ -28,8 +30,9 @@ import io.holdfast.v1.Job;
 import io.holdfast.v1.JobServiceGrpc;
 import io.holdfast.v1.ListJobsRequest;
 import io.holdfast.v1.ListJobsResponse;
+import io.holdfast.v1.PauseJobRequest;
 import io.holdfast.v1.ReportJobRequest;
-import java.util.List;
+import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 
@@ -45,30 +48,9 @@ final class JobEndpoint extends JobServiceGrpc.JobServiceImplBase {
     private final JobMapper commands;
     private final ResponseMapper responses;
 
-    /** The immutable parts of a job, which become a message after the read. */
-    private record Found(JobRecord job, List<RecordedRun> running) {
-        Job message(int maxRuns, long nowMillis) {
-            return JobMapper.job(job, running, maxRuns, nowMillis);
-        }
-    }
-
-    /** The result of a read. Below the level of jobs, an empty list would say that no job has failed. */
-    private record Read(int featureLevel, List<Found> jobs) {
-        List<Found> requireLevel() {
-            if (featureLevel < ReplayLevels.JOBS) {
-                throw ResponseMapper.failure(new Outcome.FeatureLevelTooLow(ReplayLevels.JOBS, featureLevel));
-            }
-            return jobs;
-        }
-
-        static Read of(LockTable table, List<JobRecord> jobs) {
-            return new Read(
-                    table.featureLevel(),
-                    jobs.stream()
-                            .map(job -> new Found(job, table.jobs().running(job.name())))
-                            .toList());
-        }
-    }
+    /** The answer to a request for one job, which becomes a message after the read. */
+    private record Found(
+            Optional<JobView> job, boolean hasPeriods, boolean isSkipped, Optional<RecordedRun> otherRun) {}
 
     JobEndpoint(LeaderRouter router, JobMapper commands, ResponseMapper responses) {
         this.commands = commands;
@@ -85,35 +67,37 @@ final class JobEndpoint extends JobServiceGrpc.JobServiceImplBase {
                 request,
                 out,
                 it -> query(it, caller, pageSize),
-                (Answer<Read> answer) -> page(answer, pageSize, Math.max(1, request.getMaxRuns())));
+                (Answer<JobList> answer) -> page(answer, pageSize, Math.max(1, request.getMaxRuns())));
     }
 
-    private static Function<LockTable, Read> query(ListJobsRequest request, Caller caller, int pageSize) {
+    private static Function<LockTable, JobList> query(ListJobsRequest request, Caller caller, int pageSize) {
         RequestValidator fields = new RequestValidator();
         fields.optionalName("prefix", request.getPrefix());
         fields.optionalName("after", request.getAfter());
+        fields.optionalName("contains", request.getContains());
+        fields.optionalName("lock", request.getLock());
         fields.inRange("page_size", request.getPageSize(), 0, MAX_PAGE_SIZE, "");
         fields.inRange("max_runs", request.getMaxRuns(), 0, JobRecord.MAX_RUNS, "");
+        boolean needsState = request.getWorstFirst() && !request.getAfter().isEmpty();
+        Job.State state = request.getAfterState();
+        fields.require(
+                state != Job.State.UNRECOGNIZED && needsState == (state != Job.State.STATE_UNSPECIFIED),
+                "after_state",
+                state.name(),
+                needsState ? "the state of the job in after" : "left out without worst_first and after");
         fields.done();
-        return table -> {
-            long now = System.currentTimeMillis();
-            return Read.of(
-                    table,
-                    table.jobs().jobs(request.getPrefix(), request.getAfter()).stream()
-                            .filter(job -> !request.getOnlyProblems() || job.hasFailed() || job.isOverdue(now))
-                            .filter(job ->
-                                    caller.can(Permission.READ, job.name().value()))
-                            .limit(pageSize + 1L) // one more shows that there is a next page
-                            .toList());
-        };
+        // One more job shows that there is a next page.
+        return table -> JobList.of(table.jobs(), request, caller, pageSize + 1, System.currentTimeMillis());
     }
 
-    private ListJobsResponse page(Answer<Read> answer, int pageSize, int maxRuns) {
-        ListJobsResponse.Builder response = ListJobsResponse.newBuilder().setHeader(responses.header(answer));
+    private ListJobsResponse page(Answer<JobList> answer, int pageSize, int maxRuns) {
+        ListJobsResponse.Builder response = ListJobsResponse.newBuilder()
+                .setHeader(responses.header(answer))
+                .setTotal(answer.value().total());
         long now = System.currentTimeMillis();
         int bytes = 0;
-        for (Found found : answer.value().requireLevel()) {
-            Job job = found.message(maxRuns, now);
+        for (JobView found : answer.value().jobs()) {
+            Job job = JobMapper.job(found, maxRuns, now).build();
             bytes += job.getSerializedSize();
             if (response.getJobsCount() == pageSize || bytes > MAX_PAGE_BYTES) {
                 return response.setMore(true).build();
@@ -125,21 +109,37 @@ final class JobEndpoint extends JobServiceGrpc.JobServiceImplBase {
 
     @Override
     public void getJob(GetJobRequest request, StreamObserver<GetJobResponse> out) {
-        router.read(JobServiceGrpc.getGetJobMethod(), request, out, JobEndpoint::query, (Answer<Read> answer) -> {
-            GetJobResponse.Builder response = GetJobResponse.newBuilder().setHeader(responses.header(answer));
-            for (Found found : answer.value().requireLevel()) {
-                response.setJob(found.message(JobRecord.MAX_RUNS, System.currentTimeMillis()));
-            }
+        router.read(JobServiceGrpc.getGetJobMethod(), request, out, JobEndpoint::query, (Answer<Found> answer) -> {
+            Found found = answer.value();
+            long now = System.currentTimeMillis();
+            GetJobResponse.Builder response = GetJobResponse.newBuilder()
+                    .setHeader(responses.header(answer))
+                    .setHasPeriods(found.hasPeriods)
+                    .setIsSkipped(found.isSkipped);
+            found.job.ifPresent(it -> response.setJob(JobMapper.job(it, JobRecord.MAX_RUNS, now)
+                    .setErrorOutput(it.job().notes().errorOutput())));
+            found.otherRun.ifPresent(it -> response.setOtherRun(JobMapper.run(it, now)));
             return response.build();
         });
     }
 
-    private static Function<LockTable, Read> query(GetJobRequest request) {
+    private static Function<LockTable, Found> query(GetJobRequest request) {
         RequestValidator fields = new RequestValidator();
         fields.bound("name", Bounds.name(request.getName()));
+        JobMapper.check(fields, "start", request.getStart());
         fields.done();
         LockName name = new LockName(request.getName());
-        return table -> Read.of(table, table.jobs().job(name).stream().toList());
+        JobTerms start = JobMapper.terms(request.getStart());
+        return table -> {
+            JobKeyspace jobs = table.jobs();
+            long now = System.currentTimeMillis();
+            Optional<JobRecord> job = jobs.job(name);
+            return new Found(
+                    job.map(it -> jobs.view(it, now)),
+                    table.featureLevel() >= FeatureLevel.SCHEDULED_JOBS,
+                    jobs.skips(name, start, now),
+                    job.flatMap(it -> jobs.runOfPeriod(it, start)));
+        };
     }
 
     @Override
@@ -150,6 +150,16 @@ final class JobEndpoint extends JobServiceGrpc.JobServiceImplBase {
     @Override
     public void expectJob(ExpectJobRequest request, StreamObserver<ChangeJobResponse> out) {
         change(JobServiceGrpc.getExpectJobMethod(), request, out, commands::expect);
+    }
+
+    @Override
+    public void pauseJob(PauseJobRequest request, StreamObserver<ChangeJobResponse> out) {
+        change(JobServiceGrpc.getPauseJobMethod(), request, out, (it, _) -> commands.pause(it));
+    }
+
+    @Override
+    public void acknowledgeJob(AcknowledgeJobRequest request, StreamObserver<ChangeJobResponse> out) {
+        change(JobServiceGrpc.getAcknowledgeJobMethod(), request, out, (it, _) -> commands.acknowledge(it));
     }
 
     @Override

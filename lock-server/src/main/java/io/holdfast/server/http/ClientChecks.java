@@ -1,6 +1,7 @@
 package io.holdfast.server.http;
 
 import io.grpc.Metadata;
+import io.holdfast.server.access.Caller;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.metrics.StatusPages;
 import io.holdfast.server.net.ClientEntry;
@@ -67,19 +68,18 @@ record ClientChecks(HttpSite site, HttpConnection connection) {
     /**
      * Checks the credentials of a request.
      *
-     * @return false if this node does not know the permissions yet
+     * @return the caller; empty if this node does not know the permissions yet
      * @throws ApiException if they are not valid
      */
-    boolean identify(FullHttpRequest request) {
+    Optional<Caller> identify(FullHttpRequest request) {
         Metadata headers = headers(request.headers());
         SSLSession tls = tls(connection.channel());
-        boolean canIdentify = site.security().access().canIdentify(headers, tls);
-        if (canIdentify) {
-            ClientEntry.of(connection.channel())
-                    .setPrincipal(
-                            site.security().access().identify(headers, tls).name());
+        if (!site.security().access().canIdentify(headers, tls)) {
+            return Optional.empty();
         }
-        return canIdentify;
+        Caller caller = site.security().access().identify(headers, tls);
+        ClientEntry.of(connection.channel()).setPrincipal(caller.name());
+        return Optional.of(caller);
     }
 
     static @Nullable SSLSession tls(Channel client) {

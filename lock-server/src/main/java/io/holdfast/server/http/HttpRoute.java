@@ -55,6 +55,8 @@ record HttpRoute(HttpMethod method, String path, MethodDescriptor<?, ?> rpc) {
             get("/v1/job", JobServiceGrpc.getGetJobMethod()),
             post("/v1/job/report", JobServiceGrpc.getReportJobMethod()),
             post("/v1/job/expect", JobServiceGrpc.getExpectJobMethod()),
+            post("/v1/job/pause", JobServiceGrpc.getPauseJobMethod()),
+            post("/v1/job/acknowledge", JobServiceGrpc.getAcknowledgeJobMethod()),
             post("/v1/job/forget", JobServiceGrpc.getForgetJobMethod()),
             get("/v1/sessions", SessionServiceGrpc.getListSessionsMethod()),
             post("/v1/sessions/renew", SessionServiceGrpc.getRenewSessionsMethod()),

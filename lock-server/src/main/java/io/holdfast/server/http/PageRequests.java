@@ -1,7 +1,9 @@
 package io.holdfast.server.http;
 
+import io.holdfast.server.access.Caller;
 import io.holdfast.server.http.StaticFiles.StaticFile;
 import io.holdfast.server.metrics.StatusPages;
+import io.holdfast.v1.AccessRule.Permission;
 import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.http.FullHttpRequest;
 import io.netty.handler.codec.http.FullHttpResponse;
@@ -31,15 +33,18 @@ record PageRequests(HttpSite site, ClientChecks checks, HttpConnection connectio
         if (refusal.isPresent()) {
             connection.respond(refusal.get());
         } else {
-            boolean isCallerUnknown = needsToken
-                    && !site.security().access().hasMetricsToken(ClientChecks.headers(request.headers()))
-                    && !checks.identify(request);
+            // The token for metrics has no permission, like a caller of the health pages.
+            Optional<Caller> caller =
+                    needsToken && !site.security().access().hasMetricsToken(ClientChecks.headers(request.headers()))
+                            ? checks.identify(request)
+                            : Optional.of(Caller.UNKNOWN);
             boolean withMessages =
                     !checks.lacksCertificate() && checks.checkHost(request).isEmpty();
             site.workers().execute(() -> {
-                Optional<StatusPages.Page> page = isCallerUnknown
+                Optional<StatusPages.Page> page = caller.isEmpty()
                         ? Optional.of(site.statusPages().healthMetrics())
-                        : site.statusPages().page(path, withMessages);
+                        : site.statusPages()
+                                .page(path, withMessages, job -> caller.get().can(Permission.READ, job));
                 HttpResponse response = page.<HttpResponse>map(it ->
                                 HttpConnection.response(HttpResponseStatus.valueOf(it.status()), it.type(), it.body()))
                         .orElseGet(() -> HttpConnection.response(ProblemDetails.refusal(

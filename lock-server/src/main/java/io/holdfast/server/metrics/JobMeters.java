@@ -4,41 +4,75 @@ import io.holdfast.core.jobs.JobKeyspace;
 import io.holdfast.core.jobs.JobRecord;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.binder.MeterBinder;
-import java.util.function.Function;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Predicate;
-import java.util.function.ToLongFunction;
 
-/** Counts the jobs that need attention. It shows no names, because each principal can read the metrics. */
-public final class JobMeters implements MeterBinder {
-    private final ToLongFunction<Function<JobKeyspace, Long>> reader;
+/**
+ * The metrics of jobs at one time. They are made for each request, because a caller gets only the names that it may
+ * read.
+ *
+ * @param count the number of jobs
+ * @param failed the names of the failed jobs
+ * @param overdue the names of the overdue jobs
+ */
+public record JobMeters(int count, List<String> failed, List<String> overdue) {
+    /** The metrics of a node without jobs. */
+    static final JobMeters NONE = new JobMeters(0, List.of(), List.of());
 
-    /**
-     * Creates the metrics.
-     *
-     * @param reader runs a query on the state of this node
-     */
-    public JobMeters(ToLongFunction<Function<JobKeyspace, Long>> reader) {
-        this.reader = reader;
+    /** The number of jobs that get a series of their own, for each of the two problems. */
+    private static final int MAX_NAMED = 100;
+
+    /** {@return the metrics at a time of the wall clock} */
+    public static JobMeters of(JobKeyspace jobs, long nowMillis) {
+        List<String> failed = new ArrayList<>();
+        List<String> overdue = new ArrayList<>();
+        int count = 0;
+        for (JobRecord job : jobs.jobs("", "")) {
+            count++;
+            if (jobs.isFailing(job, nowMillis)) {
+                failed.add(job.name().value());
+            }
+            if (jobs.isOverdue(job, nowMillis)) {
+                overdue.add(job.name().value());
+            }
+        }
+        return new JobMeters(count, failed, overdue);
     }
 
-    @Override
-    public void bindTo(MeterRegistry registry) {
-        count(registry, "holdfast.jobs", "Jobs that have a record", _ -> true);
-        count(registry, "holdfast.jobs.failed", "Jobs whose latest run was a failure", JobRecord::hasFailed);
-        count(
-                registry,
-                "holdfast.jobs.overdue",
-                "Jobs that have not succeeded as often as they must",
-                job -> job.isOverdue(System.currentTimeMillis()));
+    /** {@return the metrics in the text format of Prometheus} */
+    String scrape(Predicate<String> mayRead) {
+        PrometheusMeterRegistry page = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+        try {
+            Gauge.builder("holdfast.jobs", () -> count)
+                    .description("Jobs that have a record")
+                    .register(page);
+            add(page, "failed", "Jobs whose latest run was a failure", failed, mayRead);
+            add(page, "overdue", "Jobs that have missed their time", overdue, mayRead);
+            return page.scrape();
+        } finally {
+            page.close();
+        }
     }
 
-    private void count(MeterRegistry registry, String name, String description, Predicate<JobRecord> counts) {
-        Gauge.builder(
-                        name,
-                        () -> reader.applyAsLong(jobs ->
-                                jobs.jobs("", "").stream().filter(counts).count()))
+    private static void add(
+            MeterRegistry page, String problem, String description, List<String> jobs, Predicate<String> mayRead) {
+        Gauge.builder("holdfast.jobs." + problem, jobs::size)
                 .description(description)
-                .register(registry);
+                .register(page);
+        List<String> named = jobs.stream().filter(mayRead).limit(MAX_NAMED).toList();
+        String byName = description + ", by name. The empty name counts the others";
+        for (String name : named) {
+            Gauge.builder("holdfast.job." + problem, () -> 1)
+                    .description(byName)
+                    .tag("name", name)
+                    .register(page);
+        }
+        Gauge.builder("holdfast.job." + problem, () -> jobs.size() - named.size())
+                .description(byName)
+                .tag("name", "")
+                .register(page);
     }
 }

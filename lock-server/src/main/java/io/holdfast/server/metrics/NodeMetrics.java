@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.LongStream;
@@ -42,6 +43,7 @@ public final class NodeMetrics implements AutoCloseable {
     private final JvmGcMetrics garbageCollection = new JvmGcMetrics();
     private final ReplicaMeters replica;
     private final Timer commits;
+    private volatile Supplier<JobMeters> jobs = () -> JobMeters.NONE;
 
     /** Creates the metrics of the process. */
     public NodeMetrics() {
@@ -236,9 +238,14 @@ public final class NodeMetrics implements AutoCloseable {
         return registry;
     }
 
-    /** {@return all metrics in the text format of Prometheus} */
-    String scrape() {
-        return registry.scrape();
+    /** Adds the metrics of jobs. */
+    public void watchJobs(Supplier<JobMeters> reader) {
+        jobs = reader;
+    }
+
+    /** {@return all metrics in the text format of Prometheus, with the names of those jobs that the caller may read} */
+    String scrape(Predicate<String> mayRead) {
+        return registry.scrape() + jobs.get().scrape(mayRead);
     }
 
     /** {@return only the metrics that say nothing about the data} */

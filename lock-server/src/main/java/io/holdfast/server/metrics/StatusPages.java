@@ -8,6 +8,7 @@ import io.holdfast.server.health.Trouble;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
@@ -56,21 +57,22 @@ public final class StatusPages {
         return List.of("/readyz", "/healthz", "/health", "/livez").contains(path);
     }
 
-    /** {@return the page with this path, if there is one} */
+    /** {@return the page with this path, if there is one} It names no job. */
     public Optional<Page> page(String path) {
-        return page(path, true);
+        return page(path, true, _ -> false);
     }
 
     /**
      * {@return the page with this path, if there is one}
      *
      * @param withMessages false for a stranger, because the messages of problems contain paths and addresses
+     * @param mayRead whether the caller may read the job with a name
      */
-    public Optional<Page> page(String path, boolean withMessages) {
+    public Optional<Page> page(String path, boolean withMessages, Predicate<String> mayRead) {
         Function<Trouble, String> text =
                 withMessages ? Trouble::message : it -> it.kind().name();
         return switch (path) {
-            case "/metrics" -> Optional.of(new Page(200, METRICS_TYPE, metrics.scrape()));
+            case "/metrics" -> Optional.of(new Page(200, METRICS_TYPE, metrics.scrape(mayRead)));
             case "/readyz", "/healthz", "/health" -> {
                 Health now = health.get();
                 yield Optional.of(page(now, now.isServing() ? 200 : 503, text));

@@ -46,9 +46,8 @@ final class NodeMeters {
                     () -> proposer.readStale(table -> table.longestWaitNanos(keyspace))
                             .value());
         }
-        new JobMeters(query ->
-                        proposer.readStale(table -> query.apply(table.jobs())).value())
-                .bindTo(metrics.registry());
+        metrics.watchJobs(() -> proposer.readStale(table -> JobMeters.of(table.jobs(), System.currentTimeMillis()))
+                .value());
         metrics.gauge(
                 "holdfast.feature.level",
                 "The cluster's feature level",

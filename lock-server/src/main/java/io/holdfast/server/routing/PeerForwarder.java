@@ -445,7 +445,7 @@ public final class PeerForwarder implements AutoCloseable {
                     && JobServiceGrpc.SERVICE_NAME.equals(method.getServiceName())) {
                 return ApiException.because(
                         ErrorReason.FEATURE_LEVEL_TOO_LOW,
-                        role + " " + member.id() + " runs a version without the record of jobs; upgrade all nodes");
+                        role + " " + member.id() + " runs a version without this operation on jobs; upgrade all nodes");
             }
             if (!wasSent) {
                 return ApiException.because(

@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 
 /**
  * Reads durations as people write them: {@code 250ms}, {@code 1.5s}, {@code 10 s}, {@code 1h30m}, {@code 1d},
- * {@code PT10S}.
+ * {@code 2w}, {@code PT10S}.
  */
 public final class DurationText {
     private static final Pattern PART = Pattern.compile("(\\d+(?:\\.\\d+)?)\\s*([a-z]+)\\s*");
@@ -23,6 +23,7 @@ public final class DurationText {
 
     /** Milliseconds per unit; a duration names larger units first. */
     private enum Unit {
+        WEEK(604_800_000),
         DAY(86_400_000),
         HOUR(3_600_000),
         MINUTE(60_000),
@@ -37,6 +38,7 @@ public final class DurationText {
 
         static Unit of(String word) {
             return switch (word) {
+                case "w", "week", "weeks" -> WEEK;
                 case "d", "day", "days" -> DAY;
                 case "h", "hr", "hrs", "hour", "hours" -> HOUR;
                 case "m", "min", "mins", "minute", "minutes" -> MINUTE;
@@ -48,7 +50,8 @@ public final class DurationText {
     }
 
     /**
-     * Reads a duration. Upper and lower case mean the same; {@code M} is a minute.
+     * Reads a duration. Upper and lower case mean the same, except that {@code M} is refused outside of ISO 8601:
+     * systemd reads it as a month.
      *
      * @param text the duration as somebody wrote it
      * @return the duration, in whole milliseconds; negative if the text begins with a minus sign
@@ -60,6 +63,11 @@ public final class DurationText {
         try {
             if (plain.length() > MAX_CHARACTERS) {
                 throw new IllegalArgumentException("is too long");
+            }
+            if (text.indexOf('M') >= 0
+                    && plain.indexOf('p') < 0
+                    && text.matches("(?s).*(?<![A-Za-z])M(?![A-Za-z]).*")) {
+                throw new IllegalArgumentException("is ambiguous, because M can mean minutes or months");
             }
             return Duration.ofMillis(millis(plain));
         } catch (ArithmeticException e) {

@@ -71,6 +71,8 @@ final class OpenApiDocument {
             /v1/job {*'name': 'nightly-report'}
             /v1/job/report {*'name': 'nightly-report', 'ownerId': 'worker-7', 'token': '1835008', *'result': 'SUCCESS'}
             /v1/job/expect {*'name': 'nightly-report', 'expectedEveryMs': '86400000'}
+            /v1/job/pause {*'name': 'nightly-report', 'durationMs': '259200000'}
+            /v1/job/acknowledge {*'name': 'nightly-report'}
             /v1/job/forget {*'name': 'nightly-report'}
             /v1/sessions/renew {*'sessionIds': [SESSION]}
             /v1/session {*'sessionId': SESSION}

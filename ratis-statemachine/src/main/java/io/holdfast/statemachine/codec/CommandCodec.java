@@ -31,6 +31,7 @@ import io.holdfast.log.v1.FromPrincipalRecord;
 import io.holdfast.log.v1.GiveUpAllRecord;
 import io.holdfast.log.v1.GiveUpRecord;
 import io.holdfast.log.v1.HandOffRecord;
+import io.holdfast.log.v1.JobPeriodRecord;
 import io.holdfast.log.v1.JobTermsRecord;
 import io.holdfast.log.v1.OnKeyspaceRecord;
 import io.holdfast.log.v1.OpenSessionRecord;
@@ -188,9 +189,7 @@ final class CommandCodec {
                 .setAllowDeadlock(acquire.allowDeadlock())
                 .setPrincipal(text(acquire.principal()))
                 .setTransactionId(acquire.transactionId());
-        acquire.job()
-                .ifPresent(job -> out.setJob(
-                        JobTermsRecord.newBuilder().setHost(job.host()).setExpectedMillis(job.expectedMillis())));
+        acquire.job().ifPresent(job -> out.setJob(job(job)));
         // The first version wrote no terms. Plain terms are therefore left out.
         return acquire.terms().equals(HoldTerms.PLAIN) ? out : out.setTerms(terms(acquire.terms()));
     }
@@ -211,7 +210,45 @@ final class CommandCodec {
     }
 
     private static JobTerms job(JobTermsRecord job) {
-        return new JobTerms(job.getHost(), job.getExpectedMillis());
+        return new JobTerms(
+                job.getHost(),
+                job.getExpectedMillis(),
+                Optional.of(job.getName()).filter(it -> !it.isEmpty()).map(LockName::new),
+                job.getMaxTimeMillis(),
+                job.hasPeriod() ? Optional.of(period(known(job.getPeriod()))) : Optional.empty());
+    }
+
+    private static JobTerms.Period period(JobPeriodRecord period) {
+        return new JobTerms.Period(
+                period.getSchedule(),
+                period.getZone(),
+                period.getBeginMillis(),
+                period.getEndMillis(),
+                period.getStartMillis(),
+                period.getGraceMillis(),
+                period.getToleranceMillis(),
+                period.getRepeatsFailed(),
+                period.getMarker());
+    }
+
+    private static JobTermsRecord.Builder job(JobTerms job) {
+        JobTermsRecord.Builder out = JobTermsRecord.newBuilder()
+                .setHost(job.host())
+                .setExpectedMillis(job.expectedMillis())
+                .setName(job.name().map(LockName::value).orElse(""))
+                .setMaxTimeMillis(job.maxTimeMillis());
+        job.period()
+                .ifPresent(it -> out.setPeriod(JobPeriodRecord.newBuilder()
+                        .setSchedule(it.schedule())
+                        .setZone(it.zone())
+                        .setBeginMillis(it.beginMillis())
+                        .setEndMillis(it.endMillis())
+                        .setStartMillis(it.startMillis())
+                        .setGraceMillis(it.graceMillis())
+                        .setToleranceMillis(it.toleranceMillis())
+                        .setRepeatsFailed(it.repeatsFailed())
+                        .setMarker(it.marker())));
+        return out;
     }
 
     private static GiveUpRecord.Builder giveUp(Command.GiveUp giveUp) {

@@ -43,7 +43,8 @@ class EntryCodecTest {
             "/log-format-6.properties",
             "/log-format-9.properties",
             "/log-format-12.properties",
-            "/log-format-13.properties");
+            "/log-format-13.properties",
+            "/log-format-14.properties");
 
     static List<String> names() {
         return List.copyOf(SAMPLES.keySet());

@@ -72,6 +72,12 @@ final class SampleEntries {
         Command run =
                 new Command.Acquire(OWNER, NAME, IDENTIFIED, 10 * SECOND, 0, "", HoldTerms.PLAIN, false, "", 0, job);
         entries.put("13-acquire-for-job", new Entry(-2, 17 * SECOND, List.of(run)));
+        JobTerms.Period period = new JobTerms.Period("0 2 * * *", "UTC", 1, 3, 2, 4, 5, true, "m");
+        Optional<JobTerms> scheduled =
+                Optional.of(new JobTerms("cron@web", 0, Optional.of(new LockName("report")), 6, Optional.of(period)));
+        Command start = new Command.Acquire(
+                OWNER, NAME, IDENTIFIED, 10 * SECOND, 0, "", HoldTerms.PLAIN, false, "", 0, scheduled);
+        entries.put("14-acquire-for-scheduled-job", new Entry(-2, 17 * SECOND, List.of(start)));
         return entries;
     }
 

@@ -34,7 +34,7 @@ public record CallFailure(
     private static final Pattern OTHER_PROTOCOL =
             Pattern.compile("End of stream|frame handler|SETTINGS|SSL message|HTTP/2|ALPN|no_application_protocol");
 
-    private static final String NO_JOBS = "the record of jobs needs feature level 13; upgrade all nodes";
+    private static final String NO_JOBS = "this operation on jobs needs feature level 14; upgrade all nodes";
 
     private CallFailure(ErrorReason reason, String field, String message, boolean isIndefinite) {
         this(reason, field, message, isIndefinite, false, 0);

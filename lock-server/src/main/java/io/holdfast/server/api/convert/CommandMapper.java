@@ -39,6 +39,7 @@ import io.holdfast.v1.Terms;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -57,13 +58,16 @@ public final class CommandMapper {
     private static final long NANOS_PER_MILLI = 1_000_000;
 
     private final LongSupplier leaseTimeNanos;
+    private final IntSupplier featureLevel;
 
     /**
      * Creates a mapper.
      *
      * @param leaseTimeNanos the present lease time, for requests that do not say when they were issued
+     * @param featureLevel the present level of the store
      */
-    public CommandMapper(LongSupplier leaseTimeNanos) {
+    public CommandMapper(LongSupplier leaseTimeNanos, IntSupplier featureLevel) {
+        this.featureLevel = featureLevel;
         this.leaseTimeNanos = leaseTimeNanos;
     }
 
@@ -80,7 +84,7 @@ public final class CommandMapper {
                 request.getBlockMs());
         fields.terms("terms.", request.getTerms());
         if (request.hasJob()) {
-            JobMapper.check(fields, request.getJob());
+            JobMapper.check(fields, "job", request.getJob());
             fields.require(!request.getOwner().hasSessionId(), "owner", "a session", "a one-shot owner for a job");
         }
         fields.done();
@@ -95,7 +99,9 @@ public final class CommandMapper {
                 request.getAllowDeadlock(),
                 principal(request.getOwner(), from),
                 transactionId(request.getTransactionId(), request.getOwner(), request.getAllowDeadlock()),
-                request.hasJob() ? Optional.of(JobMapper.terms(request.getJob())) : Optional.empty());
+                request.hasJob()
+                        ? Optional.of(JobMapper.terms(request.getJob(), request.getName(), featureLevel.getAsInt()))
+                        : Optional.empty());
     }
 
     public Command.AcquireAll acquireAll(AcquireAllRequest request, RequestProperties from) {

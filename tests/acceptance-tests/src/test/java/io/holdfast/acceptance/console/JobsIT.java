@@ -2,11 +2,14 @@ package io.holdfast.acceptance.console;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.holdfast.cli.CommandInThisJvm;
 import io.holdfast.client.HoldfastClient;
+import io.holdfast.client.HoldfastException;
 import io.holdfast.client.JobInfo;
+import io.holdfast.client.LockRequest;
 import io.holdfast.client.LockSetAcquisition;
 import io.holdfast.client.LockSetRequest;
 import io.holdfast.client.PermissionInfo;
@@ -17,6 +20,7 @@ import io.holdfast.support.Checkout;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
+import java.net.URLConnection;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -95,7 +99,10 @@ final class JobsIT {
             String follower = "http://" + cluster.followers().getFirst().httpAddress();
             await().atMost(PATIENCE)
                     .untilAsserted(() -> assertThat(get(follower + "/metrics"))
-                            .contains("holdfast_jobs 6.0", "holdfast_jobs_failed 4.0", "holdfast_jobs_overdue 1.0"));
+                            .contains("holdfast_jobs 6.0", "holdfast_jobs_failed 4.0", "holdfast_jobs_overdue 1.0")
+                            .contains(
+                                    "holdfast_job_failed{name=\"night/slow\"} 1.0",
+                                    "holdfast_job_overdue{name=\"night/never\"} 1.0"));
             checkConsole(follower);
             checkPermissions(cluster.followers().getFirst());
         }
@@ -117,7 +124,7 @@ final class JobsIT {
         assertThat(run("web-2", "night/revoked true").waitFor()).isEqualTo(1);
         kill(killed);
         var unused = client.holds().revoke("night/revoked", token, Duration.ZERO, "it hangs", "");
-        assertThat(run("web-2", "day/good --once-per 31d -q false").waitFor()).isZero();
+        assertThat(run("web-2", "day/good --once-per 31d -q false").waitFor()).isEqualTo(79);
         assertThat(revoked.waitFor()).isEqualTo(4);
         await().atMost(PATIENCE)
                 .until(() -> client.jobs().get("night/killed").orElseThrow().state() == JobInfo.State.FAILED);
@@ -151,7 +158,7 @@ final class JobsIT {
         assertThat(holdfast(2, "jobs", "a", "--expect-every", "10ms")).contains("'10ms' must be 1s to 400d");
     }
 
-    private void checkConsole(String address) throws IOException {
+    private void checkConsole(String address) throws IOException, InterruptedException {
         ChromeDriver browser = Browser.start(folder.resolve("browser"));
         try {
             browser.manage().window().setSize(new Dimension(1280, 600));
@@ -170,14 +177,52 @@ final class JobsIT {
                     browser.getScreenshotAs(OutputType.BYTES));
 
             browser.findElement(By.linkText("night/never")).click();
-            awaitText(browser, "It has never succeeded. It must succeed every 1.0 s, and is overdue since");
+            awaitText(browser, "It has never succeeded. It must succeed every 1.0 s. It is overdue since");
             browser.findElement(By.xpath("//button[.='Forget…']")).click();
             browser.findElement(By.xpath("//button[.='Forget the job']")).click();
             awaitText(browser, "night/never is forgotten.");
             holdfast(1, "jobs", "night/never");
+
+            checkLinksToJobs(browser, address);
+            checkLongList(browser, address);
         } finally {
             browser.quit();
         }
+    }
+
+    private static void checkLinksToJobs(ChromeDriver browser, String address) {
+        browser.get(address + "/#/");
+        awaitText(browser, "night/failing (failed: exit code 7)");
+        browser.findElement(By.name("lock")).sendKeys("slow");
+        awaitText(browser, "Jobs with this text: night/slow (failed: time limit)");
+        browser.get(address + "/#/lock?name=night/slow");
+        awaitText(browser, "Jobs with this lock: night/slow");
+        browser.findElement(By.linkText("night/slow")).click();
+        awaitText(browser, "Duration of each run");
+    }
+
+    private void checkLongList(ChromeDriver browser, String address) throws InterruptedException {
+        try (HoldfastClient client = connect()) {
+            for (int i = 100; i < 220; i++) {
+                client.jobs().expect("import/" + i, Duration.ofDays(1));
+            }
+            var unused = client.jobs()
+                    .start("z-running", "web-1", Duration.ZERO)
+                    .acquire(LockRequest.of("z-running").withTtl(Duration.ofHours(1)), _ -> {});
+        }
+        browser.get(address + "/#/jobs");
+        awaitText(browser, "Show more");
+        assertThat(browser.findElements(By.cssSelector("td .name")).get(4).getText())
+                .isEqualTo("z-running");
+        browser.findElement(By.cssSelector("button.more")).click();
+        awaitText(browser, "day/good");
+        browser.findElement(By.linkText("z-running")).click();
+        awaitText(browser, "Its lock");
+        browser.navigate().back();
+        awaitText(browser, "day/good");
+        browser.findElement(By.cssSelector("input.filter")).sendKeys("PORT/21");
+        await().atMost(PATIENCE)
+                .until(() -> browser.findElements(By.cssSelector("td .name")).size() == 10);
     }
 
     private void checkPermissions(NodeProcess follower) throws Exception {
@@ -192,6 +237,27 @@ final class JobsIT {
         assertThat(holdfast(0, "jobs", "--access-token-file", file))
                 .contains("day/good")
                 .doesNotContain("night/");
+        holdfast(5, "jobs", "night/slow", "--ack", "--access-token-file", file);
+        URLConnection metrics = URI.create("http://" + follower.httpAddress() + "/metrics")
+                .toURL()
+                .openConnection();
+        metrics.setRequestProperty("Authorization", "Bearer " + token);
+        try (InputStream page = metrics.getInputStream()) {
+            assertThat(new String(page.readAllBytes(), UTF_8))
+                    .contains("holdfast_job_failed{name=\"\"} 4.0")
+                    .doesNotContain("night/");
+        }
+        try (HoldfastClient day = HoldfastClient.builder()
+                .endpoints(List.of(endpoints))
+                .accessToken(token)
+                .allowUnencryptedToken(true)
+                .timeout(PATIENCE)
+                .build()) {
+            assertThatThrownBy(() -> day.jobs()
+                            .start("night/slow", "", Duration.ZERO)
+                            .acquire(LockRequest.of("day/lock"), _ -> {}))
+                    .isInstanceOf(HoldfastException.Denied.class);
+        }
         holdfast(5, "jobs", "night/slow", "--access-token-file", file);
         holdfast(5, "jobs", "night/slow", "--forget", "--access-token-file", file);
         assertThat(holdfast(0, "jobs", "--prefix", "day/", "--forget", "--access-token-file", file))

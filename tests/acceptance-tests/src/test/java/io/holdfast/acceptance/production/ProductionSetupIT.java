@@ -130,7 +130,6 @@ class ProductionSetupIT {
                 .replace("export HOLDFAST_ACCESS_TOKEN_FILE=$PWD/access-tokens\n", "")
                 .replaceAll("(?m)^([\\d*]+ +){5}", "")
                 .replace("\\%", "%")
-                .replace(" --timeout 5m ", " ") // the setup adds its own
                 .replace("/usr/local/bin/", "./")
                 .replace("/backups", "backups");
     }
@@ -418,8 +417,9 @@ class ProductionSetupIT {
                 .containsPattern("(?m)^ran report.sh \\d+$")
                 .containsPattern("ran deploy.sh --token \\d+")
                 .contains("deploy/web released", "ran train.sh");
-        assertThat(setup.run(SHOP, local(recipes.getFirst()).replace("holdfast run ", "holdfast run --label host-2 ")))
-                .as("a second host")
+        assertThat(setup.run(SHOP, local(recipes.getFirst()).strip() + " || echo code $?"))
+                .as("a second start")
+                .contains("code 79")
                 .doesNotContain("report");
         assertThat(setup.run(SHOP, "cat backups/shop-[0-9]*.sql")).contains("ran bin/pg_dump shop");
     }

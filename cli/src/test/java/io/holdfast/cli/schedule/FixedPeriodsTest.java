@@ -1,14 +1,18 @@
-package io.holdfast.cli.lock;
+package io.holdfast.cli.schedule;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.client.JobStart;
 import io.holdfast.core.model.LockName;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-final class JobPeriodTest {
+final class FixedPeriodsTest {
     private static final Duration MINUTE = Duration.ofMinutes(1);
     private static final Duration HOUR = Duration.ofHours(1);
     private static final Duration DAY = Duration.ofDays(1);
@@ -40,19 +44,27 @@ final class JobPeriodTest {
     }
 
     @Test
-    void a_period_ends_when_a_start_would_belong_to_the_next_one() {
-        assertThat(JobPeriod.at(ZonedDateTime.parse("2027-01-04T02:15:00Z"), HOUR)
-                        .remaining())
-                .isEqualTo(Duration.ofMinutes(45).minusSeconds(10));
+    void each_start_is_in_its_period_also_while_the_clocks_change() {
+        ZoneId zone = ZoneId.of("Europe/Berlin");
+        for (String night : List.of("2027-03-27T22:00:00Z", "2027-10-30T22:00:00Z")) {
+            for (int length : List.of(60, 70, 90, 120, 150, 1_440)) {
+                for (int minute = 0; minute < 360; minute++) {
+                    JobStart.Period period = new FixedPeriods(Duration.ofMinutes(length), zone)
+                            .periodAt(Instant.parse(night).plusSeconds(60L * minute));
+                    assertThat(period.start()).isAfterOrEqualTo(period.begin()).isBefore(period.end());
+                }
+            }
+        }
     }
 
     @Test
     void only_a_length_above_the_shortest_month_gets_a_warning() {
-        ZonedDateTime now = ZonedDateTime.parse("2027-01-04T02:15:00Z");
-
-        assertThat(JobPeriod.at(now, Duration.ofDays(28)).warning()).isEmpty();
-        assertThat(JobPeriod.at(now, Duration.ofDays(30)).warning().orElseThrow())
-                .contains("--once-per 30d skips", "use --once-per 1d");
+        assertThat(new FixedPeriods(Duration.ofDays(28), ZoneOffset.UTC).warning())
+                .isEmpty();
+        assertThat(new FixedPeriods(Duration.ofDays(30), ZoneOffset.UTC)
+                        .warning()
+                        .orElseThrow())
+                .contains("--once-per 30d skips", "use --schedule");
     }
 
     @Test
@@ -78,6 +90,7 @@ final class JobPeriodTest {
     }
 
     private static String id(String time, Duration length) {
-        return JobPeriod.at(ZonedDateTime.parse(time), length).id();
+        ZonedDateTime now = ZonedDateTime.parse(time);
+        return new FixedPeriods(length, now.getZone()).periodAt(now.toInstant()).marker();
     }
 }
