@@ -26,7 +26,7 @@ for (const form of ["require", "cjs", "esm"] as const) {
     const stdin = { contents, resolveDir: "." };
     // As for each CommonJS package, a bundle in the format of ES modules needs `require` for the modules of Node.js.
     const js = `import { createRequire } from "node:module"; const require = createRequire(import.meta.url);`;
-    const banner = form === "esm" ? { js } : {};
+    const banner = { js: form === "esm" ? js : "" };
     const bundle = (format: "cjs" | "esm") =>
       buildSync({ stdin, banner, bundle: true, minify: true, platform: "node", format, write: false });
     const input = form === "require" ? contents : bundle(form).outputFiles[0]!.text;
