@@ -137,7 +137,9 @@ public final class ApplicationEndpoints extends ClientCommand {
         if (HTTP_LINE.matcher(text).find()) {
             throw CommandFailure.usage(
                     "file",
-                    file + " also sets HOLDFAST_HTTP_ENDPOINTS, so nothing was changed; edit both lines yourself");
+                    file
+                            + " also sets HOLDFAST_HTTP_ENDPOINTS, so nothing was changed; edit both lines yourself, and set "
+                            + CLUSTER_IDENTITY + " to the identity that 'holdfast cluster status' shows");
         }
         return text;
     }

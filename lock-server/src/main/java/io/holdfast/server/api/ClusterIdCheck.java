@@ -44,8 +44,8 @@ final class ClusterIdCheck implements ServerInterceptor {
                         ErrorReason.OTHER_CLUSTER,
                         "node " + identity.nodeId() + " belongs to cluster " + identity.cluster() + " with the id "
                                 + own
-                                + ", but the request is for another cluster; check the endpoints, unless the cluster"
-                                + " was restored",
+                                + ", but the request is for another cluster; check the endpoints, or restart this"
+                                + " program if the cluster was created anew",
                         Map.of("cluster_id", own)),
                 method);
         call.close(refusal.getStatus(), Objects.requireNonNullElseGet(refusal.getTrailers(), Metadata::new));

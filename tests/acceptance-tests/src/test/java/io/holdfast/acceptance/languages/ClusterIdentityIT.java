@@ -177,7 +177,7 @@ class ClusterIdentityIT {
         drivers.forEach(it -> assertThat(it.call("lock held* ttl=600")).containsOnlyDigits());
 
         behindEntrance = foreign;
-        all("try foreign*", "Unavailable .*(another cluster|not to " + identity + ").*");
+        all("try foreign*", "Unavailable .*(another cluster|not to " + identity + ").*restart this program.*");
         drivers.forEach(it -> assertThat(it.call("held held*")).isEqualTo("true"));
 
         behindEntrance = restored;
@@ -248,6 +248,17 @@ class ClusterIdentityIT {
 
         assertThat(Driver.shell(folder, ". " + file + "; printenv HOLDFAST_CLUSTER_IDENTITY"))
                 .isEqualTo(identity + "\n");
+    }
+
+    @Test
+    void auth_endpoints_names_the_identity_if_it_cannot_change_a_file() throws Exception {
+        Path file =
+                Files.writeString(folder.resolve("http.env"), "HOLDFAST_ENDPOINTS=a:1\nHOLDFAST_HTTP_ENDPOINTS=a:2\n");
+
+        assertThat(CommandInThisJvm.of(
+                                List.of("auth", "endpoints", file.toString(), "--endpoints", original.endpoint()))
+                        .output())
+                .contains("nothing was changed", "set HOLDFAST_CLUSTER_IDENTITY");
     }
 
     @Test
