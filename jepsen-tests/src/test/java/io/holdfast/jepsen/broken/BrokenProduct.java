@@ -135,7 +135,10 @@ final class BrokenProduct {
                         new Change(WIRE + "NewConnections", named("greet"), RefusesWhenFull.class),
                         new Change(WIRE + "NewConnections", isTypeInitializer(), WaitsForFirstRequest.class));
             case DEAD_CONNECTION_KEPT ->
-                List.of(new Change("io.holdfast.client.internal.connect.Channels", named("noAnswer"), Skipped.class));
+                List.of(new Change(
+                        "io.holdfast.client.internal.connect.Channels",
+                        named("noAnswer").or(named("reconnect")),
+                        Skipped.class));
             case MEMBERS_FROM_LATE_PIECE ->
                 List.of(new Change(WIRE + "ReplicationGate", named("refuseOldTerm"), InstallsAtOnce.class));
             case ONE_NODE_COUNTS_TWICE, OTHER_CLUSTER_COUNTS ->
