@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * <p>A pause of a busy machine can end any lease, so a row is tried up to three times. With
  * {@code -Dfailover.trials=20}, each of that many trials must pass.
  */
-@Tag("faults")
+@Tag("extended") // CI has the tests of Race in each language, and the failed nodes of ClientScenariosIT
 class FailoverTableIT {
     private static final Duration TTL = Duration.ofSeconds(10);
     private static final int TRIALS = Integer.getInteger("failover.trials", 0);
