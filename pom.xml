@@ -151,6 +151,7 @@
     <h2.version>2.6.260</h2.version>
     <sqlite.version>3.55.0.0</sqlite.version>
     <mariadb.version>4.0.0</mariadb.version>
+    <jakarta-persistence.version>3.2.0</jakarta-persistence.version>
     <hibernate.version>7.4.18.Final</hibernate.version>
     <!-- The connection pool of the examples. -->
     <hikaricp.version>7.1.0</hikaricp.version>
@@ -174,6 +175,7 @@
     <current-redis.version>8.8.0</current-redis.version>
     <current-valkey.version>9.1.0</current-valkey.version>
     <!-- Its fair lock reads the TTL only once, and then waits for a message. -->
+    <older-pgjdbc.version>42.7.4</older-pgjdbc.version>
     <older-redisson.version>3.27.2</older-redisson.version>
 
     <!-- The programs of docs/developers/programs.md. .ci/install-tools reads these lines. -->
@@ -537,6 +539,11 @@
         <groupId>org.mariadb.jdbc</groupId>
         <artifactId>mariadb-java-client</artifactId>
         <version>${mariadb.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>jakarta.persistence</groupId>
+        <artifactId>jakarta.persistence-api</artifactId>
+        <version>${jakarta-persistence.version}</version>
       </dependency>
       <dependency>
         <groupId>org.hibernate.orm</groupId>

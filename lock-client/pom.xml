@@ -36,6 +36,12 @@
       <groupId>com.google.errorprone</groupId>
       <artifactId>error_prone_annotations</artifactId>
     </dependency>
+    <!-- For io.holdfast.jpa. An application that uses the package must include the library. -->
+    <dependency>
+      <groupId>jakarta.persistence</groupId>
+      <artifactId>jakarta.persistence-api</artifactId>
+      <optional>true</optional>
+    </dependency>
     <!-- For io.holdfast.client.observe. An application that uses the package must include the library. -->
     <dependency>
       <groupId>io.micrometer</groupId>
@@ -146,7 +152,8 @@
                     <include>com.google.api.grpc:proto-google-common-protos</include>
                     <include>org.slf4j:slf4j-api</include>
                     <include>com.google.errorprone:error_prone_annotations</include>
-                    <!-- Both optional. -->
+                    <!-- These are optional. -->
+                    <include>jakarta.persistence:jakarta.persistence-api</include>
                     <include>io.micrometer:micrometer-core</include>
                     <include>io.opentelemetry:opentelemetry-api</include>
                   </includes>
@@ -181,7 +188,7 @@
             <configuration>
               <includeScope>runtime</includeScope>
               <!-- The optional libraries and their dependencies, and jars that contain only annotations or nothing. -->
-              <excludeGroupIds>io.micrometer,io.opentelemetry,org.hdrhistogram,org.latencyutils</excludeGroupIds>
+              <excludeGroupIds>jakarta.persistence,io.micrometer,io.opentelemetry,org.hdrhistogram,org.latencyutils</excludeGroupIds>
               <excludeArtifactIds>annotations,animal-sniffer-annotations,error_prone_annotations,j2objc-annotations,jsr305,listenablefuture,kotlin-stdlib-common,kotlin-stdlib-jdk7,kotlin-stdlib-jdk8,okio</excludeArtifactIds>
               <outputFile>${project.build.directory}/client.classpath</outputFile>
             </configuration>

@@ -50,8 +50,6 @@ func (a *acquisition) run(ctx context.Context) (*answer, *Error) {
 		grant, err := a.step(ctx)
 		if err == nil && ctx.Err() != nil {
 			err = cancelled(ctx)
-		} else if err == nil && grant == nil {
-			err = a.checkWait(ctx, a.start)
 		}
 		if err != nil {
 			if a.body.Tag != nil && (a.isQueued || err.MayHaveHappened) {

@@ -38,7 +38,7 @@ func (c *Client) Lead(
 	if err != nil {
 		return err
 	}
-	o.terms.Value, o.isCampaign = value, true
+	o.terms.Value = value
 	for {
 		held, err := c.hold(ctx, []string{name}, o, true)
 		if err == nil {

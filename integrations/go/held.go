@@ -1,7 +1,6 @@
 package holdfast
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,12 +31,10 @@ type Held struct {
 	notice       *wire.Notice
 	timer        *time.Timer
 	ended        *Error
-	left         *Error // is set when the program releases the lock, which can last longer for a transaction
 	loss         *Error // the result of the release
 
-	transactions sync.Map // the hook.Transaction values in which guards have written
-	releasing    sync.Once
-	released     chan struct{} // is closed when the release has ended
+	releasing sync.Once
+	released  chan struct{} // is closed when the release has ended
 }
 
 func newHeld(ctx context.Context, r *request, grant *answer, hasWork bool) *Held {
@@ -78,16 +75,13 @@ func (h *Held) Err() error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.remainingLocked()
-	return asError(cmp.Or(h.left, h.ended))
+	return asError(h.ended)
 }
 
 // Remaining returns how long the lock is certainly held if no further renewal succeeds.
 func (h *Held) Remaining() time.Duration {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.left != nil {
-		return 0
-	}
 	return h.remainingLocked()
 }
 
@@ -115,29 +109,20 @@ func (h *Held) ReportProgress() {
 // Release cancels the context of the lock, and then frees the lock, even if all contexts have ended. It fails with
 // [ErrLost] if the lock was lost before. If no node answers within Config.Timeout, it logs a warning, and the lock
 // expires. Further calls return the same result.
-//
-// If a guard has written in a transaction that is still open, Release returns at once, and the client frees the lock
-// when that transaction ends.
 func (h *Held) Release() error { return h.ReleaseContext(context.Background()) }
 
 // ReleaseContext is like [Held.Release], but returns at most a second after ctx has ended. The client then continues
 // the release in the background, and [Client.Close] waits for it.
 func (h *Held) ReleaseContext(ctx context.Context) error {
-	h.releasing.Do(func() {
-		if !h.keep() {
-			h.startRelease()
-		}
-	})
+	h.releasing.Do(h.startRelease)
 	awaitBriefly(ctx, h.released)
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return asError(h.loss)
 }
 
-func (h *Held) startRelease() { h.free(func() { close(h.released) }) }
-
-// free ends the lock, and tells the cluster in the background.
-func (h *Held) free(done func()) {
+// startRelease ends the lock, and tells the cluster in the background.
+func (h *Held) startRelease() {
 	r := h.request
 	h.mu.Lock()
 	h.remainingLocked()
@@ -146,7 +131,7 @@ func (h *Held) free(done func()) {
 	h.endLocked(newError(ErrReleased, "RELEASED", "%s was released", r.title))
 	h.mu.Unlock()
 	r.client.tasks.start(func() {
-		defer done()
+		defer close(h.released)
 		// A lost lock can still be taken in the cluster, for example after MaxHold or as the rest of a set.
 		if result, err := r.release(h.token); loss == nil && err == nil && result.NotHeld != nil {
 			h.mu.Lock()
@@ -255,7 +240,6 @@ func (h *Held) loseByClose() {
 }
 
 func (h *Held) loseLocked(loss *Error) {
-	h.preventCommits() // before the program can learn of the loss
 	h.endLocked(loss)
 	h.request.client.holds.remove(h)
 }

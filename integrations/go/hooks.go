@@ -4,14 +4,14 @@ import (
 	"net/http"
 
 	"holdfast/internal/hook"
+	"holdfast/internal/wire"
 )
 
 func init() {
 	hook.NewClient = newClientInMemory
-	hook.NoteTransaction = func(held any, transaction hook.Transaction) {
-		if h, ok := held.(*Held); ok {
-			h.noteTransaction(transaction)
-		}
+	hook.IsShared = func(held any) bool {
+		h, ok := held.(*Held)
+		return ok && h.request.terms.Mode != wire.Exclusive
 	}
 }
 

@@ -19,7 +19,6 @@ type options struct {
 	ttl, maxWait, maxHold, progressWithin time.Duration
 	terms                                 wire.Terms
 	label                                 string
-	isCampaign                            bool
 }
 
 const (

@@ -5,7 +5,6 @@ import (
 	"database/sql"
 	"log"
 
-	"holdfast"
 	"holdfast/guard"
 	"holdfast/holdfasttest"
 )
@@ -19,11 +18,12 @@ func Example() {
 		return
 	}
 	defer database.Close()
-	orders := guard.Table{Dialect: guard.PostgreSQL, Name: "orders"}
 
 	// docs:begin readme
-	err := locks.WithLock(ctx, "orders/42", func(ctx context.Context, held *holdfast.Held) error {
-		return orders.Update(ctx, database, held, guard.Where{"id": 42}, guard.Set{"state": "paid"})
+	db := guard.SQL(database, guard.PostgreSQL)
+	err := guard.Transaction(ctx, locks, "orders/42", db, func(ctx context.Context, tx *sql.Tx) error {
+		_, err := tx.ExecContext(ctx, "UPDATE orders SET state = 'paid' WHERE id = 42")
+		return err
 	})
 	// docs:end
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"holdfast/holdfasttest"
 )
 
-// The tests with real databases are in ../tests and in GuardScenariosIT.
+// The tests with real databases are in ../tests and in GuardsIT.
 
 // unused is a database that panics at each statement.
 type unused struct{ guard.Handle }
@@ -28,7 +28,7 @@ func TestWrongArgumentsAreRefusedBeforeAnyStatement(t *testing.T) {
 		"the token is 0":                  orders.Claim(ctx, db, guard.BareToken(0), row),
 		"the fence is nil":                orders.Claim(ctx, db, nil, row),
 		"Set contains LAST_FENCING_TOKEN": orders.Update(ctx, db, token, row, guard.Set{"LAST_FENCING_TOKEN": 1}),
-		"was given a *sql.DB":             guard.PresentToken(ctx, new(sql.DB), token, "a"),
+		"the dialect is 0":                guard.TransactionUnder(ctx, token, "a", guard.SQL(nil, 0), nil),
 		"the resource is empty":           guard.PresentToken(ctx, new(sql.Tx), token, ""),
 	} {
 		if !errors.Is(err, holdfast.ErrInvalid) || !strings.Contains(err.Error(), message) {
@@ -37,7 +37,7 @@ func TestWrongArgumentsAreRefusedBeforeAnyStatement(t *testing.T) {
 	}
 }
 
-func ExampleTable_Update() {
+func ExampleTable_Overwrite() {
 	var db guard.Handle = unused{} // a *sql.Tx, *sql.Conn or *sql.DB
 	cluster := holdfasttest.NewCluster()
 	locks := cluster.NewClient()
@@ -46,7 +46,7 @@ func ExampleTable_Update() {
 
 	err := locks.WithLock(context.Background(), "orders/42", func(ctx context.Context, held *holdfast.Held) error {
 		cluster.Expire("orders/42") // so the guard sends nothing
-		return orders.Update(ctx, db, held, guard.Where{"id": 42}, guard.Set{"state": "paid", "tries": guard.Add(1)})
+		return orders.Overwrite(ctx, db, held, guard.Where{"id": 42}, guard.Set{"state": "paid", "tries": guard.Add(1)})
 	})
 
 	fmt.Println(errors.Is(err, holdfast.ErrLost))

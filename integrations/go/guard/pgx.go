@@ -4,8 +4,6 @@ import (
 	"context"
 	"database/sql"
 	"errors"
-	"net"
-	"reflect"
 )
 
 // Rows is the part of pgx.Rows that the guards use.
@@ -27,77 +25,35 @@ func Pgx[R Rows](db interface {
 	if db == nil {
 		return nil
 	}
-	handle := pgxHandle{query: func(ctx context.Context, query string, values ...any) (Rows, error) {
+	return pgxHandle{func(ctx context.Context, query string, values ...any) (Rows, error) {
 		return db.Query(ctx, query, values...)
 	}}
-	if tx, ok := db.(pgxTx); ok {
-		if closed, socket := closedField(tx), socketOf(tx); closed != nil && socket != nil {
-			handle.tx = pgxTransaction{closed, socket}
-		} else {
-			handle.unknownTx = tx
-		}
+}
+
+// PgxPool adapts a *pgxpool.Pool for [Transaction], whose work then gets a pgx.Tx. A connection or a transaction of
+// pgx is refused, because it can be in a transaction that has read old values.
+func PgxPool[R Rows, Tx interface {
+	Query(ctx context.Context, sql string, args ...any) (R, error)
+	Commit(context.Context) error
+	Rollback(context.Context) error
+}](pool interface {
+	Begin(context.Context) (Tx, error)
+}) *Database[Tx] {
+	db := &Database[Tx]{dialect: PostgreSQL, pool: pool, begin: func(ctx context.Context) (open[Tx], error) {
+		tx, err := pool.Begin(ctx)
+		// After a cancelled commit, the program would not know its outcome.
+		lasting := context.WithoutCancel(ctx)
+		commit, rollback := func() error { return tx.Commit(lasting) }, func() error { return tx.Rollback(lasting) }
+		return open[Tx]{tx, Pgx[R](tx), commit, rollback}, err
+	}}
+	if _, isPool := pool.(interface{ Close() }); !isPool {
+		db.refusal = misuse(false, "nothing was done, because a %T can be in an open transaction; pass a *pgxpool.Pool", pool)
 	}
-	return handle
+	return db
 }
 
 type pgxHandle struct {
-	query     func(ctx context.Context, query string, values ...any) (Rows, error)
-	tx        pgxTransaction // zero for a connection or a pool
-	unknownTx pgxTx
-}
-
-type pgxTx interface {
-	Rollback(context.Context) error
-}
-
-// pgxTransaction is the outermost transaction of a pgx.Tx. No method of pgx may be called by another goroutine, and
-// after the commit, the status of a pooled connection is that of its next user. So this type reads a field of pgx.
-type pgxTransaction struct {
-	closed *bool
-	socket net.Conn
-}
-
-// IsOpen reads, without synchronization, one byte that pgx sets once, after the commit or rollback.
-//
-//go:norace
-//go:noinline
-func (t pgxTransaction) IsOpen() bool { return !*t.closed }
-
-func (t pgxTransaction) PreventCommit() {
-	if t.IsOpen() {
-		t.socket.Close()
-	}
-}
-
-// closedField returns nil if a value contains no transaction of pgx.
-func closedField(wrapper pgxTx) *bool {
-	tx := unwrapped[pgxTx](reflect.ValueOf(wrapper))
-	if !tx.CanAddr() || tx.Kind() != reflect.Struct || tx.Type().Name() != "dbTx" {
-		return nil
-	}
-	closed := tx.FieldByName("closed")
-	if closed.Kind() != reflect.Bool {
-		return nil
-	}
-	return (*bool)(closed.Addr().UnsafePointer())
-}
-
-// socketOf returns tx.Conn().PgConn().Conn(), or nil.
-func socketOf(tx pgxTx) net.Conn {
-	call := func(method reflect.Value) reflect.Value {
-		if !method.IsValid() || method.Type().NumIn() != 0 || method.Type().NumOut() != 1 {
-			return reflect.ValueOf(struct{}{})
-		}
-		return method.Call(nil)[0]
-	}
-	conn := call(reflect.ValueOf(tx).MethodByName("Conn"))
-	if conn.IsZero() {
-		return nil
-	}
-	if low, ok := call(conn.MethodByName("PgConn")).Interface().(interface{ Conn() net.Conn }); ok {
-		return low.Conn()
-	}
-	return nil
+	query func(ctx context.Context, query string, values ...any) (Rows, error)
 }
 
 var errOnlyForGuards = errors.New("the result of guard.Pgx must be passed directly to a guard")

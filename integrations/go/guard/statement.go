@@ -4,13 +4,10 @@ import (
 	"database/sql/driver"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 )
-
-// limitWait limits how long the rest of the transaction waits for a frozen holder, unless the program has set a limit.
-const limitWait = "(SELECT set_config('lock_timeout'," +
-	" COALESCE(NULLIF(current_setting('lock_timeout'), '0'), '20s'), true)) IS NOT NULL"
 
 // statement is SQL with its parameters. Columns are sorted, so that the same call always gives the same text.
 type statement struct {
@@ -31,37 +28,51 @@ func (u *update) updateStatement() *statement {
 		}
 	}
 	column, comparison := s.quote(s.TokenColumn), "<="
-	if u.once {
+	if u.needsClaim {
+		comparison = "="
+	} else if u.once {
 		comparison = "<"
 	}
 	changes = append(changes, column+" = "+s.bind(u.fence.Token()))
-	matches := s.condition(u.where)
-	s.text = fmt.Sprintf("UPDATE %s SET %s WHERE %s AND (%s IS NULL OR %s %s %s)",
-		s.target(), strings.Join(changes, ", "), matches, column, s.storedToken(), comparison, s.bind(u.fence.Token()))
-	if s.Dialect == PostgreSQL {
-		s.text += fmt.Sprintf(" AND %s AND (SELECT count(*) FROM %s WHERE %s) = 1 RETURNING %s",
-			limitWait, s.target(), matches, s.storedTokenAsText())
+	s.text = fmt.Sprintf("UPDATE %s SET %s WHERE %s AND %s %s %s",
+		s.target(), strings.Join(changes, ", "), s.condition(u.where), s.storedToken(), comparison, s.bind(u.fence.Token()))
+	if s.Dialect != MySQL {
+		s.text += fmt.Sprintf(" AND (SELECT count(*) FROM %s WHERE %s) = 1 RETURNING 1", s.target(), s.condition(u.where))
 	}
 	return s
 }
 
-func (u *update) selectStatement(where Where) *statement {
+// selectStatement reads the token, and then the columns.
+func (u *update) selectStatement(where Where, columns []string) *statement {
 	s := &statement{Table: u.Table}
-	s.text = fmt.Sprintf("SELECT %s FROM %s WHERE %s LIMIT 2", s.storedTokenAsText(), s.target(), s.condition(where))
+	selected := []string{s.storedTokenAsText()}
+	for _, name := range columns {
+		selected = append(selected, s.quote(name))
+	}
+	s.text = fmt.Sprintf("SELECT %s FROM %s WHERE %s LIMIT 2", strings.Join(selected, ", "), s.target(), s.condition(where))
 	if s.Dialect == MySQL {
-		// A plain read would see an old snapshot, or fix the snapshot for the later reads of the program.
+		// A plain read would see an old snapshot, or begin one for the later reads of the program.
 		s.text += " FOR UPDATE"
 	}
 	return s
 }
 
+var withComparison = regexp.MustCompile(`^(.+?) *(<=|>=|!=|<|>)$`)
+
 func (s *statement) condition(where Where) string {
 	var parts []string
-	for _, name := range slices.Sorted(maps.Keys(where)) {
-		if isNull(where[name]) {
+	for _, key := range slices.Sorted(maps.Keys(where)) {
+		name, operator := key, "="
+		if found := withComparison.FindStringSubmatch(key); found != nil {
+			name, operator = found[1], found[2]
+		}
+		switch {
+		case isNull(where[key]) && operator == "=":
 			parts = append(parts, s.quote(name)+" IS NULL")
-		} else {
-			parts = append(parts, s.quote(name)+" = "+s.bind(where[name]))
+		case isNull(where[key]) && operator == "!=":
+			parts = append(parts, s.quote(name)+" IS NOT NULL")
+		default:
+			parts = append(parts, s.quote(name)+" "+operator+" "+s.bind(where[key]))
 		}
 	}
 	return strings.Join(parts, " AND ")
@@ -75,7 +86,7 @@ func isNull(value any) bool {
 
 // storedToken has a cast, because 9 would be newer than 10 in a text column.
 func (s *statement) storedToken() string {
-	return "CAST(" + s.quote(s.TokenColumn) + " AS DECIMAL(19))"
+	return "COALESCE(CAST(" + s.quote(s.TokenColumn) + " AS DECIMAL(19)), 0)"
 }
 
 func (s *statement) storedTokenAsText() string {
@@ -86,7 +97,7 @@ func (s *statement) storedTokenAsText() string {
 }
 
 func (s *statement) bind(value any) string {
-	if s.values = append(s.values, value); s.Dialect == MySQL {
+	if s.values = append(s.values, value); s.Dialect != PostgreSQL {
 		return "?"
 	}
 	return fmt.Sprint("$", len(s.values))
@@ -102,8 +113,8 @@ func (s *statement) target() string {
 
 func (s *statement) quote(name string) string {
 	mark := `"`
-	if s.Dialect == MySQL {
-		mark = "`"
+	if s.Dialect != PostgreSQL {
+		mark = "`" // SQLite takes an unknown "name" for a string
 	}
 	return mark + strings.ReplaceAll(name, mark, mark+mark) + mark
 }

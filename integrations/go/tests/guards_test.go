@@ -4,11 +4,9 @@ import (
 	"context"
 	"database/sql"
 	"errors"
-	"fmt"
 	"os"
-	"strings"
+	"sync"
 	"testing"
-	"time"
 
 	"holdfast"
 	"holdfast/guard"
@@ -16,7 +14,7 @@ import (
 	"tests/database"
 )
 
-// The rules that all languages share are in GuardScenariosIT, which also runs these tests.
+// The rules that all languages share are in GuardsIT, which also runs these tests.
 
 const largeToken = 1<<60 + 5
 
@@ -54,6 +52,7 @@ func TestGuardsQuoteNamesMatchNullAndChangeTheKey(t *testing.T) {
 		for _, null := range []any{(*string)(nil), sql.NullString{}, &sql.Null[string]{}, (*sql.NullString)(nil)} {
 			expect(t, table.Claim(ctx, conn, token, guard.Where{"id": 1, "select": null}), nil, "")
 		}
+		expect(t, table.Claim(ctx, conn, token, guard.Where{"id <": 2, "select !=": nil}), guard.ErrNoRow, "")
 		expect(t, table.Update(ctx, conn, token, isNew, guard.Set{"select": "it's", "id": guard.Add(1)}), nil, "")
 		expect(t, table.Claim(ctx, conn, token, isNew), guard.ErrNoRow, "no row with the given id, select")
 		expect(t, table.Claim(ctx, conn, token, guard.Where{"id": 2, "select": "it's"}), nil, "")
@@ -72,7 +71,7 @@ func TestGuardsCompareTokensInATextColumnAsNumbers(t *testing.T) {
 
 func TestGuardsReportAColumnThatCannotStoreTheToken(t *testing.T) {
 	onBothDatabases(t, "float4", func(t *testing.T, conn *sql.Conn, table guard.Table) {
-		err := table.Claim(t.Context(), conn, guard.BareToken(1<<40+5), guard.Where{"id": 1})
+		err := table.Claim(t.Context(), conn, guard.BareToken(3_000_000_001), guard.Where{"id": 1})
 		expect(t, err, holdfast.ErrInvalid, "change its type to BIGINT")
 		if details := new(holdfast.Error); !errors.As(err, &details) || !details.MayHaveHappened {
 			t.Error("the error does not say that the row was written")
@@ -84,7 +83,7 @@ func TestGuardsPresentOnlyToATransaction(t *testing.T) {
 	db, _ := open(t, "DATABASE_URL")
 	ctx, conn := t.Context(), must(db.Conn(t.Context()))
 	defer conn.Close()
-	expect(t, guard.PresentToken(ctx, db, guard.BareToken(7), "go/present"), holdfast.ErrInvalid, "*sql.DB")
+	expect(t, guard.PresentToken(ctx, db, guard.BareToken(7), "go/present"), holdfast.ErrInvalid, "in no transaction")
 	expect(t, guard.PresentToken(ctx, conn, guard.BareToken(7), "go/present"), holdfast.ErrInvalid, "in no transaction")
 	must(conn.ExecContext(ctx, "BEGIN"))
 	expect(t, guard.PresentToken(ctx, conn, guard.BareToken(8), "go/present"), nil, "")
@@ -92,123 +91,36 @@ func TestGuardsPresentOnlyToATransaction(t *testing.T) {
 	expect(t, guard.PresentToken(ctx, conn, guard.BareToken(7), "go/present"), guard.ErrStale, "the newest one is 8")
 }
 
-func TestGuardsRefuseAnUnknownHandleOnlyInATransaction(t *testing.T) {
-	type traced struct{ guard.Handle }
-	onBothDatabases(t, "bigint", func(t *testing.T, conn *sql.Conn, table guard.Table) {
-		ctx, locks, row := t.Context(), holdfasttest.NewCluster().NewClient(), guard.Where{"id": 1}
-		defer locks.Close()
-		held := must(locks.Lock(ctx, "traced"))
-		expect(t, table.Claim(ctx, traced{conn}, held, row), nil, "")
-		tx := must(conn.BeginTx(ctx, nil))
-		defer tx.Rollback()
-		expect(t, table.Claim(ctx, traced{tx}, held, row), holdfast.ErrInvalid, "pass the *sql.Tx")
-	})
-}
-
-func TestGuardsOpenNoSnapshotOfMariaDBAndRefuseAnOldOne(t *testing.T) {
-	db, dialect := open(t, "MYSQL_URL")
-	ctx, table := t.Context(), guard.Table{Dialect: dialect, Name: "go_snapshots"}
-	must(db.Exec("CREATE TABLE go_snapshots (id int PRIMARY KEY, balance int, last_fencing_token bigint)"))
-	defer db.Exec("DROP TABLE go_snapshots")
-	must(db.Exec("INSERT INTO go_snapshots VALUES (1, 100, 1), (2, 100, 1), (3, 100, 1)"))
-	set := func(db guard.Handle, token int64, id, balance int) error {
-		return table.Update(ctx, db, guard.BareToken(token), guard.Where{"id": id}, guard.Set{"balance": balance})
-	}
-	tx := must(db.Begin())
-	defer tx.Rollback()
-
-	expect(t, set(tx, 2, 1, 70), nil, "")
-	expect(t, set(db, 3, 2, 70), nil, "")
-	var balance int
-	if err := tx.QueryRow("SELECT balance FROM go_snapshots WHERE id = 2").Scan(&balance); balance != 70 {
-		t.Fatal(balance, err)
-	}
-
-	expect(t, set(db, 4, 3, 70), nil, "")
-	if err := set(tx, 5, 3, 70); !errors.Is(err, guard.ErrStale) && !strings.Contains(fmt.Sprint(err), "Error 1020") {
-		t.Fatal(err)
-	}
-}
-
-// rewriting removes a text from each query.
-type rewriting struct {
-	*sql.Tx
-	part string
-}
-
-func (r rewriting) QueryContext(ctx context.Context, query string, args ...any) (*sql.Rows, error) {
-	return r.Tx.QueryContext(ctx, strings.ReplaceAll(query, r.part, ""), args...)
-}
-
-func TestGuardsRefuseAnAdditionAfterAnOldSnapshotAndValuesAlsoWithOtherServers(t *testing.T) {
-	db, dialect := open(t, "MYSQL_URL")
-	ctx, table, token := t.Context(), guard.Table{Dialect: dialect, Name: "go_old"}, int64(0)
-	must(db.Exec("CREATE TABLE go_old (id int PRIMARY KEY, n int, last_fencing_token bigint) SELECT 1 AS id, 0 AS n"))
-	defer db.Exec("DROP TABLE go_old")
-	// Without "M!", the server behaves like MySQL, and without "snapshot_" like an older MariaDB.
-	for part, value := range map[string]any{"": guard.Add(1), "M!": 1, "snapshot_": 1} {
-		write := func(db guard.Handle) error {
-			token++
-			return table.Update(ctx, db, guard.BareToken(token), guard.Where{"id": 1}, guard.Set{"n": value})
-		}
-		for _, isOld := range []bool{true, false} {
-			tx := rewriting{must(db.Begin()), part}
-			must(tx.Exec("SELECT n FROM go_old"))
-			if isOld {
-				expect(t, write(db), nil, "")
-			}
-			if err := write(tx); isOld != strings.Contains(fmt.Sprint(err), "has changed since") || !isOld && err != nil {
-				t.Error(part, isOld, err)
-			}
-			tx.Rollback()
-		}
-	}
-}
-
-// overtaken runs a function before each check of the snapshot.
-type overtaken struct {
-	*sql.DB
-	write func()
-}
-
-func (o overtaken) QueryContext(ctx context.Context, query string, args ...any) (*sql.Rows, error) {
-	if strings.Contains(query, "snapshot_") {
-		o.write()
-	}
-	return o.DB.QueryContext(ctx, query, args...)
-}
-
-func TestGuardsTakeAConcurrentWriteOfTheSameHolderForNoOldSnapshot(t *testing.T) {
-	db, dialect := open(t, "MYSQL_URL")
-	must(db.Exec("CREATE TABLE go_both (id int PRIMARY KEY) SELECT 1 AS id, 0 AS n, 1 AS last_fencing_token"))
-	defer db.Exec("DROP TABLE go_both")
-	write := func(db guard.Handle) {
-		table := guard.Table{Dialect: dialect, Name: "go_both"}
-		expect(t, table.Update(t.Context(), db, guard.BareToken(2), guard.Where{"id": 1}, guard.Set{"n": guard.Add(1)}), nil, "")
-	}
-	write(overtaken{db, func() { write(db) }})
-}
-
-func TestGuardsKeepALockUntilTheEndOfASlowCommit(t *testing.T) {
+func TestGuardsLetTheNestedCallsOfGoroutinesTakeTurnsAndRollBackAfterAPanic(t *testing.T) {
 	db, dialect := open(t, "DATABASE_URL")
-	ctx, locks := t.Context(), holdfasttest.NewCluster().NewClient()
+	locks := holdfasttest.NewCluster().NewClient()
 	defer locks.Close()
-	must(db.Exec(`CREATE TABLE go_slow AS SELECT 1 AS id, 0::bigint AS last_fencing_token;
-		CREATE FUNCTION go_slow() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_advisory_xact_lock(7); RETURN NULL; END';
-		CREATE CONSTRAINT TRIGGER go_slow AFTER UPDATE ON go_slow INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION go_slow()`))
-	defer db.Exec("DROP TABLE go_slow; DROP FUNCTION go_slow")
-	delay, tx, committed := must(db.Begin()), must(db.Begin()), make(chan error, 1)
-	defer delay.Rollback()
-	must(delay.Exec("SELECT pg_advisory_xact_lock(7)"))
-	expect(t, locks.WithLock(ctx, "slow", func(ctx context.Context, held *holdfast.Held) error {
-		return guard.Table{Dialect: dialect, Name: "go_slow"}.Claim(ctx, rewriting{Tx: tx}, held, guard.Where{"id": 1})
+	must(db.Exec("CREATE TABLE go_turns AS SELECT 0 AS n"))
+	defer db.Exec("DROP TABLE go_turns")
+	locked := func(ctx context.Context, work func(context.Context, *sql.Tx) error) error {
+		return guard.Transaction(ctx, locks, "go/turns", guard.SQL(db, dialect), work)
+	}
+	increment := func(_ context.Context, tx *sql.Tx) error {
+		var n int
+		return errors.Join(tx.QueryRow("SELECT n FROM go_turns").Scan(&n), failure(tx.Exec("UPDATE go_turns SET n = $1", n+1)))
+	}
+
+	expect(t, locked(t.Context(), func(ctx context.Context, _ *sql.Tx) error {
+		var all sync.WaitGroup
+		for range 8 {
+			all.Go(func() { _ = locked(ctx, increment) })
+		}
+		all.Wait()
+		return nil
 	}), nil, "")
+	func() {
+		defer func() { _ = recover() }()
+		_ = locked(t.Context(), func(ctx context.Context, tx *sql.Tx) error { panic(increment(ctx, tx)) })
+	}()
 
-	go func() { committed <- tx.Commit() }()
-
-	_, err := locks.Lock(ctx, "slow", holdfast.MaxWait(300*time.Millisecond))
-	expect(t, err, holdfast.ErrNotAcquired, "")
-	delay.Rollback()
-	expect(t, <-committed, nil, "")
-	expect(t, must(locks.Lock(ctx, "slow", holdfast.MaxWait(time.Minute))).Release(), nil, "")
+	expect(t, locked(t.Context(), increment), nil, "")
+	var n int
+	if err := db.QueryRow("SELECT n FROM go_turns").Scan(&n); n != 9 {
+		t.Fatal(n, err)
+	}
 }

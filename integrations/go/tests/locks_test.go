@@ -28,7 +28,7 @@ func onBothClusters(t *testing.T, test func(t *testing.T, locks *holdfast.Client
 
 func realClient(t *testing.T) *holdfast.Client {
 	if os.Getenv("HOLDFAST_HTTP_ENDPOINTS") == "" {
-		t.Fatal("HOLDFAST_HTTP_ENDPOINTS is not set; GoClientIT and GuardScenariosIT run these tests")
+		t.Fatal("HOLDFAST_HTTP_ENDPOINTS is not set; GoClientIT runs these tests")
 	}
 	locks := must(holdfast.New(holdfast.Config{Timeout: time.Minute}))
 	t.Cleanup(func() { locks.Close() })

@@ -5,7 +5,6 @@ import { CallLimit } from "./call-limit.js";
 import { HoldfastError, InvalidArgument, NotAcquired, Unavailable, checkKeys, millis } from "./errors.js";
 import { abandonAtExit, forget } from "./exit.js";
 import type { Handle } from "./guard/types.js";
-import { checkWait, pendingReleases } from "./kept.js";
 import type { HoldLimits } from "./lease.js";
 import type { Answer, Body, Transport } from "./nodes.js";
 import { MAX_POLLS, OpenWaits } from "./open-waits.js";
@@ -13,6 +12,7 @@ import { Queue } from "./queue.js";
 import { Request, abandon, newId, type Terms } from "./request.js";
 import * as timing from "./timing.js";
 import { inTurn, onAbort } from "./turns.js";
+import { pendingReleases } from "./until-leases.js";
 
 export interface LockOptions {
   /** The time for which the lock outlives a holder that has died. The default is 10 s. */
@@ -35,8 +35,8 @@ export interface LockOptions {
   /** The longest time for which the lock is held. Then it is lost, and no longer renewed. */
   maxHoldMs?: number;
   /**
-   * Holds the lock until the block and this open transaction have both ended. Pass the handle of the transaction, as
-   * for a guard. If the transaction asks again, it gets the same lock, with the same token. Its blocks take turns.
+   * Holds the lock until the block and this open transaction have both ended. Pass a transaction of knex, or a
+   * `Transaction` with its hooks. If it asks again, it gets the same lock, with the same token. Its blocks take turns.
    */
   until?: Handle;
 }
@@ -83,7 +83,7 @@ export class Acquire {
   readonly request: Request;
   readonly limits: HoldLimits;
   /** Is set for a call with `until`. */
-  transaction?: { readonly id: string; readonly hasLocks: boolean; readonly connection: object };
+  transaction?: { readonly id: string; readonly hasLocks: boolean };
   readonly #cancelled = new AbortController();
   readonly #body: Record<string, unknown>;
   /** Ends the present pause of a call that waits in this process. */
@@ -170,8 +170,8 @@ export class Acquire {
     this.#laterCalls?.forEach((it) => inTurn(() => it.#wake?.()));
   }
 
-  /** A call with a limit is not refused for a kept lock whose release is under way. Its wait begins later. */
-  async #awaitKept(releases: Promise<void>[]): Promise<void> {
+  /** A call with a limit is not refused for the lock of an ended transaction whose release is under way. */
+  async #awaitReleases(releases: Promise<void>[]): Promise<void> {
     const start = performance.now();
     let isDone = false;
     void Promise.all(releases).then(() => ((isDone = true), inTurn(() => this.#wake?.())));
@@ -220,14 +220,13 @@ export class Acquire {
       const reused = reuse && (await reuse());
       if (reused) return reused;
       const releases = this.#end === Infinity ? [] : pendingReleases(this.request.names);
-      await (releases.length > 0 && this.#awaitKept(releases));
+      await (releases.length > 0 && this.#awaitReleases(releases));
       this.checkCancelled();
       while (this.#leftMs && !place.takeTurn()) await this.#rest(this.#leftMs);
       for (;;) {
         const grant = await this.#step();
         this.checkCancelled();
         if (grant) return keep(grant);
-        await checkWait(this.request, this.calledAt, this.transaction?.connection);
       }
     } catch (error) {
       // A cancellation or an unknown outcome can have left the request in the queue, or even granted it.

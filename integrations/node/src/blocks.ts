@@ -1,9 +1,11 @@
 // Lets the blocks of one transaction take turns with each of its locks. A block inside another one enters at once.
 import { AsyncLocalStorage } from "node:async_hooks";
 import { NotAcquired } from "./errors.js";
-import { LONG_WAIT_MS, onLongWait, warnEachMinute } from "./long-waits.js";
 import type { Request } from "./request.js";
 import { inLaterTurn, onAbort } from "./turns.js";
+
+/** A block waits at least this long for each other one. */
+const LONG_WAIT_MS = 10_000;
 
 const enclosing = new AsyncLocalStorage<readonly Block[]>();
 
@@ -41,7 +43,6 @@ export class Block {
     if (!this.#findBlocker()) return void this.#start();
     return new Promise((resolve, reject) => {
       const stops = signals.map((it) => onAbort(it, () => this.#settle?.(it.reason)));
-      stops.push(onLongWait(() => this.#warn()));
       if (waitMs < Infinity) stops.push(this.#limitWait(Math.max(waitMs, LONG_WAIT_MS)));
       this.around.forEach((it) => it.#waitingInside.add(this));
       this.#settle = (error) => {
@@ -139,14 +140,5 @@ export class Block {
       if (rest) return [this.request.title, ...rest];
     }
     return undefined;
-  }
-
-  #warn(): void {
-    const { title } = this.request;
-    warnEachMinute(
-      `block ${title}`,
-      `A block has waited for ${title} for 10 s, because another block of its transaction has that lock. If that block` +
-        " waits for this one, neither can continue. Start the inner block from the code of the outer one",
-    );
   }
 }

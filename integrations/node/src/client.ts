@@ -2,6 +2,8 @@
 import { setMaxListeners } from "node:events";
 import { MAX_TTL_MS, checkOptions, type LockOptions } from "./acquire.js";
 import { HoldfastError, InvalidArgument, NotAcquired, Unavailable, checkKeys, millis } from "./errors.js";
+import { lockedTransaction } from "./guard/transaction.js";
+import type { Connection, Handle } from "./guard/types.js";
 import { Held } from "./held.js";
 import { Leases } from "./leases.js";
 import type { LeaseUse } from "./lease-use.js";
@@ -28,6 +30,9 @@ export interface LockInfo {
   waiters: number;
 }
 
+export type TransactionOptions = Pick<LockOptions, "ttlMs" | "waitMs" | "signal" | "label" | "maxHoldMs">;
+
+type TransactionWork<D, T> = (connection: Connection<D>) => T | Promise<T>;
 type Names = string | readonly string[];
 type Work<T> = (held: Held) => T | Promise<T>;
 
@@ -78,6 +83,33 @@ export class Client implements AsyncDisposable {
   async withLock<T>(name: Names, second: LockOptions | Work<T>, third?: Work<T>): Promise<T> {
     const [names, options, work] = blockArguments(name, second, third);
     return runBlock(await this.#calls.hold(names, options), work);
+  }
+
+  /**
+   * Runs work in a new transaction under one lock or several. The call takes the lock, presents its token as the first
+   * statement, runs the work, commits, and releases. An error or a known loss of the lock rolls back. The database
+   * needs the table of `holdfast guard`. A handle in an open transaction is refused, except that a nested call for
+   * locks that the outer call has joins it.
+   */
+  transaction<D extends Handle, T>(name: Names, database: D, work: TransactionWork<D, T>): Promise<T>;
+  transaction<D extends Handle, T>(
+    name: Names,
+    database: D,
+    options: TransactionOptions,
+    work: TransactionWork<D, T>,
+  ): Promise<T>;
+  async transaction<T>(name: Names, database: unknown, ...rest: unknown[]): Promise<T> {
+    const [names, options, work] = blockArguments(name, rest[0] as LockOptions, rest[1] as Work<T>);
+    checkKeys("option", options, ["ttlMs", "waitMs", "signal", "label", "maxHoldMs"]);
+    return lockedTransaction(names, database, work, async (transact) => {
+      const use = await this.#calls.hold(names, options);
+      try {
+        use.enter();
+        return await transact(new Held(use));
+      } finally {
+        await use.endBlock().catch(() => {}); // the database has decided the outcome
+      }
+    });
   }
 
   /** Like `withLock`, but does not wait by default. If another client holds the lock, it runs nothing and gives null. */

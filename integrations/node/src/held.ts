@@ -74,8 +74,7 @@ export class Held implements AsyncDisposable {
   /**
    * Releases the lock, and throws `LockLost` if it was lost before. If no node answers within the timeout, the
    * release continues in the background. With the option `until`, it only reports a loss, and the lock is held until
-   * its transaction ends. If a fenced write is not committed yet, the call returns at once, and the release is sent at
-   * the end of that transaction.
+   * its transaction ends.
    */
   release(): Promise<void> {
     return this.#use.release();

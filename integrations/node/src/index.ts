@@ -1,6 +1,6 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 export type { LockOptions } from "./acquire.js";
-export { Client, connect, type Holder, type Leader, type LockInfo } from "./client.js";
+export { Client, connect, type Holder, type Leader, type LockInfo, type TransactionOptions } from "./client.js";
 export {
   Denied,
   HoldfastError,
@@ -13,8 +13,8 @@ export {
   UsageError,
 } from "./errors.js";
 export { fencedTransaction, present, type FencedTransaction, type PresentOptions } from "./guard/transaction.js";
-export type { Connection, Database, Handle, Transaction } from "./guard/types.js";
-export { fencedUpdate, type FencedUpdate } from "./guard/update.js";
+export type { Connection, Database, Dialect, Handle, Transaction, TransactionSource } from "./guard/types.js";
+export { claim, fencedUpdate, overwrite, type Claim, type FencedUpdate, type Overwrite } from "./guard/update.js";
 export { Held } from "./held.js";
 export type { Notice } from "./lease.js";
 export type { Settings } from "./nodes.js";

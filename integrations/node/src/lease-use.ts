@@ -2,7 +2,6 @@
 import type { Block } from "./blocks.js";
 import { LockLost, UsageError } from "./errors.js";
 import { endUses, type HoldLimits, type Lease, type Notice, type Use } from "./lease.js";
-import { warnEachMinute } from "./long-waits.js";
 import { warn, warnOnce } from "./request.js";
 import { inLaterTurn } from "./turns.js";
 
@@ -10,8 +9,6 @@ import { inLaterTurn } from "./turns.js";
 export class LeaseUse implements Use {
   notice?: Notice;
   isInBlock = false;
-  /** Is set if the lease was taken back. Contains the rows and resources that this use has written. */
-  written?: Set<string>;
   /** Its turn among the calls of a transaction. */
   block?: Block;
   #end?: { cause: string; isLoss: boolean; error?: LockLost };
@@ -90,7 +87,7 @@ export class LeaseUse implements Use {
     inLaterTurn(() => {
       if (this.isInBlock || this.#released || this.#end) return;
       const problem = `No transaction will release ${this.#title}, because \`until\` is undefined`;
-      warnEachMinute("until", `${problem}. Pass the transaction, or release the lock yourself and leave the option out`);
+      warnOnce(`${problem}. Pass the transaction, or release the lock yourself and leave the option out`);
     });
   }
 

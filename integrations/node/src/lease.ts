@@ -2,10 +2,10 @@
 import { uptime } from "node:os";
 import { LockLost } from "./errors.js";
 import { forgetGrant, releaseAtExit } from "./exit.js";
-import { isKept, keep, stopKeeping } from "./kept.js";
 import type { Answer, Transport, WireNotice } from "./nodes.js";
 import { release, warn, type Request } from "./request.js";
 import * as timing from "./timing.js";
+import { beginWaiting, endWaiting, isWaiting } from "./until-leases.js";
 
 const CLOCK_SLACK_MS = 1000; // some systems count their uptime in seconds
 
@@ -58,7 +58,7 @@ export function endUses(uses: readonly Use[], cause: string, isLoss: boolean): v
   uses.forEach((it) => it.reportEnd());
 }
 
-/** @internal A granted request. It is released when its uses and the transactions of its fenced writes have ended. */
+/** @internal A granted request. It is released when its uses have ended. */
 export class Lease {
   readonly token: string;
   notice?: Notice;
@@ -70,8 +70,6 @@ export class Lease {
   readonly #uses = new Set<Use>();
   /** The uses that the program has to end. The others end with their transaction. */
   readonly #running = new Set<Use>();
-  /** The number of fenced writes that are not committed, by connection. */
-  #writes?: Map<object, number>;
   #limits = NO_LIMITS;
   /** The limits of the calls with `until`, which apply beyond their blocks. */
   #lastingLimits = NO_LIMITS;
@@ -160,12 +158,12 @@ export class Lease {
   lose(cause: string): void {
     if (this.#isStopped) return;
     this.causeOfLoss = cause;
-    const wasKept = isKept(this);
-    if (wasKept || [...this.#uses].some((it) => it.isUntil)) this.#warnOfLoss(cause);
-    if (!wasKept) forgetGrant(this.request);
+    const wasWaiting = isWaiting(this);
+    if (wasWaiting || [...this.#uses].some((it) => it.isUntil)) this.#warnOfLoss(cause);
+    if (!wasWaiting) forgetGrant(this.request);
     this.#stop();
     endUses([...this.#uses], cause, true);
-    if (wasKept) void this.#free();
+    if (wasWaiting) void this.#free();
   }
 
   #warnOfLoss(cause: string): void {
@@ -210,13 +208,13 @@ export class Lease {
   /** The program has to end this use. */
   resume(use: Use): void {
     this.#running.add(use);
-    stopKeeping(this);
+    endWaiting(this);
   }
 
   /** This use lasts until its transaction ends. */
   suspend(use: Use): Promise<boolean> {
     this.#running.delete(use);
-    return this.#releaseOrKeep();
+    return this.#releaseOrWait();
   }
 
   /** Ends a use. Gives false if this has released the lock, and the cluster had ended it before. */
@@ -225,25 +223,10 @@ export class Lease {
     return this.suspend(use);
   }
 
-  hasWriteOn(connection: object): boolean {
-    return this.#writes?.has(connection) ?? false;
-  }
-
-  /** Delays the release until the returned function is called, once. */
-  beginWrite(connection: object): () => void {
-    const writes = (this.#writes ??= new Map<object, number>());
-    writes.set(connection, (writes.get(connection) ?? 0) + 1);
-    return () => {
-      if (writes.set(connection, writes.get(connection)! - 1).get(connection)) return;
-      writes.delete(connection);
-      void this.#releaseOrKeep();
-    };
-  }
-
-  async #releaseOrKeep(): Promise<boolean> {
+  async #releaseOrWait(): Promise<boolean> {
     if (this.#running.size > 0) return true;
-    if (this.#freed || (this.#uses.size === 0 && !this.#writes?.size) || !this.isLive()) return this.#free();
-    keep(this);
+    if (this.#freed || this.#uses.size === 0 || !this.isLive()) return this.#free();
+    beginWaiting(this);
     if (this.isUntil) this.#limits = this.#lastingLimits;
     return true;
   }
@@ -270,14 +253,14 @@ export class Lease {
   }
 
   async #send(): Promise<boolean> {
-    const isUnawaited = isKept(this) && !this.#isStopped;
+    const isUnawaited = isWaiting(this) && !this.#isStopped;
     this.#stop();
     const answer = release(this.leases.nodes, this.request, this.token);
     this.leases.releases.add(answer);
     const wasKnown = await answer;
     this.leases.releases.delete(answer);
     forgetGrant(this.request);
-    stopKeeping(this);
+    endWaiting(this);
     if (!wasKnown && isUnawaited) this.#warnOfLoss("the cluster has ended it");
     return wasKnown;
   }

@@ -1,12 +1,10 @@
 // Gives each call its lock: one that its transaction has already, or a new one from the cluster.
 import { Acquire, Waits, copyOptions, type LockOptions } from "./acquire.js";
 import { enclosingBlocks, type Block } from "./blocks.js";
-import { keptLeases } from "./kept.js";
 import { LeaseUse } from "./lease-use.js";
 import { Lease } from "./lease.js";
 import type { Leases } from "./leases.js";
-import { onLongWait } from "./long-waits.js";
-import { TransactionLocks, waitsForItself, warnIfHeldForTransaction } from "./transaction-locks.js";
+import { TransactionLocks } from "./transaction-locks.js";
 import { admission, inTurn } from "./turns.js";
 
 /** @internal The calls of one client that take locks. */
@@ -53,22 +51,8 @@ export class LockCalls {
   }
 
   /** Asks the cluster, unless `reuse` gives a result. */
-  async #ask(
-    acquire: Acquire,
-    use: (lease: Lease) => LeaseUse,
-    transaction?: TransactionLocks,
-    reuse?: () => Promise<LeaseUse | undefined>,
-  ): Promise<LeaseUse> {
-    const { request } = acquire;
-    const stopWatching = onLongWait(() => {
-      transaction?.warnOfWait(request);
-      warnIfHeldForTransaction(request);
-    });
-    try {
-      return await acquire.run((grant) => use(new Lease(this.leases, request, grant)), reuse);
-    } finally {
-      stopWatching();
-    }
+  #ask(acquire: Acquire, use: (lease: Lease) => LeaseUse, reuse?: () => Promise<LeaseUse | undefined>) {
+    return acquire.run((grant) => use(new Lease(this.leases, acquire.request, grant)), reuse);
   }
 
   #forBlock(acquire: Acquire): Promise<LeaseUse> {
@@ -76,7 +60,7 @@ export class LockCalls {
   }
 
   async #forTransaction(acquire: Acquire, around: readonly Block[]): Promise<LeaseUse> {
-    const transaction = await TransactionLocks.of(acquire.options.until, this.#transactions);
+    const transaction = TransactionLocks.of(acquire.options.until, this.#transactions);
     const use = await this.#takeFor(transaction, acquire);
     try {
       use.block = await transaction.awaitTurn(acquire, around, this.closed);
@@ -98,25 +82,14 @@ export class LockCalls {
       for (let earlier; (earlier = transaction.earlierCall(acquire)); ) await acquire.awaitEarlier(earlier);
       acquire.checkCancelled();
       const lease = transaction.leaseFor(acquire);
-      return lease ? use(lease) : this.#takeBack(acquire, transaction.connection, use);
+      return lease && use(lease);
     };
     transaction.join(acquire);
     try {
-      return await this.#ask(acquire, use, transaction, takeAgain);
+      return await this.#ask(acquire, use, takeAgain);
     } finally {
       transaction.leave(acquire);
       acquire.wakeLaterCalls();
     }
-  }
-
-  /** Takes a lease that is kept for the transaction of the call, which would otherwise wait for itself. */
-  #takeBack(acquire: Acquire, connection: object, use: (lease: Lease) => LeaseUse): LeaseUse | undefined {
-    const { request } = acquire;
-    for (const lease of keptLeases(request.names)) {
-      if (lease.leases !== this.leases || !lease.hasWriteOn(connection) || !lease.isLive()) continue;
-      if (!lease.request.covers(request)) throw waitsForItself(acquire, lease);
-      return Object.assign(use(lease), { written: new Set<string>() });
-    }
-    return undefined;
   }
 }

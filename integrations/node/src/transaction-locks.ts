@@ -3,19 +3,47 @@ import { randomBytes } from "node:crypto";
 import type { Acquire } from "./acquire.js";
 import { Block, type RunningBlocks } from "./blocks.js";
 import { LockLost, UsageError } from "./errors.js";
-import { RECIPE, adapt } from "./guard/handles.js";
-import type { Link } from "./guard/types.js";
+import type { Transaction } from "./guard/types.js";
 import type { LeaseUse } from "./lease-use.js";
 import type { Lease } from "./lease.js";
-import { warnEachMinute } from "./long-waits.js";
 import type { Request } from "./request.js";
 
-const MAX_SHOWN_NAMES = 5;
+interface KnexTransaction {
+  executionPromise: Promise<unknown>;
+  parentTransaction?: KnexTransaction;
+  isCompleted(): boolean;
+  rollback(error: unknown): PromiseLike<unknown>;
+}
 
-/** Concurrent calls share one question, because `pg` warns of concurrent statements. */
-const probes = new WeakMap<object, Promise<boolean>>();
-/** The number of the open transactions of this process that hold each name. */
-const holders = new Map<string, number>();
+/** The hooks of the outermost transaction of a handle. */
+interface Hooks {
+  readonly transaction: object;
+  onEnd(callback: () => void): void;
+  preventCommitAfterLoss(use: LeaseUse): void;
+}
+
+function hooksOf(handle: unknown): Hooks {
+  const own = Object(handle) as Required<Transaction>;
+  if (typeof own.onEnd === "function" && typeof own.beforeCommit === "function") {
+    const preventCommitAfterLoss = (use: LeaseUse) => own.beforeCommit(use.lease.checkBeforeCommit);
+    return { transaction: own, onEnd: (callback) => own.onEnd(callback), preventCommitAfterLoss };
+  }
+  let knex = Object(handle) as KnexTransaction;
+  if (!knex.executionPromise) {
+    const problem = "no lock was taken, because the object in `until` does not report the end of its transaction";
+    throw new UsageError(`${problem}; only a transaction of knex does. Use \`locks.transaction\` instead`);
+  }
+  while (knex.parentTransaction) knex = knex.parentTransaction;
+  return {
+    transaction: knex,
+    onEnd: (callback) => (knex.isCompleted() ? callback() : void knex.executionPromise.then(callback, callback)),
+    // knex has no hook before the commit, so a loss rolls back at once.
+    preventCommitAfterLoss: (use) =>
+      use.ended.addEventListener("abort", () => {
+        if (use.lease.causeOfLoss && !knex.isCompleted()) knex.rollback(use.error).then(undefined, () => {});
+      }),
+  };
+}
 
 /** @internal */
 export class TransactionLocks {
@@ -29,33 +57,17 @@ export class TransactionLocks {
   readonly #blocks: RunningBlocks = new Map();
   readonly #ended = new AbortController();
 
-  private constructor(private readonly link: Link) {}
+  private constructor(private readonly hooks: Hooks) {}
 
-  get connection(): object {
-    return this.link.connection;
-  }
-
-  /** Finds the open transaction of a handle, or refuses the handle. `known` has the open ones by their connection. */
-  static async of(handle: unknown, known: WeakMap<object, TransactionLocks>): Promise<TransactionLocks> {
-    const adapter = adapt(handle, "`until`");
-    if (adapter.kind === "wrapper") throw endIsHidden();
-    if (adapter.kind === "pool") throw notOpen("a pool");
-    return adapter.borrow(async (link) => {
-      if (!link.onEnd) throw endIsHidden();
-      const { connection } = link;
-      const probe = probes.get(connection) ?? link.isInTransaction().finally(() => probes.delete(connection));
-      probes.set(connection, probe);
-      if (!(await probe)) throw notOpen("a connection without an open transaction");
-      const existing = known.get(connection);
-      if (existing) return existing;
-      const locks = new TransactionLocks(link);
-      known.set(connection, locks);
-      link.onEnd(() => {
-        known.delete(connection);
-        locks.#end();
-      });
-      return locks;
-    });
+  /** Finds the transaction of a handle, or refuses the handle. `known` has the open ones. */
+  static of(handle: unknown, known: WeakMap<object, TransactionLocks>): TransactionLocks {
+    const hooks = hooksOf(handle);
+    const existing = known.get(hooks.transaction);
+    if (existing) return existing;
+    const locks = new TransactionLocks(hooks);
+    known.set(hooks.transaction, locks);
+    hooks.onEnd(() => locks.#end());
+    return locks;
   }
 
   /** Registers a call, so that the end of the transaction cancels it. */
@@ -87,12 +99,9 @@ export class TransactionLocks {
 
   add(use: LeaseUse): void {
     this.#uses.push(use);
-    this.link.beforeCommit?.(use.lease.checkBeforeCommit);
+    this.hooks.preventCommitAfterLoss(use);
     const wasFirst = !this.hasLocks;
-    for (const name of use.lease.request.names) {
-      if (!this.#leases.has(name)) holders.set(name, (holders.get(name) ?? 0) + 1);
-      this.#leases.set(name, use.lease);
-    }
+    for (const name of use.lease.request.names) this.#leases.set(name, use.lease);
     if (wasFirst) this.#calls.forEach((it) => it.wake());
   }
 
@@ -110,55 +119,20 @@ export class TransactionLocks {
     return block;
   }
 
-  /** The cluster cannot see a cycle that passes through a row lock. */
-  warnOfWait({ title }: Request): void {
-    const held = [...this.#leases.keys()].slice(0, MAX_SHOWN_NAMES).join(", ");
-    warnEachMinute(
-      `by a transaction ${title}`,
-      `A transaction${held && ` that holds ${held}`} has waited for ${title} for 10 s. If the holder of that lock waits` +
-        " for a row of this transaction, neither can continue. Take all locks before the first statement",
-    );
-  }
-
   #end(): void {
     this.#ended.abort();
     this.#calls.forEach((it) => it.cancel(hasEnded(it.request)));
-    for (const name of this.#leases.keys()) {
-      if (holders.get(name) === 1) holders.delete(name);
-      else holders.set(name, holders.get(name)! - 1);
-    }
     this.#uses.splice(0).forEach((it) => it.onTransactionEnd());
   }
 }
 
-/** @internal */
-export function waitsForItself({ request }: Acquire, lease: Lease): UsageError {
+function waitsForItself({ request }: Acquire, lease: Lease): UsageError {
   const cause = `its transaction holds ${lease.request.title} with other names or options until it ends`;
   const form = "ask for all names, and for the strongest mode, in the first call";
   return new UsageError(`the call for ${request.title} would wait for itself, because ${cause}; ${form}`);
 }
 
-/** @internal */
-export function warnIfHeldForTransaction({ names }: Request): void {
-  const name = names.find((it) => holders.has(it));
-  if (name === undefined) return;
-  warnEachMinute(
-    `for a transaction ${name}`,
-    `A call has waited for ${name} for 10 s, which this process holds until a transaction ends. If that transaction` +
-      " waits for the call, neither can continue. Give the call its transaction too, with `until`",
-  );
-}
-
 function hasEnded(request: Request): UsageError {
   const problem = `${request.title} was not taken, because the transaction of \`until\` has ended during the call`;
   return new UsageError(`${problem}; await the call inside the transaction`);
-}
-
-function notOpen(what: string): UsageError {
-  return new UsageError(`no lock was taken, because \`until\` is ${what}; begin a transaction, and pass its handle`);
-}
-
-function endIsHidden(): UsageError {
-  const problem = "no lock was taken, because the object in `until` does not report the end of its transaction";
-  return new UsageError(`${problem}; take the lock first, and commit inside its block. ${RECIPE}`);
 }

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
-import { connect, fencedUpdate, HoldfastError, NotAcquired, type Held, type LockOptions } from "holdfast";
+import { connect, HoldfastError, NotAcquired, overwrite, type Held, type LockOptions } from "holdfast";
 import pg from "pg";
 
 const locks = connect([], { timeoutMs: Number(process.env.TIMEOUT ?? 60) * 1000 });
@@ -97,7 +97,7 @@ async function run(verb: string, name: string, words: string[]): Promise<unknown
       const database = new pg.Client({ connectionString: first });
       await database.connect();
       const update = { set: { state: "node" }, where: { id: second } };
-      return fencedUpdate(database, lock, "orders", update).finally(() => database.end());
+      return overwrite(database, lock, "orders", update).finally(() => database.end());
     }
     case "lock-all":
       return keep(await locks.lockAll([name, first], options(words.slice(1))));

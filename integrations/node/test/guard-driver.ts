@@ -1,140 +1,103 @@
-// Runs the programs of GuardScenariosIT and BankIT, which describe the steps. Reads and writes lines of JSON.
+// Runs the programs of GuardsIT. The class Steps there explains each step.
 import { createInterface } from "node:readline";
-import { connect, fencedTransaction, fencedUpdate, type FencedUpdate, type Handle, type Held } from "holdfast";
-import { InvalidArgument, LockLost, NotAcquired, RowMissing, StaleToken, UsageError } from "holdfast";
+import * as holdfast from "holdfast";
 import { openLibrary, type Library } from "./libraries.js";
 
-type Step =
-  | ["lock", string[], number, Step[]]
-  | ["lock-until", string[], number, number, Step[]]
-  | ["token" | "fenced", string, Step[]]
-  | ["fenced-commit", string, boolean, Step[]]
-  | ["transaction" | "unknown-handle" | "try" | "together", Step[]]
-  | ["release" | "fail" | "pause" | "report-token" | "check"]
-  | ["sql" | "lock-until-nothing", string]
-  | ["claim" | "read", number]
-  | ["write" | "store", number, number]
-  | ["add", string, unknown, number, boolean];
+/* eslint-disable-next-line @typescript-eslint/no-explicit-any -- JSON */
+type Step = [string, ...any[]];
 
-/** What the enclosing steps have given to a step. */
-interface Scope {
-  handle: Handle;
-  held?: Held | bigint;
-  isUnknown?: boolean;
+interface Place {
+  handle: holdfast.Handle;
+  /** What a locked transaction gets: the pool, or the program's own transaction. */
+  database: holdfast.Handle;
+  fence: holdfast.Held | bigint;
 }
 
 class Failed extends Error {}
 
-const ERRORS = { LockLost, NotAcquired, StaleToken, RowMissing, InvalidArgument, UsageError, Failed };
-const locks = connect([], { timeoutMs: 60_000 });
+const locks = holdfast.connect([], { timeoutMs: 60_000 });
 const libraries = new Map<string, Promise<Library>>();
-const unreleased: Held[] = [];
 const paused = new Map<number, () => void>();
-const print = (line: object) => console.log(JSON.stringify(line));
+const say = (message: object) => console.log(JSON.stringify(message));
 
-class Program {
-  readonly #balances = new Map<number, bigint>();
+async function run(id: number, library: Library, program: Step[]): Promise<void> {
+  const table = library.model ?? "accounts";
+  const paid = library.model ? "paid" : "PAID";
+  let balance = 0;
 
-  constructor(
-    private readonly id: number,
-    private readonly library: Library,
-    private readonly tokens: string[],
-  ) {}
-
-  async run(steps: Step[], scope: Scope): Promise<void> {
-    for (const step of steps) await this.#step(step, scope);
+  async function all(steps: Step[], place: Place): Promise<void> {
+    for (const step of steps) await one(step, place);
   }
 
-  async #step(step: Step, scope: Scope): Promise<unknown> {
-    const { library } = this;
-    const held = scope.held!;
-    const wrapper = { query: (text: string) => library.query(library.pool, text) } as unknown as Handle;
-    const database = scope.isUnknown ? wrapper : scope.handle;
-    const update = (it: FencedUpdate) => fencedUpdate(database, held, "accounts", it);
-    const query = (text: string) => library.query(scope.handle, text);
-    const balance = (id: number, delta: number) => this.#balances.get(id)! + BigInt(delta);
-    switch (step[0]) {
-      case "lock":
-        return locks.withLock(step[1], { ttlMs: step[2] }, (it) => this.run(step[3], { ...scope, held: it }));
-      case "lock-until": {
-        const options = { ttlMs: step[2], maxHoldMs: step[3] || undefined, until: database };
-        return locks.withLock(step[1], options, (it) => this.run(step[4], { ...scope, held: it }));
-      }
-      case "lock-until-nothing":
-        return unreleased.push(await locks.lock(step[1], { until: undefined }));
-      case "together":
-        return Promise.all(step[1].map((it) => this.#step(it, scope)));
-      case "report-token":
-        return this.tokens.push(String(typeof held === "bigint" ? held : held.token));
-      case "check":
-        return (held as Held).check();
-      case "token":
-        return this.run(step[2], { ...scope, held: BigInt(step[1]) });
-      case "release":
-        return (held as Held).release();
+  async function one([name, first, second, body]: Step, place: Place): Promise<unknown> {
+    const { handle, database, fence } = place;
+    const inside = (handle: unknown) => all(body, { ...place, handle: handle as holdfast.Handle });
+    switch (name) {
       case "transaction":
-        return library.transaction(scope.handle, (handle) => this.run(step[1], { ...scope, handle }));
-      case "fenced": {
-        const work = (handle: unknown) => this.run(step[2], { ...scope, handle: handle as Handle });
-        return fencedTransaction(database, held, work, { resource: step[1] });
+        return locks.transaction(first, database, { ttlMs: second }, inside);
+      case "under":
+        return holdfast.fencedTransaction(database, fence, inside, { resource: first, commit: true });
+      case "own":
+        return library.transaction((it) => all(body, { ...place, handle: it, database: it }));
+      case "lock":
+        return locks.withLock(first, { ttlMs: 600_000, shared: second }, (it) => all(body, { ...place, fence: it }));
+      case "token":
+        return all(body, { ...place, fence: BigInt(first) });
+      case "ignore":
+        return all(body, place).catch(() => {});
+      case "release":
+        return (fence as holdfast.Held).release();
+      case "read":
+        return (balance = Number(await library.balance(handle, first)));
+      case "write":
+        return library.change(handle, first, { balance: balance - 30 });
+      case "pay":
+        return library.change(handle, first, { state: paid });
+      case "claim": {
+        const row = await holdfast.claim(handle, fence, table, { where: { id: first } });
+        return (balance = Number(row.balance));
       }
-      case "fenced-commit": {
-        const work = (handle: unknown) => this.run(step[3], { ...scope, handle: handle as Handle });
-        return fencedTransaction(database, held, work, { resource: step[1], commit: step[2] });
+      case "update":
+        return holdfast.fencedUpdate(handle, fence, table, { set: { balance: balance - 30 }, where: { id: first } });
+      case "overwrite": {
+        const debit = { add: { balance: -30 }, set: { state: paid }, where: { id: first, "balance >=": 30 } };
+        return holdfast.overwrite(handle, fence, table, { ...debit, once: second });
       }
       case "sql":
-        return query(step[1]);
-      case "claim":
-        return update({ where: { id: step[1] } });
-      case "read": {
-        const [row] = await query(`SELECT balance FROM accounts WHERE id = ${step[1]}`);
-        return this.#balances.set(step[1], BigInt(row!.balance as string));
-      }
-      case "write":
-        return update({ set: { balance: balance(step[1], step[2]) }, where: { id: step[1] } });
-      case "store":
-        return query(`UPDATE accounts SET balance = ${balance(step[1], step[2])} WHERE id = ${step[1]}`);
-      case "add":
-        return update({ add: { balance: step[3] }, where: { [step[1]]: step[2] }, once: step[4] });
-      case "unknown-handle":
-        return this.run(step[1], { ...scope, isUnknown: true });
-      case "try":
-        return this.run(step[1], scope).catch(() => {});
-      case "fail":
-        throw new Failed("the application has failed");
+        return library.sql(handle, first);
       case "pause":
-        return new Promise<void>((resume) => {
-          paused.set(this.id, resume);
-          print({ id: this.id, state: "paused" });
-        });
+        return new Promise<void>((resolve) => (paused.set(id, resolve), say({ id, state: "paused" })));
+      case "fail":
+        throw new Failed();
       default:
-        throw new Error(`unknown step ${JSON.stringify(step)}`);
+        throw new Error(`unknown step ${name}`);
     }
   }
+
+  await all(program, { handle: library.pool, database: library.pool, fence: 0n });
 }
 
-async function run({ id, library: name, url, steps }: { id: number; library: string; url: string; steps: Step[] }) {
-  const result = { id, state: "ended", error: "", message: "", token: "", newest: "", tokens: [] as string[] };
-  try {
-    const key = `${name} ${url}`;
-    if (!libraries.has(key)) libraries.set(key, openLibrary(name, url));
-    const library = await libraries.get(key)!;
-    await new Program(id, library, result.tokens).run(steps, { handle: library.pool });
-  } catch (error) {
-    const { message, cause, token, newest } = error as StaleToken;
-    result.error = Object.entries(ERRORS).find(([, type]) => error instanceof type)?.[0] ?? "Other";
-    result.message = cause ? `${message}: ${String(cause)}` : message;
-    [result.token, result.newest] = [String(token ?? ""), String(newest ?? "")];
-  }
-  print(result);
+function kindOf(error: unknown): string {
+  const { LockLost, StaleToken, RowMissing, UsageError, InvalidArgument } = holdfast;
+  const kinds = { Failed, LockLost, StaleToken, RowMissing, Refused: UsageError };
+  if (error instanceof InvalidArgument) return "Refused";
+  return Object.entries(kinds).find(([, kind]) => error instanceof kind)?.[0] ?? "Other";
 }
 
-process.on("warning", ({ name, message }) => {
-  if (name === "HoldfastWarning") print({ warning: message });
-});
 for await (const line of createInterface({ input: process.stdin })) {
-  const command = JSON.parse(line);
-  if ("continue" in command) paused.get(command.continue)!();
-  else void run(command);
+  const { id, library, url, steps } = JSON.parse(line);
+  if (!steps) {
+    paused.get(id)!();
+    continue;
+  }
+  const key = `${library} ${url}`;
+  if (!libraries.has(key)) libraries.set(key, openLibrary(library, url));
+  libraries
+    .get(key)!
+    .then((it) => run(id, it, steps))
+    .then(
+      () => say({ id, state: "ended", error: "" }),
+      (error) => say({ id, state: "ended", error: kindOf(error), message: `${error?.stack} ${error?.cause ?? ""}` }),
+    );
 }
-process.exit(0);
+process.exit();

@@ -5,9 +5,7 @@ import { test } from "node:test";
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import { drizzle } from "drizzle-orm/node-postgres";
 import type { Handle, LockOptions } from "holdfast";
-import { openLibrary } from "./libraries.js";
-import { add, cluster, count, database, inTransaction, locks, newCounter, other } from "./postgres.js";
-import { url, withKnex, withTypeOrm } from "./postgres.js";
+import { add, cluster, count, database, inTransaction, locks, newCounter, other, withKnex } from "./postgres.js";
 import { ttlMs, until as eventually, warningsOf } from "./support.js";
 
 /** Returns a function whose calls all return when there are this many. */
@@ -17,25 +15,30 @@ function barrier(count: number): () => Promise<void> {
   return () => (--count === 0 && open(), opened);
 }
 
-for (const name of ["pg", "knex", "drizzle", "typeorm"]) {
-  test(`a lock ends with the commit or the rollback, but not with a savepoint: ${name}`, async (context) => {
-    const library = await openLibrary(name, url);
-    context.after(() => library.close());
-    for (const end of [() => {}, () => Promise.reject(new RangeError())]) {
-      const lock = randomUUID();
-      const take = (until: Handle) => locks.withLock(lock, { ttlMs, until, waitMs: 0 }, (held) => held);
-      const transaction = library.transaction(library.pool, async (outer) => {
-        let inner = 0n;
-        await library.transaction(outer, async (it) => (inner = (await take(it)).token));
-        const held = await take(outer);
-        assert.deepEqual([held.token, held.isHeld, await other.check(lock, inner)], [inner, true, true]);
-        await end();
-      });
-      await transaction.catch((error) => assert.ok(error instanceof RangeError, error));
-      assert.equal(await other.get(lock), null);
-    }
+test("a lock ends with the commit or the rollback of knex, but not with a savepoint", async () => {
+  for (const end of [() => {}, () => Promise.reject(new RangeError())]) {
+    const lock = randomUUID();
+    const take = (until: Handle) => locks.withLock(lock, { ttlMs, until, waitMs: 0 }, (held) => held);
+    const transaction = withKnex.transaction(async (outer) => {
+      const inner = await outer.transaction(async (it) => (await take(it)).token);
+      const held = await take(outer);
+      assert.deepEqual([held.token, held.isHeld, await other.check(lock, inner)], [inner, true, true]);
+      await end();
+    });
+    await transaction.catch((error) => assert.ok(error instanceof RangeError, error));
+    await eventually(async () => (await other.get(lock)) === null);
+  }
+});
+
+test("a loss rolls a transaction of knex back", async () => {
+  const id = await newCounter();
+  const transaction = withKnex.transaction(async (until) => {
+    await locks.withLock(id, { ttlMs, until }, (held) => add(until, held, id));
+    cluster.expire(id);
   });
-}
+  await assert.rejects(transaction, /LockLost|already complete/); // the second if the commit comes before the answer
+  assert.equal(await count(id), 0);
+});
 
 test("without a block, the handle is valid until the transaction ends, also after a release", async () => {
   const id = await newCounter();
@@ -44,7 +47,7 @@ test("without a block, the handle is valid until the transaction ends, also afte
     await held.release();
     await add(until, held, id);
     assert.equal(await other.tryWithLock(id, () => {}), null);
-    await until.query("COMMIT");
+    await until.end("COMMIT");
     assert.deepEqual([held.signal.aborted, unreleased.isHeld, await other.get(id)], [true, false, null]);
     await unreleased.release();
   });
@@ -56,27 +59,24 @@ test("a block that commits keeps the lock until its end, and the next transactio
   await inTransaction(async (until) => {
     const token = await locks.withLock(name, { ttlMs, until }, async (held) => {
       await held.release();
-      await until.query("COMMIT");
+      await until.end("COMMIT");
       assert.ok(held.isHeld && (await other.check(name, held.token)));
       return held.token;
     });
-    await until.query("BEGIN");
-    await using next = await locks.lock(name, { ttlMs, until });
-    await until.query("COMMIT");
-    assert.ok(next.isHeld && next.token > token);
+    await inTransaction(async (until) => assert.ok((await locks.lock(name, { ttlMs, until })).token > token));
   });
   assert.equal(await other.get(name), null);
 });
 
-test("a closed connection frees its locks, and ends its waits", async () => {
+test("the end of the transaction frees its locks, and ends its waits", async () => {
   await using busy = await other.lock(randomUUID(), { ttlMs });
-  const [name, until] = [randomUUID(), await database.connect()];
-  await until.query("BEGIN");
-  await locks.lock(name, { ttlMs, until });
-  const wait = assert.rejects(locks.lock(busy.name, { ttlMs, until }), /^UsageError.*has ended during the call/);
-  await eventually(async () => (await other.get(busy.name))?.waiters === 1);
-  until.release(true);
-  await wait;
+  const name = randomUUID();
+  await inTransaction(async (until) => {
+    await locks.lock(name, { ttlMs, until });
+    const wait = assert.rejects(locks.lock(busy.name, { ttlMs, until }), /^UsageError.*has ended during the call/);
+    await eventually(async () => (await other.get(busy.name))?.waiters === 1);
+    await Promise.all([until.end("ROLLBACK"), wait]);
+  });
   assert.deepEqual([await other.get(name), (await other.get(busy.name))?.waiters], [null, 0]);
 });
 
@@ -139,7 +139,7 @@ test("a signal or the end of the transaction ends the wait for a turn", async ()
     await eventually(async () => (await other.get(name)) !== null);
     stop.abort(new RangeError());
     assert.equal(await cancelled, "RangeError");
-    await until.query("ROLLBACK");
+    await until.end("ROLLBACK");
     assert.match((await late)!, /^UsageError.*has ended during the call/);
     await Promise.all([bothEnded(), first]);
   });
@@ -158,7 +158,7 @@ test("the wait for a turn ends if a block waits for a callback that is not insid
       mock.method(performance, "now", () => realNow() + skippedMs);
       await start();
       for (let i = 0; i < 100 && !result; i++) {
-        await until.query("SELECT 1").then(() => nextTurn());
+        await until.execute("SELECT 1", []).then(() => nextTurn());
         skippedMs += 1000;
         mock.timers.tick(1000);
       }
@@ -176,15 +176,6 @@ test("an undefined until causes no warning if a block releases the lock", async 
     await sleep(5, held);
   });
   assert.deepEqual(warnings, []);
-});
-
-test("another transaction of the same task does not get the lock", async () => {
-  const [name, second] = [randomUUID(), await database.connect()];
-  await second.query("BEGIN");
-  await inTransaction(async (until) => {
-    await locks.lock(name, { ttlMs, until });
-    assert.equal(await locks.tryWithLock(name, { until: second }, () => {}), null);
-  }).finally(() => second.release(true));
 });
 
 test("a call that waits behind another one of its transaction keeps its own limit", async () => {
@@ -212,20 +203,6 @@ test("a transaction gets what its lock covers, and is refused what would wait fo
   });
 });
 
-test("a call with until takes a kept lock back, and a call without it does not get the lock", async () => {
-  const [first, second] = [await newCounter(), await newCounter()];
-  await inTransaction(async (until) => {
-    const token = await locks.withLock(first, { ttlMs, until }, (held) => held.token);
-    await assert.rejects(locks.lock(first, { waitMs: 0 }), { name: "NotAcquired" });
-    assert.ok(await other.check(first, token));
-    const write = () => locks.withLock(second, { ttlMs }, (held) => add(until, held, second).then(() => held.token));
-    const [kept] = await Promise.all([write()]);
-    const [again] = await Promise.all([locks.lock(second, { until, waitMs: 0 })]);
-    assert.equal(again.token, kept);
-  });
-  assert.deepEqual([await other.get(first), await other.get(second)], [null, null]);
-});
-
 test("maxHoldMs and an expiry end the lock after its block, and the transaction cannot take it again", async () => {
   for (const maxHoldMs of [300, undefined]) {
     const name = randomUUID();
@@ -238,7 +215,8 @@ test("maxHoldMs and an expiry end the lock after its block, and the transaction 
         await eventually(async () => losses === 1 && (await other.get(name)) === null);
         await assert.rejects(locks.lock(name, { until }), { name: "LockLost" });
         await assert.rejects(held.release(), { name: "LockLost" });
-        await assert.rejects(until.query("COMMIT"), /^LockLost: the transaction was rolled back/);
+        await assert.rejects(until.end("COMMIT"), /^LockLost: the transaction was rolled back/);
+        await until.end("ROLLBACK");
       }),
     );
     assert.match(String(warnings), /was lost before its transaction ended/);
@@ -256,14 +234,9 @@ test("closing the client does not free the lock", async () => {
   assert.equal(await other.get(id), null);
 });
 
-test("a handle without a transaction, or without a visible end, is refused", async () => {
-  const [name, connection] = [randomUUID(), await database.connect()];
-  const take = (until: unknown) => locks.withLock(name, { until: until as Handle }, () => assert.fail());
-  for (const handle of [database, connection, withKnex, withTypeOrm, drizzle(database)]) {
-    await assert.rejects(take(handle), /^UsageError.*begin a transaction/);
+test("a handle that does not report the end of a transaction is refused", async () => {
+  for (const until of [database, withKnex, drizzle(database), null]) {
+    const call = locks.withLock(randomUUID(), { until: until as Handle }, () => assert.fail());
+    await assert.rejects(call, /^UsageError.*locks\.transaction/);
   }
-  await assert.rejects(take({ query: () => assert.fail() }), /^UsageError.*commit inside its block/);
-  await assert.rejects(take(null), { name: "InvalidArgument" });
-  await assert.rejects(take({}), /^InvalidArgument.*"Prisma" in docs/);
-  connection.release();
 });

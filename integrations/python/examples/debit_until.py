@@ -1,10 +1,10 @@
 import os
 
-from sqlalchemy import create_engine, text
+from sqlalchemy import create_engine
 from sqlalchemy.orm import Session
 
 import holdfast
-from holdfast.guard import fenced_update
+from holdfast.guard import claim, fenced_update
 
 locks = holdfast.connect()
 engine = create_engine(os.environ["DATABASE_URL"])
@@ -12,8 +12,7 @@ engine = create_engine(os.environ["DATABASE_URL"])
 
 def debit(session: Session, amount: int) -> bool:
     with locks.lock("accounts/1", wait=60, until=session) as held:  # lasts until the commit or the rollback
-        fenced_update(session, held, "accounts", where={"id": 1})  # from here on, earlier holders are refused
-        balance = session.scalar(text("SELECT balance FROM accounts WHERE id = 1"))
+        balance = claim(session, held, "accounts", where={"id": 1})["balance"]  # earlier holders are refused now
         if balance < amount:
             return False
         fenced_update(session, held, "accounts", {"balance": balance - amount}, where={"id": 1})

@@ -17,7 +17,7 @@ from pathlib import Path
 
 import holdfast
 import holdfast.aio
-from holdfast.guard import fenced_update
+from holdfast.guard import overwrite
 
 TIMEOUT = float(os.environ.get("TIMEOUT", "60"))
 MAX_THREADS = 2000
@@ -139,7 +139,7 @@ class Threads:
         import psycopg2
 
         with psycopg2.connect(url) as database:
-            fenced_update(database, held[name].token, "orders", {"state": "python"}, where={"id": row})
+            overwrite(database, held[name].token, "orders", {"state": "python"}, where={"id": row})
 
     def lock_all(self, name, other, *words):
         return keep(self.locks.lock_all([name, other], **options(words)))

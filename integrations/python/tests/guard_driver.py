@@ -1,35 +1,349 @@
-"""Runs the programs of the guard scenarios and BankIT. The class Steps there explains each step.
+"""Runs the programs of GuardsIT. The class Steps there explains each step.
 
-One interpreter serves threads and asyncio. For a synchronous library, it never suspends, and runs in a thread.
+One coroutine interprets the steps for all libraries. With a synchronous library, it never suspends.
 """
 
 import asyncio
 import contextlib
-import copy
+import enum
+import functools
 import importlib
 import inspect
 import json
-import logging
-import os
+import sqlite3
 import sys
 import threading
 import traceback
-import types
-from concurrent.futures import ThreadPoolExecutor
+from typing import Any, NamedTuple
+from urllib.parse import urlsplit
 
-from libraries import LIBRARIES, Psycopg2
+import django.conf
+import sqlalchemy
+import sqlalchemy.orm
+from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine
 
-import holdfast
 import holdfast.aio
+import holdfast.guard.aio
 
-ERRORS = "LockLost", "NotAcquired", "StaleToken", "RowMissing", "InvalidArgument", "UsageError"
-locks, async_locks = holdfast.connect(timeout=60), holdfast.aio.connect(timeout=60)
-libraries, pauses, output = {}, {}, threading.Lock()
-unreleased = []
+POOL_SIZE = 8
+
+django.conf.settings.configure(DATABASES={"default": {}})
+django.setup()
+models = importlib.import_module("django.db.models")
 
 
 class Failed(Exception):
     pass
+
+
+class State(str, enum.Enum):
+    """The models store the name."""
+
+    OPEN, PAID = "open", "paid"
+
+
+class Account(sqlalchemy.orm.declarative_base()):
+    __tablename__ = "accounts"
+    id = sqlalchemy.Column(sqlalchemy.Integer, primary_key=True)
+    balance = sqlalchemy.Column(sqlalchemy.Integer)
+    state = sqlalchemy.Column(sqlalchemy.Enum(State, native_enum=False))
+
+
+class StateField(models.TextField):
+    def get_prep_value(self, value):
+        return value.name
+
+    def from_db_value(self, value, *_):
+        return State[value]
+
+
+class DjangoAccount(models.Model):
+    id, balance, state = models.IntegerField(primary_key=True), models.IntegerField(), StateField()
+
+    class Meta:
+        app_label, db_table = "bank", "accounts"
+
+
+async def result(value):
+    return await value if inspect.isawaitable(value) else value
+
+
+async def inside(manager, body):
+    if hasattr(manager, "__aenter__") and asyncio._get_running_loop():
+        async with manager as it:
+            return await body(it)
+    with manager as it:
+        return await body(it)
+
+
+def place(url):
+    parts = urlsplit(url)
+    return {"host": parts.hostname, "port": parts.port, "user": parts.username, "database": parts.path[1:]}
+
+
+class DbApi:
+    """`source` is what a locked transaction gets. `connection` lends a handle, and commits after its block."""
+
+    is_async, table, paid = False, "accounts", "PAID"
+
+    def __init__(self, source):
+        self.source = source
+
+    @contextlib.contextmanager
+    def connection(self):
+        with contextlib.closing(self.source()) as database:
+            yield database
+            database.commit()
+
+    def own(self):
+        return self.connection()
+
+    async def sql(self, database, text):
+        with contextlib.closing(database.cursor()) as cursor:
+            cursor.execute(text)
+            return cursor.fetchall() if cursor.description else None
+
+    async def load(self, database, key):
+        return {"balance": (await self.sql(database, f"SELECT balance FROM accounts WHERE id = {key}"))[0][0]}
+
+    async def change(self, database, key, name, value):
+        await self.sql(database, f"UPDATE accounts SET {name} = '{value}' WHERE id = {key}")
+
+
+class Sqlite(DbApi):
+    def __init__(self, url):
+        super().__init__(lambda: sqlite3.connect(urlsplit(url).path, timeout=60))
+
+    @contextlib.contextmanager
+    def own(self):
+        with self.connection() as database:
+            database.execute("BEGIN")
+            yield database
+
+
+class Psycopg2(DbApi):
+    def __init__(self, url):
+        super().__init__(importlib.import_module("psycopg2.pool").ThreadedConnectionPool(2, 50, url))
+
+    @contextlib.contextmanager
+    def connection(self):
+        database = self.source.getconn()
+        try:
+            with database:
+                yield database
+        finally:
+            self.source.putconn(database)
+
+
+class Psycopg(DbApi):
+    def __init__(self, url):
+        pools = importlib.import_module("psycopg_pool")
+        super().__init__(pools.ConnectionPool(url, min_size=1, max_size=POOL_SIZE, timeout=100, open=True))
+        self.connection = self.source.connection
+
+
+class Django(DbApi):
+    table, paid = DjangoAccount, State.PAID
+
+    def __init__(self, url):
+        self.db, at, scheme = importlib.import_module("django.db"), place(url), urlsplit(url).scheme
+        own = {"HOST": at["host"], "PORT": at["port"], "USER": at["user"], "NAME": at["database"], "OPTIONS": {}}
+        if scheme == "sqlite":
+            scheme, own = "sqlite3", {"NAME": urlsplit(url).path, "OPTIONS": {"timeout": 60}}
+        self.alias, own["ENGINE"] = url, "django.db.backends." + scheme
+        self.db.connections.settings[url] = {**self.db.connections["default"].settings_dict, **own}
+
+    @property
+    def source(self):
+        return self.db.connections[self.alias]
+
+    def connection(self):
+        return contextlib.nullcontext(self.source)
+
+    @contextlib.contextmanager
+    def own(self):
+        with self.db.transaction.atomic(self.alias):
+            yield self.source
+
+    async def load(self, _, key):
+        return DjangoAccount.objects.using(self.alias).get(id=key)
+
+    async def change(self, database, key, name, value):
+        account = await self.load(database, key)
+        setattr(account, name, value)
+        account.save(update_fields=[name])
+
+
+class SqlAlchemy(DbApi):
+    table, paid = Account, State.PAID
+
+    def __init__(self, url):
+        mysql = "mysql+mysqldb:" if importlib.util.find_spec("MySQLdb") else "mysql+pymysql:"
+        url = url.replace("mysql:", mysql).replace("postgresql:", "postgresql+psycopg2:")
+        url = url.replace("sqlite://", "sqlite:///")
+        options = {"connect_args": {"timeout": 60}} if url.startswith("sqlite") else {"pool_size": POOL_SIZE}
+        super().__init__(sqlalchemy.orm.sessionmaker(sqlalchemy.create_engine(url, **options)))
+
+    def connection(self):
+        return self.source.begin()
+
+    async def sql(self, session, text):
+        await result(session.execute(sqlalchemy.text(text)))
+
+    async def load(self, session, key):
+        account = await result(session.get(Account, key))
+        session.info[key] = account  # as the variable of a program would, so that the session keeps it
+        return account
+
+    async def change(self, session, key, name, value):
+        setattr(await self.load(session, key), name, value)
+
+
+class AsyncSqlAlchemy(SqlAlchemy):
+    is_async = True
+
+    def __init__(self, url):
+        url = url.replace("mysql:", "mysql+aiomysql:").replace("postgresql:", "postgresql+asyncpg:")
+        self.source = sqlalchemy.orm.sessionmaker(create_async_engine(url, pool_size=POOL_SIZE), class_=AsyncSession)
+
+    @contextlib.asynccontextmanager
+    async def connection(self):
+        async with self.source() as session, session.begin():
+            yield session
+
+
+class Asyncpg(DbApi):
+    is_async = True
+
+    def __init__(self, url):
+        async def create():
+            return await importlib.import_module("asyncpg").create_pool(url, min_size=1, max_size=POOL_SIZE)
+
+        super().__init__(asyncio.run_coroutine_threadsafe(create(), loop).result())
+        self.lend = self.source.acquire
+
+    @contextlib.asynccontextmanager
+    async def connection(self):
+        async with self.lend() as database, database.transaction():
+            yield database
+
+    async def sql(self, database, text):
+        return await database.fetch(text)
+
+
+class AsyncPsycopg(Asyncpg):
+    def __init__(self, url):
+        pools = importlib.import_module("psycopg_pool")
+        self.source = pools.AsyncConnectionPool(url, min_size=1, max_size=POOL_SIZE, timeout=100, open=False)
+        self.lend = self.source.connection
+        asyncio.run_coroutine_threadsafe(self.source.open(), loop).result()
+
+    async def sql(self, database, text):
+        cursor = await database.execute(text)
+        return await cursor.fetchall() if cursor.description else None
+
+
+def connecting(module, **options):
+    return lambda url: DbApi(lambda: importlib.import_module(module).connect(**place(url), **options))
+
+
+LIBRARIES = {
+    "asyncpg": Asyncpg,
+    "django": Django,
+    "mysql-connector": connecting("mysql.connector", use_pure=True),  # its C library lacks the login
+    "mysqlclient": connecting("MySQLdb"),
+    "psycopg": Psycopg,
+    "psycopg-async": AsyncPsycopg,
+    "psycopg2": Psycopg2,
+    "pymysql": connecting("pymysql"),
+    "sqlalchemy": SqlAlchemy,
+    "sqlalchemy-async": AsyncSqlAlchemy,
+    "sqlite3": Sqlite,
+}
+
+
+class Place(NamedTuple):
+    handle: Any = None
+    own: Any = None
+    """The program's own transaction, which a locked one then gets instead of the pool."""
+    fence: Any = None
+
+
+class Program:
+    def __init__(self, number, library):
+        self.number, self.library, self.balance = number, library, 0
+        self.locks, self.guard = (async_locks, holdfast.guard.aio) if library.is_async else (locks, holdfast.guard)
+        self.proceed = threading.Semaphore(0)
+
+    async def run(self, steps):
+        try:
+            await self.all(steps, Place())
+            say(id=self.number, state="ended", error="")
+        except Exception as error:  # noqa: BLE001 (the test judges it)
+            say(id=self.number, state="ended", error=kind_of(error), message=traceback.format_exc())
+
+    async def all(self, steps, at):
+        for step in steps:
+            await self.one(at, *step)
+
+    async def one(self, at, name, first, second, body):
+        library = self.library
+
+        def then(*fields):
+            return lambda it: self.all(body, at._replace(**dict.fromkeys(fields, it)))
+
+        if name == "transaction":
+            await inside(self.locks.transaction(first, at.own or library.source, ttl=second / 1000), then("handle"))
+        elif name == "under":
+            await inside(self.guard.fenced_transaction(library.source, at.fence, first, commit=True), then("handle"))
+        elif name == "own":
+            await inside(library.own(), then("handle", "own"))
+        elif name == "lock":
+            await inside(self.locks.lock(first, ttl=600, shared=second), then("fence"))
+        elif name == "token":
+            await then("fence")(int(first))
+        elif name == "ignore":
+            with contextlib.suppress(Exception):
+                await self.all(body, at)
+        elif name == "release":
+            await result(at.fence.release())
+        elif name == "pause":
+            say(id=self.number, state="paused")
+            wait = self.proceed.acquire
+            await result(loop.run_in_executor(None, wait) if library.is_async else wait())
+        elif name == "fail":
+            raise Failed
+        elif at.handle is None:
+            await inside(library.connection(), lambda it: self.use(it, at.fence, name, first, second))
+        else:
+            await self.use(at.handle, at.fence, name, first, second)
+
+    async def use(self, handle, fence, name, first, second):
+        library, row = self.library, {"id": first}
+        guarded = handle, fence, library.table
+        if name in ("read", "claim"):
+            found = library.load(handle, first) if name == "read" else self.guard.claim(*guarded, where=row)
+            account = await result(found)
+            self.account, self.balance = account, account["balance"] if isinstance(account, dict) else account.balance
+        elif name == "write":
+            await library.change(handle, first, "balance", self.balance - 30)
+        elif name == "pay":
+            await library.change(handle, first, "state", library.paid)
+        elif name == "update":
+            await result(self.guard.fenced_update(*guarded, {"balance": self.balance - 30}, where=row))
+        elif name == "overwrite":
+            options = {"add": {"balance": -30}, "where": {**row, "balance >=": 30}, "once": second}
+            await result(self.guard.overwrite(*guarded, {"state": library.paid}, **options))
+        else:
+            assert name == "sql", name
+            await library.sql(handle, first)
+
+
+def kind_of(error):
+    if isinstance(error, (holdfast.UsageError, holdfast.InvalidArgument)):
+        return "Refused"
+    kinds = Failed, holdfast.LockLost, holdfast.StaleToken, holdfast.RowMissing
+    return next((it.__name__ for it in kinds if isinstance(error, it)), "Other")
 
 
 def say(**message):
@@ -37,172 +351,25 @@ def say(**message):
         print(json.dumps(message), flush=True)
 
 
-async def result(value):
-    return await value if inspect.isawaitable(value) else value
-
-
-async def inside(block, work):
-    if hasattr(block, "__aenter__"):
-        async with block as value:
-            return await work(value)
-    with block as value:
-        return await work(value)
-
-
-class Program:
-    held = database = None
-    is_handle_unknown = False
-
-    def __init__(self, number, library):
-        self.number, self.library, self.balances, self.tokens = number, library, {}, []
-        self.locks = async_locks if library.is_async else locks
-
-    @property
-    def guard(self):
-        return importlib.import_module("holdfast.guard.aio" if self.library.is_async else "holdfast.guard")
-
-    async def run(self, steps, **changes):
-        scope = copy.copy(self)
-        vars(scope).update(changes)
-        for verb, *arguments in steps:
-            await getattr(scope, {"try": "try_"}.get(verb, verb.replace("-", "_")))(*arguments)
-
-    async def connected(self, work):
-        if self.database is not None:
-            return await result(work(self.database))
-        return await inside(self.library.connection(), lambda database: result(work(database)))
-
-    def handle(self, database):
-        wrapper = types.SimpleNamespace(cursor=lambda: database.cursor(), execute=lambda *it: database.execute(*it))
-        return wrapper if self.is_handle_unknown else database
-
-    def lock(self, names, ttl_ms, body):
-        return inside(self.locks.lock_all(names, ttl=ttl_ms / 1000), lambda held: self.run(body, held=held))
-
-    def lock_until(self, names, ttl_ms, max_hold_ms, body):
-        def work(database):
-            options = {"ttl": ttl_ms / 1000, "max_hold": max_hold_ms / 1000 or None, "until": self.handle(database)}
-            return inside(self.locks.lock_all(names, **options), lambda it: self.run(body, held=it, database=database))
-
-        return self.connected(work)
-
-    async def lock_until_nothing(self, name):
-        unreleased.append(await result(self.locks.lock(name, until=None)))
-
-    async def together(self, steps):
-        if self.library.is_async:
-            await asyncio.gather(*(self.run([it]) for it in steps))
-        elif hasattr(self.database, "vendor"):  # a transaction of Django has one thread
-            await self.run(steps)
-        else:
-            with ThreadPoolExecutor(len(steps)) as threads:
-                list(threads.map(lambda it: run_without_loop(self.run([it])), steps))
-
-    async def report_token(self):
-        self.tokens.append(str(self.held.token))
-
-    async def check(self):
-        self.held.check()
-
-    def token(self, token, body):
-        return self.run(body, held=int(token))
-
-    def release(self):
-        return result(self.held.release())
-
-    def transaction(self, body):
-        return inside(self.library.transaction(), lambda database: self.run(body, database=database))
-
-    def fenced(self, resource, body):
-        is_in_doubt = isinstance(self.library, Psycopg2) and self.database is not None
-        return self.fenced_commit(resource, False if is_in_doubt else None, body)
-
-    def fenced_commit(self, resource, commit, body):
-        def work(database):
-            block = self.guard.fenced_transaction(self.handle(database), self.held, resource, commit=commit)
-            return inside(block, lambda _: self.run(body, database=database))
-
-        return self.connected(work)
-
-    def sql(self, text):
-        return self.connected(lambda database: self.library.sql(database, text))
-
-    def update(self, values, **options):
-        return self.connected(
-            lambda it: self.guard.fenced_update(self.handle(it), self.held, "accounts", values, **options)
-        )
-
-    def claim(self, account):
-        return self.update(None, where={"id": account})
-
-    async def read(self, account):
-        self.balances[account] = (await self.sql(f"SELECT balance FROM accounts WHERE id = {account}"))[0][0]
-
-    def write(self, account, amount):
-        return self.update({"balance": self.balances[account] + amount}, where={"id": account})
-
-    def store(self, account, amount):
-        return self.sql(f"UPDATE accounts SET balance = {self.balances[account] + amount} WHERE id = {account}")
-
-    def add(self, column, value, amount, once):
-        return self.update(None, add={"balance": amount}, where={column: value}, once=once)
-
-    def unknown_handle(self, body):
-        return self.run(body, is_handle_unknown=True)
-
-    async def try_(self, body):
-        with contextlib.suppress(Exception):
-            await self.run(body)
-
-    def fail(self):
-        raise Failed
-
-    async def pause(self):
-        event = pauses[self.number] = asyncio.Event() if self.library.is_async else threading.Event()
-        say(id=self.number, state="paused")
-        await result(event.wait())
-
-
-async def report(program, steps):
-    try:
-        await program.run(steps)
-        say(id=program.number, state="ended", tokens=program.tokens)
-    except Exception as e:  # noqa: BLE001 (the test gets it)
-        name = next((it for it in ERRORS if isinstance(e, getattr(holdfast, it))), None)
-        name = name or ("Failed" if isinstance(e, Failed) else "Other")
-        tokens = {it: str(getattr(e, it, None) or "") for it in ("token", "newest")}
-        message = traceback.format_exc() if name == "Other" else str(e)
-        say(id=program.number, state="ended", error=name, message=message, tokens=program.tokens, **tokens)
-
-
-def run_without_loop(coroutine):
+def run_in_thread(coroutine):
     with contextlib.suppress(StopIteration):
         coroutine.send(None)
+    importlib.import_module("django.db").connections.close_all()
 
 
-class Warnings(logging.Handler):
-    def emit(self, record):
-        say(warning=record.getMessage())
+locks, async_locks = holdfast.connect(timeout=60), holdfast.aio.connect(timeout=60)
+output, loop, programs = threading.Lock(), asyncio.new_event_loop(), {}
+loop.set_default_executor(importlib.import_module("concurrent.futures").ThreadPoolExecutor(100))
+threading.Thread(target=loop.run_forever, daemon=True).start()
+library_of = functools.lru_cache(None)(lambda name, url: LIBRARIES[name](url))
 
-
-async def main():
-    logging.captureWarnings(True)
-    for name in ("holdfast", "py.warnings"):
-        logging.getLogger(name).addHandler(Warnings())
-    tasks = []
-    while line := await asyncio.to_thread(sys.stdin.readline):
-        order = json.loads(line)
-        if "continue" in order:
-            pauses.pop(order["continue"]).set()
-            continue
-        key = order["library"], order["url"]
-        libraries[key] = libraries.get(key) or LIBRARIES[key[0]](key[1])
-        work = report(Program(order["id"], libraries[key]), order["steps"])
-        if libraries[key].is_async:
-            tasks.append(asyncio.create_task(work))
-        else:
-            threading.Thread(target=run_without_loop, args=(work,), daemon=True).start()
-    os._exit(0)
-
-
-asyncio.run(main())
+for line in sys.stdin:
+    order = json.loads(line)
+    if "steps" not in order:
+        programs[order["id"]].proceed.release()
+        continue
+    program = programs[order["id"]] = Program(order["id"], library_of(order["library"], order["url"]))
+    if program.library.is_async:
+        program.future = asyncio.run_coroutine_threadsafe(program.run(order["steps"]), loop)
+    else:
+        threading.Thread(target=run_in_thread, args=[program.run(order["steps"])], daemon=True).start()

@@ -19,12 +19,5 @@ type Cluster interface {
 	State(owner string, token int64) (isHeld bool, revocation *wire.Notice)
 }
 
-// NoteTransaction tells a *holdfast.Held that a guard has used it in a transaction. It ignores other values of held.
-var NoteTransaction func(held any, transaction Transaction)
-
-// Transaction is a database transaction that any goroutine can ask and end. Values for the same transaction are equal.
-type Transaction interface {
-	IsOpen() bool
-	// PreventCommit does nothing after the end of the transaction. It can block, but takes effect before that.
-	PreventCommit()
-}
+// IsShared reports whether a value is a *holdfast.Held of a shared lock or a semaphore.
+var IsShared func(held any) bool

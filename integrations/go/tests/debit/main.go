@@ -36,28 +36,15 @@ func main() {
 
 func debit(ctx context.Context, locks *holdfast.Client, db *sql.DB) (isDebited bool, err error) {
 	// docs:begin debit
-	accounts := guard.Table{Dialect: guard.PostgreSQL, Name: "accounts"}
-	row := guard.Where{"id": 1}
+	bank := guard.SQL(db, guard.PostgreSQL)
 
-	err = locks.WithLock(ctx, "accounts/1", func(ctx context.Context, held *holdfast.Held) error {
-		tx, err := db.BeginTx(ctx, nil) // a loss of the lock rolls it back
-		if err != nil {
-			return err
-		}
-		defer tx.Rollback()
-		if err := accounts.Claim(ctx, tx, held, row); err != nil { // from here on, earlier holders are refused
-			return err
-		}
+	err = guard.Transaction(ctx, locks, "accounts/1", bank, func(ctx context.Context, tx *sql.Tx) error {
 		var balance int64
-		err = tx.QueryRowContext(ctx, "SELECT balance FROM accounts WHERE id = 1").Scan(&balance)
-		if err != nil || balance < 30 {
+		err := tx.QueryRowContext(ctx, "SELECT balance FROM accounts WHERE id = 1").Scan(&balance)
+		if isDebited = balance >= 30; err != nil || !isDebited {
 			return err
 		}
-		if err := accounts.Update(ctx, tx, held, row, guard.Set{"balance": balance - 30}); err != nil {
-			return err
-		}
-		err = tx.Commit()
-		isDebited = err == nil
+		_, err = tx.ExecContext(ctx, "UPDATE accounts SET balance = $1 WHERE id = 1", balance-30)
 		return err
 	}, holdfast.MaxWait(time.Minute))
 	// docs:end

@@ -225,7 +225,7 @@ func (d *driver) runWithHeld(verb, name string, words []string) (any, error) {
 		defer db.Close()
 		// With the bare token, the write reaches the database.
 		orders := guard.Table{Dialect: dialect, Name: "orders"}
-		return "ok", orders.Update(ctx, db, guard.BareToken(held.Token()), guard.Where{"id": words[1]}, guard.Set{"state": "go"})
+		return "ok", orders.Overwrite(ctx, db, guard.BareToken(held.Token()), guard.Where{"id": words[1]}, guard.Set{"state": "go"})
 	case "on-loss":
 		context.AfterFunc(held.Context(), func() { os.WriteFile(words[0], nil, 0o600) })
 	case "hang-on-loss":

@@ -1,8 +1,11 @@
+// Presents a token to the table of fencing tokens. The clients for the other languages send the same statements.
 import { inspect } from "node:util";
-import { HoldEnded, InvalidArgument, RowMissing, StaleToken, UsageError } from "../errors.js";
+import { HoldEnded, InvalidArgument, StaleToken, UsageError } from "../errors.js";
 import { Held } from "../held.js";
 import type { LeaseUse } from "../lease-use.js";
-import type { Link } from "./types.js";
+import { describes, type Adapter } from "./handles.js";
+
+const NOT_INSTALLED = /^(3F000|42883|1146)$|no such table/;
 
 /** @internal The hold or the bare token that a guard was given. */
 export class Fence {
@@ -16,6 +19,12 @@ export class Fence {
     }
     this.token = token;
     this.#use = Held.useOf(held);
+    if (this.#use && this.#use.lease.request.terms.mode !== "EXCLUSIVE") {
+      throw new InvalidArgument(
+        "a guard needs an exclusive lock, because the holders of a shared lock or a semaphore would refuse each" +
+          " other's tokens",
+      );
+    }
   }
 
   /** Throws if the hold is known to have ended. */
@@ -25,66 +34,49 @@ export class Fence {
     throw new HoldEnded(`the write to ${resource} was refused: ${message}`, this.token);
   }
 
-  /** Like `check`, but accepts a lock that the program has released, and that is kept for this commit. */
-  checkBeforeCommit(resource: string): void {
-    if (!this.#use?.lease.isLive()) this.check(resource);
-  }
-
-  /**
-   * Runs the statements of one guarded write, and lets the lock last until the end of their transaction. A missing row
-   * counts too, because the program can insert it under the lock. A refused token has written nothing.
-   */
-  async write(link: Link, resource: string, send: () => Promise<void>): Promise<void> {
-    if (this.#use && !link.onEnd && (await link.isInTransaction())) {
-      throw new UsageError(
-        `nothing was written to ${resource}, because the guard cannot see the end of this transaction, so its lock could` +
-          " end before the commit. Pass the client of pg itself, or an implementation of `Transaction`",
-      );
-    }
-    this.check(resource);
-    const lease = this.#use?.lease;
-    const end = lease?.beginWrite(link.connection);
-    let needsLock = true;
-    try {
-      await send();
-    } catch (error) {
-      needsLock = error instanceof RowMissing;
-      throw error;
-    } finally {
-      if (lease && end && needsLock && link.onEnd) {
-        link.beforeCommit?.(lease.checkBeforeCommit);
-        link.onEnd(end);
-      } else end?.();
-    }
-  }
-
-  /**
-   * Runs the write to one row or resource, and tells it whether to refuse its own token. A hold that was taken back has
-   * the token of an earlier block, so `once` applies only from its second write.
-   */
-  async withOnce(once: boolean, target: () => string, write: (once: boolean) => Promise<void>): Promise<void> {
-    const written = this.#use?.written;
-    const key = written && target();
-    if (!key || written.has(key)) return write(once);
-    written.add(key);
-    try {
-      await write(false);
-    } catch (error) {
-      if (error instanceof RowMissing || error instanceof HoldEnded) written.delete(key);
-      throw error;
-    }
-  }
-
   refusal(resource: string, newest: bigint): StaleToken {
     const { token } = this;
     const cause =
       newest === token ? "has claimed it or has written already" : `is stale, and the newest one is ${newest}`;
-    return new StaleToken(
-      `the write to ${resource} was refused: token ${token} ${cause}`,
-      "STALE",
-      false,
-      token,
-      newest,
-    );
+    const message = `the write to ${resource} was refused: token ${token} ${cause}`;
+    return new StaleToken(message, "STALE", false, token, newest);
+  }
+
+  /** Locks the rows of the resources until the transaction ends, or throws `StaleToken`. */
+  async present(transaction: Adapter, resources: readonly string[], once: boolean): Promise<void> {
+    const [dialect, sorted] = [await transaction.dialect(), resources.toSorted()];
+    if (once && dialect !== "postgresql") throw new InvalidArgument(`\`once\` needs PostgreSQL, not ${dialect}`);
+    this.check(sorted.join(", "));
+    try {
+      if (dialect === "postgresql") await this.#callFunction(transaction, sorted, once);
+      else await this.#writeTable(transaction, sorted, dialect === "mysql");
+    } catch (error) {
+      if (!describes(error, NOT_INSTALLED)) throw error;
+      const command = { postgresql: "postgres", mysql: "mariadb", sqlite: "sqlite" }[dialect];
+      const remedy = `create it with the SQL of \`holdfast guard ${command}\``;
+      throw Object.assign(new UsageError(`the database has no table for fencing tokens; ${remedy}`), { cause: error });
+    }
+    this.check(sorted.join(", ")); // the statement can have waited for an earlier holder
+  }
+
+  async #callFunction(transaction: Adapter, resources: string[], once: boolean): Promise<void> {
+    for (const name of resources) {
+      const sql = `SELECT holdfast.present(?, ${this.token}, ${!once})::text AS newest`;
+      const { newest } = (await transaction.execute(sql, [name])).rows[0]!;
+      if (newest !== null) throw this.refusal(name, BigInt(newest as string));
+    }
+  }
+
+  /** The query comes last, because it begins the snapshot. That must not happen before all rows are locked. */
+  async #writeTable(transaction: Adapter, resources: string[], isMysql: boolean): Promise<void> {
+    const rows = resources.map(() => `(?, ${this.token})`).join(", ");
+    const keepNewest = isMysql
+      ? "ON DUPLICATE KEY UPDATE token = GREATEST(token, VALUES(token))"
+      : "ON CONFLICT (resource) DO UPDATE SET token = max(token, excluded.token)";
+    await transaction.execute(`INSERT INTO holdfast_fencing (resource, token) VALUES ${rows} ${keepNewest}`, resources);
+    const names = `''${", ?".repeat(resources.length)}`;
+    const sql = `SELECT CAST(max(token) AS char) AS newest FROM holdfast_fencing WHERE resource IN (${names})`;
+    const newest = BigInt(String((await transaction.execute(sql, resources)).rows[0]?.newest ?? 0));
+    if (newest !== this.token) throw this.refusal(resources.join(", "), newest);
   }
 }

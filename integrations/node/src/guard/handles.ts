@@ -1,140 +1,262 @@
-// Finds out what a handle is. knex, Drizzle and TypeORM begin the transactions, and lend the driver's connection.
-import { InvalidArgument, UsageError } from "../errors.js";
-import { adaptMysql2 } from "./mysql.js";
-import { adaptPg, adaptWrapper } from "./pg.js";
-import type { Adapter, Database, Transaction } from "./types.js";
+// Runs statements and transactions in the way of each library, and only through its public interface.
+import { InvalidArgument } from "../errors.js";
+import type { Dialect, Transaction, TransactionSource } from "./types.js";
 
-interface Library {
-  transaction<T>(work: (handle: unknown) => Promise<T>): Promise<T>;
-}
-
-interface Knex extends Library {
-  client: { acquireConnection(): Promise<object>; releaseConnection(connection: object): Promise<void> };
-  isTransaction?: boolean;
-  isCompleted?(): boolean;
-}
-
-interface QueryRunner {
-  isReleased: boolean;
-  connect(): Promise<object>;
-  release(): Promise<void>;
-}
-
-interface EntityManager extends Library {
-  queryRunner?: QueryRunner;
-  /** Is named `connection` before TypeORM 1. */
-  dataSource?: { createQueryRunner(): QueryRunner };
-  connection: { createQueryRunner(): QueryRunner };
-}
-
-const KNOWN_HANDLES =
-  "a pool, connection or transaction of pg, mysql2, knex, Drizzle or TypeORM, or an implementation of `Transaction`";
+/* eslint-disable-next-line @typescript-eslint/no-explicit-any -- no library is installed to give its types */
+type Any = any;
 
 /** @internal */
-export const RECIPE =
-  'For Prisma, Sequelize, Kysely or postgres.js, adapt the recipe under "Prisma" in docs/developers/guard-reference.md';
+export type Row = Record<string, unknown>;
 
-/** @internal Throws `InvalidArgument` for an unknown handle, at the latest when its connection is borrowed. */
-export function adapt(handle: unknown, role = "the database"): Adapter {
-  if (Object(handle) !== handle) throw unknown(handle, role);
-  const it = handle as object;
-  const adapter = adaptOwn(it) ?? adaptKnex(it) ?? adaptDrizzle(it) ?? adaptTypeOrm(it) ?? adaptDriver(it);
-  if (adapter) return adapter;
-  if (typeof (it as Database).query === "function") return adaptWrapper(it as Database, () => unknown(it, role));
-  throw unknown(it, role);
+/** @internal How a guard uses one handle. */
+export interface Adapter {
+  /** What a program passes to its library's functions. */
+  readonly handle: object;
+  /** Is set if all statements of the handle use this one connection, so that transactions must take turns. */
+  readonly connection?: object;
+  dialect(): Promise<Dialect>;
+  /** Runs one statement, whose placeholders are `?`. */
+  execute(sql: string, values?: unknown[]): Promise<{ rows: Row[]; rowCount: number }>;
+  isInTransaction(): Promise<boolean>;
+  /** Runs work in a new transaction of the library. */
+  begin<T>(work: (transaction: Adapter) => Promise<T>): Promise<T>;
 }
 
-function unknown(handle: unknown, role: string): InvalidArgument {
-  const what = Object(handle) === handle ? `an unknown ${handle!.constructor?.name ?? "object"}` : typeof handle;
-  const hint = handle instanceof Promise ? "await it" : `pass ${KNOWN_HANDLES}. ${RECIPE}`;
-  return new InvalidArgument(`${role} is ${what}, so nothing was written; ${hint}`);
+/** What differs between the libraries. The result of `send` can have the shape of any driver. */
+interface Library {
+  dialect?: Dialect;
+  connection?: object;
+  send(sql: string, values: unknown[], dialect: Dialect): unknown;
+  isInTransaction(): unknown;
+  begin?(work: (handle: object) => Promise<unknown>): Promise<unknown>;
 }
 
-function adaptDriver(handle: object): Adapter | undefined {
-  return adaptPg(handle) ?? adaptMysql2(handle);
+const MYSQL_IN_TRANSACTION = 1;
+const dialects = new WeakMap<object, Dialect>();
+
+/** @internal Throws `InvalidArgument` for an unknown handle. */
+export function adapt(given: unknown, known?: Dialect): Adapter {
+  const it: Any = Object(given);
+  const handle = typeof it.promise === "function" ? it.promise() : (it.manager?.getRepository ? it.manager : it);
+  const library = ofOrm(handle) ?? ofDriver(handle) ?? refuse(given);
+  const send = async (sql: string, values: unknown[], dialect: Dialect) =>
+    resultOf(await library.send(sql, values, dialect));
+  const dialect = async () => {
+    known ??= library.dialect ?? dialects.get(handle) ?? (await askDialect((sql) => send(sql, [], "mysql")));
+    dialects.set(handle, known);
+    return known;
+  };
+  return {
+    handle,
+    connection: library.connection && (handle === it ? library.connection : it),
+    dialect,
+    execute: async (sql, values = []) => send(sql, values, await dialect()),
+    isInTransaction: async () => Boolean(await library.isInTransaction()),
+    async begin<T>(work: (transaction: Adapter) => Promise<T>) {
+      if (!library.begin) refuse(given);
+      const own = "beginTransaction" in handle && !handle.query ? undefined : await dialect();
+      return (await library.begin((inner) => work(adapt(inner, own)))) as T;
+    },
+  };
 }
 
-function driverOf(library: string, connection: unknown): Adapter {
-  const adapter = Object(connection) === connection ? adaptDriver(connection as object) : undefined;
-  if (adapter) return adapter;
+function refuse(given: unknown): never {
+  const what = Object(given) === given ? `an unknown ${given!.constructor?.name ?? "object"}` : typeof given;
   throw new InvalidArgument(
-    `${library} uses an unknown driver; use it with pg or mysql2, or implement \`Transaction\``,
+    `the database is ${what}, so nothing was written; pass a pool, connection or transaction of pg, mysql2,` +
+      ' node:sqlite, knex, Drizzle, TypeORM, Kysely or Prisma. For another library, see "Other libraries for Node.js"' +
+      " in docs/developers/guard-reference.md",
   );
 }
 
-function ended(library: string): UsageError {
-  return new UsageError(`this transaction of ${library} has ended; await the guard inside the transaction`);
-}
-
-function adaptOwn(handle: Partial<Transaction>): Adapter | undefined {
-  if (typeof handle.dialect !== "string" || typeof handle.execute !== "function") return undefined;
-  if (!["postgresql", "mysql"].includes(handle.dialect) || typeof handle.onEnd !== "function") {
-    throw new InvalidArgument('a `Transaction` needs the dialect "postgresql" or "mysql", `execute` and `onEnd`');
+/** The query begins no snapshot in MySQL, and its failure does not end a transaction of SQLite. */
+async function askDialect(query: (sql: string) => Promise<{ rows: Row[] }>): Promise<Dialect> {
+  try {
+    const [row] = (await query("SELECT version() AS version")).rows;
+    return /^(PostgreSQL|CockroachDB)/.test(String(row?.version)) ? "postgresql" : "mysql";
+  } catch (error) {
+    if (describes(error, /no such function/)) return "sqlite";
+    throw error;
   }
-  if (typeof handle.beforeCommit !== "function") {
-    throw new InvalidArgument(`a \`Transaction\` needs \`beforeCommit\`, so that a loss stops the commit. ${RECIPE}`);
+}
+
+/** @internal Tests the codes and the text of an error, and of the errors of a driver that it wraps. */
+export function describes(error: unknown, pattern: RegExp, depth = 0): boolean {
+  if (Object(error) !== error || depth > 5) return false;
+  const { code, errno, sqlState, originalCode, message, cause, driverError, meta, driverAdapterError } = error as Any;
+  return (
+    [code, errno, sqlState, originalCode, message].some((it) => pattern.test(String(it))) ||
+    [cause, driverError, meta, driverAdapterError].some((it) => describes(it, pattern, depth + 1))
+  );
+}
+
+/** A driver gives rows, a count, an object with either, or a pair that begins with one of those. */
+function resultOf(result: Any): { rows: Row[]; rowCount: number } {
+  const isPair = Array.isArray(result) && (Array.isArray(result[0]) || result[0]?.affectedRows !== undefined);
+  const it = isPair ? result[0] : result;
+  const rows = Array.isArray(it) ? it : (it?.rows ?? []);
+  const count = typeof it === "number" ? it : (it?.affectedRows ?? it?.numAffectedRows ?? it?.rowCount);
+  return { rows, rowCount: rows.length || Number(count ?? 0) };
+}
+
+const hasRows = (sql: string) => /^SELECT | RETURNING /.test(sql);
+
+function numbered(sql: string, dialect: Dialect): string {
+  let count = 0;
+  return dialect === "postgresql" ? sql.replaceAll("?", () => `$${++count}`) : sql;
+}
+
+/** For a library whose statements take parameters only through a function that this package would have to import. */
+function inlined(sql: string, values: unknown[], dialect: Dialect): string {
+  let next = 0;
+  return sql.replaceAll("?", () => {
+    const it = values[next++];
+    if (it === null || typeof it === "boolean" || typeof it === "bigint" || Number.isFinite(it)) return `(${it})`;
+    const date = it instanceof Date && it.toISOString();
+    const text = date && dialect === "mysql" ? date.replace("T", " ").slice(0, -1) : date || String(it);
+    // In hexadecimal digits, no character can end the literal, whatever the settings of the connection are.
+    const hex = (it instanceof Uint8Array ? Buffer.from(it) : Buffer.from(text)).toString("hex");
+    if (it instanceof Uint8Array) return dialect === "postgresql" ? `decode('${hex}', 'hex')` : `x'${hex}'`;
+    if (dialect === "postgresql") return `E'${hex.replace(/../g, "\\x$&")}'`;
+    return dialect === "mysql" ? `_utf8mb4 x'${hex}'` : `CAST(x'${hex}' AS text)`;
+  });
+}
+
+function ofOrm(it: Any): Library | undefined {
+  const begin: Library["begin"] = (work) => it.transaction(work);
+  if (it.transactionProvider) {
+    return { send: (sql, values) => it.raw(sql, values), isInTransaction: () => it.isTransaction, begin }; // knex
   }
-  const own = handle as Transaction;
+  if (it.selectFrom && it.executeQuery) {
+    const compiled = (sql: string, parameters: unknown[]) => ({
+      sql,
+      parameters,
+      query: { kind: "RawNode", sqlFragments: [sql], parameters: [] },
+      queryId: { queryId: "holdfast" },
+    });
+    return {
+      send: (sql, values, dialect) => it.executeQuery(compiled(numbered(sql, dialect), values)), // Kysely
+      isInTransaction: () => it.isTransaction,
+      begin: (work) => it.transaction().execute(work),
+    };
+  }
+  if (it.$with && it.transaction) {
+    const driver: Library | undefined = it.$client && ofDriver(it.$client.promise?.() ?? it.$client); // Drizzle
+    return {
+      connection: driver?.connection && it.$client,
+      send: (sql, values, dialect) =>
+        it[it.execute ? "execute" : hasRows(sql) ? "all" : "run"](inlined(sql, values, dialect)),
+      isInTransaction: () => "rollback" in it || driver?.isInTransaction(),
+      // The drivers for SQLite that are synchronous would commit before an asynchronous work has run.
+      begin: driver?.dialect === "sqlite" ? (work) => driver.begin!(() => work(it)) : begin,
+    };
+  }
+  if (it.getRepository && it.save) {
+    const isSqlite = /sqlite|sqljs/.test((it.dataSource ?? it.connection).options.type); // TypeORM
+    const runner = isSqlite ? (it.dataSource ?? it.connection).createQueryRunner() : it.queryRunner;
+    return {
+      connection: runner,
+      send: (sql, values, dialect) => it.query(numbered(sql, dialect), values),
+      isInTransaction: () => runner?.isTransactionActive,
+      begin,
+    };
+  }
+  if (it.$queryRawUnsafe) {
+    return {
+      send: (sql, values, dialect) =>
+        it[hasRows(sql) ? "$queryRawUnsafe" : "$executeRawUnsafe"](numbered(sql, dialect), ...values), // Prisma 7
+      isInTransaction: () => !it.$connect,
+      begin: (work) => it.$transaction(work),
+    };
+  }
+  if (it.orm && it.raw?.sql) {
+    const send: Library["send"] = (sql, values) => sendToPrisma(it, sql, values);
+    return { dialect: "postgresql", send, isInTransaction: () => !it.close, begin };
+  }
+  return undefined;
+}
+
+/** Prisma 8 must know the columns of a result in advance, so each row comes as one JSON text. */
+async function sendToPrisma(prisma: Any, sql: string, values: unknown[]): Promise<unknown> {
+  const statement = inlined(sql, values, "postgresql");
+  const text = hasRows(sql) ? `WITH it AS (${statement}) SELECT to_jsonb(it)::text AS json FROM it` : statement;
+  const raw = prisma.raw.sql(Object.assign([text], { raw: [text] }));
+  if (!hasRows(sql)) return prisma.execute(raw.affectedCount().build());
+  const rows: { json: string }[] = await prisma.query(raw.returnsRow({ json: "pg/text@1" }).build());
+  return rows.map((it) => JSON.parse(it.json));
+}
+
+function ofDriver(it: Any): Library | undefined {
+  if (typeof it.dialect === "string" && it.execute) {
+    const own: Transaction = it;
+    const send: Library["send"] = (sql, values) => own.execute(numbered(sql, own.dialect), values);
+    return { dialect: own.dialect, connection: own, send, isInTransaction: () => true };
+  }
+  if (it.beginTransaction && !it.query) {
+    const begin: Library["begin"] = (work) => (it as TransactionSource).beginTransaction(work);
+    return { send: () => refuse(it), isInTransaction: () => false, begin };
+  }
+  if (it.prepare && it.exec) {
+    const send: Library["send"] = (sql, values) => sendToSqlite(it.prepare(sql), hasRows(sql), values);
+    const isInTransaction = () => it.isTransaction ?? it.inTransaction;
+    return { dialect: "sqlite", connection: it, send, isInTransaction, begin: (work) => inTransaction(it, work) };
+  }
+  if (typeof it.query !== "function") return undefined;
+  const isMysql = Boolean(it.escapeId ?? it.getConnection);
+  const dialect = isMysql ? "mysql" : "postgresql";
+  const send: Library["send"] = async (sql, values) => {
+    const result = await it.query(numbered(sql, dialect), values);
+    return isMysql || Array.isArray(result?.rows) ? result : refuse(it);
+  };
+  if (it.getConnection || "totalCount" in it) {
+    return { dialect, send, isInTransaction: () => false, begin: (work) => inLentConnection(it, work) };
+  }
   return {
-    kind: "connection",
-    joined: own,
-    borrow: (use) =>
-      use({
-        dialect: own.dialect,
-        connection: own,
-        execute: (sql, values) => own.execute(sql, values),
-        isInTransaction: async () => true,
-        onEnd: (callback) => own.onEnd(callback),
-        beforeCommit: (check) => own.beforeCommit(check),
-      }),
+    dialect,
+    connection: it,
+    send,
+    // In PostgreSQL, the two times are equal only in the first statement of a transaction.
+    isInTransaction: async () =>
+      isMysql
+        ? (await it.query("DO 0"))[0].serverStatus & MYSQL_IN_TRANSACTION
+        : (await it.query("SELECT 1 WHERE transaction_timestamp() <> statement_timestamp()")).rowCount,
+    // Any other object can send each statement to another connection.
+    begin: isMysql || it.escapeIdentifier ? (work) => inTransaction(it, work) : undefined,
   };
 }
 
-function adaptKnex(handle: object): Adapter | undefined {
-  const knex = handle as Knex;
-  if (typeof handle !== "function" || typeof knex.client?.acquireConnection !== "function") return undefined;
-  return {
-    kind: knex.isTransaction ? "connection" : "pool",
-    joined: knex,
-    async borrow(use) {
-      if (knex.isCompleted?.()) throw ended("knex");
-      const connection = await knex.client.acquireConnection();
-      try {
-        return await driverOf("knex", connection).borrow(use);
-      } finally {
-        await knex.client.releaseConnection(connection);
-      }
-    },
-    begin: (work) => knex.transaction(work),
-  };
+/** `node:sqlite` refuses a row with a large token, unless it reads all integers as bigint. */
+function sendToSqlite(statement: Any, hasRows: boolean, values: unknown[]): unknown {
+  if (!hasRows) return statement.run(...values);
+  statement.setReadBigInts?.(true);
+  const narrow = (it: unknown) => (typeof it === "bigint" && Number.isSafeInteger(Number(it)) ? Number(it) : it);
+  const rows: Row[] = statement.all(...values);
+  return rows.map((row) => Object.fromEntries(Object.entries(row).map(([name, it]) => [name, narrow(it)])));
 }
 
-function adaptDrizzle(handle: object): Adapter | undefined {
-  if (!("$with" in handle && "session" in handle)) return undefined;
-  const drizzle = handle as unknown as Library & { session: { client?: unknown } };
-  const { kind, borrow } = driverOf("Drizzle", drizzle.session.client);
-  return { kind, borrow, joined: drizzle, begin: (work) => drizzle.transaction(work) };
+async function inLentConnection(pool: Any, work: (handle: object) => Promise<unknown>): Promise<unknown> {
+  const connection = await (pool.getConnection ? pool.getConnection() : pool.connect());
+  let isBroken = false;
+  const onBroken = () => void (isBroken = true);
+  connection.on("error", onBroken); // without a listener, the error of a lent connection ends the process
+  try {
+    return await inTransaction(connection, work, onBroken);
+  } finally {
+    if (isBroken && pool.getConnection) connection.destroy();
+    else connection.release(isBroken);
+    connection.off("error", onBroken);
+  }
 }
 
-/** A `DataSource`, a `QueryRunner` and a `Repository` have an `EntityManager`. */
-function adaptTypeOrm(handle: object): Adapter | undefined {
-  const candidates = [handle, (handle as { manager?: object }).manager] as Record<string, unknown>[];
-  const found = candidates.find((it) => it?.["@instanceof"] === Symbol.for("EntityManager"));
-  if (!found) return undefined;
-  const manager = found as unknown as EntityManager;
-  const own = manager.queryRunner;
-  return {
-    kind: own ? "connection" : "pool",
-    joined: manager,
-    async borrow(use) {
-      if (own?.isReleased) throw ended("TypeORM");
-      const runner = own ?? (manager.dataSource ?? manager.connection).createQueryRunner();
-      try {
-        return await driverOf("TypeORM", await runner.connect()).borrow(use);
-      } finally {
-        if (!own) await runner.release();
-      }
-    },
-    begin: (work) => manager.transaction(work),
-  };
+async function inTransaction(connection: Any, work: (handle: object) => Promise<unknown>, onBroken = () => {}) {
+  const send = async (sql: string) => (connection.exec ? connection.exec(sql) : connection.query(sql));
+  await send("BEGIN");
+  try {
+    const result = await work(connection);
+    await send("COMMIT");
+    return result;
+  } catch (error) {
+    await send("ROLLBACK").catch(onBroken);
+    throw error;
+  }
 }

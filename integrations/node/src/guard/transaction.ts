@@ -1,18 +1,17 @@
-// The guard for PostgreSQL without a column. It needs the schema of `holdfast guard postgres --install`.
+// Runs transactions that present a token. They need the table of `holdfast guard`.
 import { AsyncLocalStorage } from "node:async_hooks";
 import { inspect } from "node:util";
 import { InvalidArgument, UsageError, checkKeys } from "../errors.js";
 import type { Held } from "../held.js";
-import { checkWork, checkResult } from "../work.js";
+import { checkResult, checkWork } from "../work.js";
 import { Fence } from "./fence.js";
-import { RECIPE, adapt } from "./handles.js";
-import { newSavepoint, rolledBack, withNestedTransactions } from "./pg.js";
-import type { Adapter, Connection, Handle, Link } from "./types.js";
+import { adapt, describes, type Adapter } from "./handles.js";
+import type { Connection, Handle } from "./types.js";
 
 export interface PresentOptions {
   /** The default is the name of the lock. */
   resource?: string;
-  /** Also refuses the same token, for a transaction that must not be repeated. */
+  /** Also refuses the same token, for a transaction of PostgreSQL that must not be repeated. */
   once?: boolean;
 }
 
@@ -25,19 +24,135 @@ export interface FencedTransaction extends PresentOptions {
   commit?: boolean;
 }
 
-/** One running call of `fencedTransaction`. */
-interface Block {
-  hasEnded: boolean;
+type Work<T> = (connection: never) => T | Promise<T>;
+
+/** The running work of a transaction that a guard has begun, or of a nested call that has joined it. */
+interface Scope {
+  readonly database: unknown;
+  readonly transaction: Adapter;
+  readonly resources: readonly string[];
+  readonly failures: unknown[];
+  readonly outer?: Scope;
+  hasEnded?: boolean;
 }
 
-const IN_FAILED_TRANSACTION = "25P02";
-const innermost = new WeakMap<object, Block>();
-const enclosing = new AsyncLocalStorage<readonly Block[]>();
+const MAX_TRIES = 20; // each conflict means that another transaction has committed, so few tries are enough
+const CONFLICT = /^(40001|40P01|1213|1020|P2034)$/;
+
+const scopes = new AsyncLocalStorage<Scope>();
+const connectionsInUse = new AsyncLocalStorage<readonly { connection: object; hasEnded?: boolean }[]>();
+/** The end of the last call that uses a scope or a connection. */
+const queues = new WeakMap<object, Promise<unknown>>();
+
+/** @internal Takes the locks, runs work in a transaction, commits, and releases. */
+export async function lockedTransaction<T>(
+  names: readonly string[],
+  database: unknown,
+  work: Work<T>,
+  withLock: (use: (held: Held) => Promise<T>) => Promise<T>,
+): Promise<T> {
+  let outer = scopes.getStore();
+  while (outer?.hasEnded) outer = outer.outer;
+  if (outer) return join(outer, names, database, work);
+  const adapter = adapt(database);
+  // A busy connection is in the transaction of another call, for which this one will wait.
+  if (!(adapter.connection && queues.has(adapter.connection)) && (await adapter.isInTransaction())) throw inOpen();
+  return withLock((held) =>
+    onConnection(adapter, async () => {
+      if (await adapter.isInTransaction()) throw inOpen();
+      return inNewTransaction(database, adapter, new Fence(held), names, false, work);
+    }),
+  );
+}
+
+/** Nested calls take turns, because each expects to have the lock for itself. */
+function join<T>(outer: Scope, names: readonly string[], database: unknown, work: Work<T>): Promise<T> {
+  const own = outer.resources.join(", ");
+  if (!names.every((it) => outer.resources.includes(it))) {
+    const problem = `cannot lock ${names.join(", ")} inside the transaction of ${own}, which can have read old values`;
+    throw new UsageError(`${problem}; name all locks in the outer call`);
+  }
+  if (database !== outer.database && database !== outer.transaction.handle) {
+    throw new UsageError(`cannot join the transaction of ${own} with another database; call this after its work`);
+  }
+  return inTurn(outer, () => runScope({ ...outer, outer, hasEnded: false }, work));
+}
+
+async function runScope<T>(scope: Scope, work: Work<T>): Promise<T> {
+  try {
+    // A query of knex or Prisma runs only when it is awaited.
+    return checkResult(await scopes.run(scope, async () => await work(scope.transaction.handle as never)));
+  } catch (error) {
+    scope.failures.push(error);
+    throw error;
+  } finally {
+    while (queues.has(scope)) await queues.get(scope); // the work may not have awaited a nested call
+    scope.hasEnded = true;
+  }
+}
+
+function inTurn<T>(key: object, work: () => Promise<T>): Promise<T> {
+  const result = (queues.get(key) ?? Promise.resolve()).then(work);
+  const forget = () => void (queues.get(key) === end && queues.delete(key));
+  const end: Promise<void> = result.then(forget, forget);
+  queues.set(key, end);
+  return result;
+}
+
+/** Blocks on one connection can nest. If they overlapped otherwise, the end of one would commit or undo the other. */
+function onConnection<T>({ connection }: Adapter, work: () => Promise<T>): Promise<T> {
+  if (!connection) return work();
+  const around = (connectionsInUse.getStore() ?? []).filter((it) => !it.hasEnded);
+  const own = { connection, hasEnded: false };
+  return inTurn(around.findLast((it) => it.connection === connection) ?? connection, () =>
+    connectionsInUse.run([...around, own], work).finally(() => (own.hasEnded = true)),
+  );
+}
+
+/** Repeats the start after a conflict. That is safe, because no code of the program has run yet. */
+async function inNewTransaction<T>(
+  database: unknown,
+  adapter: Adapter,
+  fence: Fence,
+  resources: readonly string[],
+  once: boolean,
+  work: Work<T>,
+): Promise<T> {
+  for (let tries = 1, hasBegun = false; ; tries++) {
+    try {
+      return await adapter.begin(async (transaction) => {
+        await fence.present(transaction, resources, once);
+        await transaction.execute("SAVEPOINT holdfast_transaction");
+        hasBegun = true;
+        const scope: Scope = { database, transaction, resources, failures: [] };
+        const result = await runScope(scope, work);
+        if (scope.failures.length > 0) {
+          const error = new UsageError("the transaction was rolled back, because a nested call has failed");
+          throw Object.assign(error, { cause: scope.failures[0] });
+        }
+        await release(transaction, "holdfast_transaction");
+        fence.check(resources.join(", "));
+        return result;
+      });
+    } catch (error) {
+      if (hasBegun || tries === MAX_TRIES || !describes(error, CONFLICT)) throw error;
+    }
+  }
+}
+
+/** After an error that the work has caught, a commit could report success although the database has rolled back. */
+async function release(transaction: Adapter, savepoint: string): Promise<void> {
+  await transaction.execute(`RELEASE SAVEPOINT ${savepoint}`).catch((cause: unknown) => {
+    const message =
+      "the transaction had failed or ended before its work returned. The work must not ignore the error of a" +
+      " statement, commit or roll back. Only what it has committed itself is stored";
+    throw Object.assign(new UsageError(message, "", true), { cause });
+  });
+}
 
 /**
- * Runs work in a transaction that has presented the token, or throws `StaleToken`. Commits after the work, or rolls
- * back after an error. If the handle is in a transaction already, the work joins it with a savepoint. The option
- * `commit` states which of the two you expect.
+ * Like `Client.transaction`, for a lock that the program holds. If the handle is in a transaction of PostgreSQL, the
+ * work joins it with a savepoint. The option `commit` states which of the two you expect.
  */
 export function fencedTransaction<D extends Handle, T>(
   database: D,
@@ -48,162 +163,70 @@ export function fencedTransaction<D extends Handle, T>(
 export async function fencedTransaction<T>(
   database: unknown,
   held: Held | bigint,
-  work: (connection: never) => T | Promise<T>,
+  work: Work<T>,
   options: FencedTransaction = {},
 ): Promise<T> {
   checkKeys("option", options, ["resource", "once", "commit"]);
-  const { commit } = options;
+  const { commit, once = false } = options;
   if (commit !== undefined && typeof commit !== "boolean") {
     throw new InvalidArgument(`commit is ${inspect(commit)}; it must be true or false`);
   }
-  const presentation = new Presentation(held, options);
-  const adapter = adaptForTransaction(database);
+  const [fence, resources, adapter] = [new Fence(held), resourcesOf(held, options), adapt(database)];
   checkWork(work);
-  presentation.check();
-
-  async function run(link: Link, block: Block, handle: unknown, isOwn: boolean): Promise<T> {
-    await presentation.send(link);
-    link.onEnd?.(() => (block.hasEnded = true));
-    const result = checkResult(await withNestedTransactions(link, () => work(handle as never)));
-    await checkStillOpen(link, block);
-    if (isOwn) presentation.checkBeforeCommit();
-    return result;
-  }
-
-  if (adapter.kind === "pool") {
-    if (!adapter.begin) throw notPostgres();
-    if (commit === false) throw nobodyCommits();
-    return adapter.begin((handle) => inBlock(adapt(handle), (link, block) => run(link, block, handle, true)));
-  }
-  return inBlock(adapter, async (link, block) => {
-    if (await link.isInTransaction()) {
-      if (commit) throw cannotCommit();
-      return inSavepoint(link, block, () => run(link, block, adapter.joined, false));
+  return onConnection(adapter, async () => {
+    if (!(await adapter.isInTransaction())) {
+      if (commit === false) throw outsideOfTransaction();
+      return inNewTransaction(database, adapter, fence, resources, once, work);
     }
-    if (commit === false) throw nobodyCommits();
-    return adapter.begin!((handle) => run(link, block, handle, true));
+    if (commit) throw inOpen();
+    await requirePostgres(adapter);
+    await adapter.execute("SAVEPOINT holdfast");
+    try {
+      await fence.present(adapter, resources, once);
+      const result = checkResult(await work(adapter.handle as never));
+      await release(adapter, "holdfast");
+      return result;
+    } catch (error) {
+      // The error of the work is the cause. If the rollback fails too, the outer transaction cannot commit.
+      for (const verb of ["ROLLBACK TO", "RELEASE"]) {
+        await adapter.execute(`${verb} SAVEPOINT holdfast`).catch(() => {});
+      }
+      throw error;
+    }
   });
 }
 
 /**
- * Presents the token to the open transaction of the handle, or throws `StaleToken`. Call it before the first read, and
- * roll back after an error. The lock lasts until the end of the transaction.
+ * Presents the token to the open transaction of PostgreSQL, or throws `StaleToken`. Call it before the first read, and
+ * roll back after an error.
  */
 export async function present(database: Handle, held: Held | bigint, options: PresentOptions = {}): Promise<void> {
   checkKeys("option", options, ["resource", "once"]);
-  const presentation = new Presentation(held, options);
-  const adapter = adaptForTransaction(database);
-  await adapter.borrow(async (link) => {
-    if (link.dialect !== "postgresql") throw notPostgres();
-    if (adapter.kind === "pool" || !(await link.isInTransaction())) {
-      const form = "pass the handle of an open transaction, or use fencedTransaction";
-      throw new InvalidArgument(`the database is not in a transaction, so the token would protect nothing; ${form}`);
-    }
-    await presentation.send(link);
-  });
+  const [fence, resources, adapter] = [new Fence(held), resourcesOf(held, options), adapt(database)];
+  await requirePostgres(adapter);
+  if (!(await adapter.isInTransaction())) throw outsideOfTransaction();
+  await fence.present(adapter, resources, Boolean(options.once));
+  const { rows } = await adapter.execute("SELECT current_setting('holdfast.presented', true) AS mark");
+  if (!rows[0]?.mark) throw outsideOfTransaction(); // the handle is that of a transaction that has ended
 }
 
-/** A token with the resources for which it is presented. */
-class Presentation {
-  readonly #fence: Fence;
-  readonly #resources: string[];
-  readonly #once: boolean;
-
-  constructor(held: Held | bigint, options: PresentOptions) {
-    this.#fence = new Fence(held);
-    this.#resources = options.resource ? [options.resource] : [...((held as Held).names ?? [])].sort();
-    this.#once = Boolean(options.once);
-    if (this.#resources.length === 0) {
-      throw new InvalidArgument('a token needs a resource, as in { resource: "orders/42" }');
-    }
-  }
-
-  check(): void {
-    this.#fence.check(this.#resources.join(", "));
-  }
-
-  checkBeforeCommit(): void {
-    this.#fence.checkBeforeCommit(this.#resources.join(", "));
-  }
-
-  async send(link: Link): Promise<void> {
-    const fence = this.#fence;
-    for (const name of this.#resources) {
-      const sql = "SELECT holdfast.present($1, $2, $3)::text AS newest";
-      const present = async (once: boolean) => {
-        const { newest } = (await link.execute(sql, [name, fence.token, !once])).rows[0]!;
-        if (newest !== null) throw fence.refusal(name, BigInt(newest as string));
-      };
-      await fence.withOnce(this.#once, () => JSON.stringify(name), (once) => fence.write(link, name, () => present(once)));
-    }
-  }
+function resourcesOf(held: Held | bigint, { resource }: PresentOptions): readonly string[] {
+  const resources = resource ? [resource] : ((held as Held).names ?? []);
+  if (resources.length > 0) return resources;
+  throw new InvalidArgument('a token needs a resource, as in { resource: "orders/42" }');
 }
 
-function adaptForTransaction(database: unknown): Adapter {
-  const adapter = adapt(database);
-  if (adapter.kind !== "wrapper") return adapter;
-  throw new InvalidArgument(
-    "the database is an unknown object, whose `query` can send each statement to another connection; pass the Pool or" +
-      " Client of pg itself, a handle of knex, Drizzle or TypeORM, or an implementation of `Transaction`. " +
-      RECIPE,
-  );
+async function requirePostgres(adapter: Adapter): Promise<void> {
+  if ((await adapter.dialect()) === "postgresql") return;
+  throw new InvalidArgument("outside of PostgreSQL, a token must be the first statement; use `locks.transaction`");
 }
 
-function cannotCommit(): UsageError {
-  const problem = "nothing was written, because `commit: true` would also commit the transaction that the handle is in";
-  return new UsageError(`${problem}; write \`commit: false\` and commit it yourself, or pass a pool`);
+function inOpen(): UsageError {
+  const problem = "nothing was done, because the database is in an open transaction, which can have read old values";
+  return new UsageError(`${problem}; make the call outside of it, or pass a pool`);
 }
 
-function nobodyCommits(): UsageError {
-  const problem = "nothing was written, because `commit: false` needs an open transaction, and the handle is in none";
-  return new UsageError(`${problem}; pass the handle of your transaction, or write \`commit: true\``);
-}
-
-function notPostgres(): InvalidArgument {
-  return new InvalidArgument("only PostgreSQL can be presented a token; with MySQL or MariaDB, use fencedUpdate");
-}
-
-/** Blocks on one connection can nest. If they overlapped otherwise, the end of one would commit or undo the other. */
-function inBlock<T>(adapter: Adapter, work: (link: Link, block: Block) => Promise<T>): Promise<T> {
-  const around = (enclosing.getStore() ?? []).filter((it) => !it.hasEnded);
-  return adapter.borrow(async (link) => {
-    if (link.dialect !== "postgresql") throw notPostgres();
-    const [outer, block] = [innermost.get(link.connection), { hasEnded: false }];
-    if (outer && !outer.hasEnded && !around.includes(outer)) {
-      throw new UsageError("another fenced transaction is running on this connection; await it first, or use a pool");
-    }
-    innermost.set(link.connection, block);
-    try {
-      return await enclosing.run([...around, block], () => work(link, block));
-    } finally {
-      block.hasEnded = true;
-      if (outer && innermost.get(link.connection) === block) innermost.set(link.connection, outer);
-    }
-  });
-}
-
-async function inSavepoint<T>(link: Link, block: Block, work: () => Promise<T>): Promise<T> {
-  const name = newSavepoint();
-  await link.execute(`SAVEPOINT ${name}`, []);
-  try {
-    const result = await work();
-    await link.execute(`RELEASE SAVEPOINT ${name}`, []);
-    return result;
-  } catch (error) {
-    // The error of the work is the cause. If the rollback fails too, the outer transaction cannot commit.
-    for (const verb of block.hasEnded ? [] : ["ROLLBACK TO", "RELEASE"]) {
-      await link.execute(`${verb} SAVEPOINT ${name}`, []).catch(() => {});
-    }
-    throw error;
-  }
-}
-
-async function checkStillOpen(link: Link, block: Block): Promise<void> {
-  const { rows } = await link
-    .execute("SELECT current_setting('holdfast.presented', true) AS mark", [])
-    .catch((error: { code?: string }) => Promise.reject(error.code === IN_FAILED_TRANSACTION ? rolledBack() : error));
-  if (block.hasEnded || !rows[0]!.mark) {
-    const problem = "the work has ended the transaction, so any later write was stored without the guard";
-    throw new UsageError(`${problem}; return from the work to commit, or throw to roll back`, "", true);
-  }
+function outsideOfTransaction(): UsageError {
+  const problem = "the database is not in a transaction, so the token would protect nothing";
+  return new UsageError(`${problem}; pass the handle of your transaction, or use \`locks.transaction\``);
 }

@@ -5,7 +5,6 @@ from __future__ import annotations
 import math
 import os
 import socket
-import threading
 from collections import OrderedDict
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext
@@ -17,13 +16,12 @@ from typing import TypedDict, Union
 from . import _timing as timing
 from ._errors import HoldfastError, InvalidArgument, NotAcquired, Unavailable, add_note
 from ._holds import Hold
-from ._kept import Ask, KeptLocks, check_wait
 from ._leases import NO_LIMITS, Lease, Leases, Limits, Request, new_id
 from ._nodes import Answer, Json, Nodes
 from ._open_waits import OpenWaits
 from ._threads import Pool, Signal
 from ._timing import now
-from ._transactions import Transaction
+from ._until import Ask, Transaction, UntilLocks
 from ._workers import Caller, current_caller, known_caller, log, remaining_work
 
 Seconds = Union[float, timedelta]
@@ -47,6 +45,20 @@ class _CommonOptions(TypedDict, total=False):
 class TryOptions(_CommonOptions, total=False):
     value: str
     until: object
+
+
+class TransactionOptions(TypedDict, total=False):
+    ttl: Seconds
+    wait: Seconds | None
+    label: str | None
+    max_hold: Seconds | None
+
+
+def transaction_options(options: TransactionOptions) -> TransactionOptions:
+    for name in options.keys() - TransactionOptions.__annotations__.keys():
+        known = ", ".join(TransactionOptions.__annotations__)
+        raise InvalidArgument(f"a transaction has an exclusive lock, and no option {name}; its options are {known}")
+    return options
 
 
 class ElectOptions(_CommonOptions, total=False):
@@ -87,7 +99,7 @@ class Process(Leases):
         """The calls whose caller has left, until the cluster knows it."""
         self.cancellations = Pool("holdfast-cancel", _MAX_CANCELLATIONS)
         self.open_waits = OpenWaits()
-        self.kept = KeptLocks(self)
+        self.until = UntilLocks(self)
 
     def explain(self, error: BaseException, cause: str) -> None:
         """Adds to an exception that has ended a call from outside what the call was waiting for."""
@@ -174,7 +186,8 @@ class Acquire:
         self._process = process
         caller = caller or (current_caller() if transaction else known_caller())
         self._max_wait = math.inf if wait is None else seconds("wait", wait, 0)
-        self._ask = Ask(self.request, caller, transaction, is_renewed, self._max_wait, threading.current_thread())
+        self._ask = Ask(self.request, caller, transaction, self._max_wait)
+        self._is_renewed = is_renewed
         self._started = started or now()
         self._end = self._started + self._max_wait
         self._max_hold = math.inf if max_hold is None else seconds("max_hold", max_hold, 0.001)
@@ -193,7 +206,7 @@ class Acquire:
             "owner": self.request.owner,
             "ownerLabel": f"Python process {socket.gethostname()} {os.getpid()}" if label is None else label,
             "ttlMs": round(self.request.ttl * 1000),
-            **({"transactionId": transaction.id()} if transaction else {}),
+            **({"transactionId": transaction.id} if transaction else {}),
         }
 
     def run(self) -> Hold:
@@ -216,7 +229,7 @@ class Acquire:
         """Sets `hold` if the caller has the lock already. Otherwise the call is in the queue of the process."""
         process, key = self._process, self.request.title
         if not process.is_closed:
-            self.hold = process.kept.take_back(self._ask, self._limits())
+            self.hold = process.until.join(self._ask, self._limits())
         if self.hold:
             yield
             return
@@ -228,8 +241,7 @@ class Acquire:
             if position <= _MAX_WAITS_PER_LOCK or process.is_closed:
                 self.begin_turn(position == 1)
             self._overtake_for_transaction()
-            with process.kept.waiting(self._ask):
-                yield
+            yield
         finally:
             process.open_waits.end_call(self)
             with process.lock:
@@ -246,7 +258,7 @@ class Acquire:
     def _overtake_for_transaction(self) -> None:
         """A transaction with locks can be in a deadlock, which the cluster finds only among the waits that it knows."""
         process, transaction = self._process, self._ask.transaction
-        if self._turn.is_set or not (transaction and transaction.leases):
+        if self._turn.is_set or not (transaction and transaction.holds):
             return
         with process.lock:
             overtaking = process.overtaking.setdefault(self.request.title, set())
@@ -273,7 +285,7 @@ class Acquire:
 
     def _joins_transaction(self) -> bool:
         """Another call of the same transaction can have got the lock while this one was waiting."""
-        hold = self._process.kept.join(self._ask, self._limits())
+        hold = self._process.until.join(self._ask, self._limits()) if self._ask.transaction else None
         if hold:
             self._process.abandon(self.request)
             self.hold = hold
@@ -307,8 +319,7 @@ class Acquire:
         self._check_wanted()
         if self._joins_transaction():
             return
-        self._process.kept.release_due(self._ask)
-        check_wait(self._ask, self._started)
+        self._process.until.release_due(self._ask)
         if self._left() and not self._turn.is_set:
             self._overtake_for_transaction()
             return
@@ -374,14 +385,14 @@ class Acquire:
             return  # the same request renews the lease or reports its end
         process = self._process
         lease = Lease(process, self.request, answer)
-        hold = process.kept.new_hold(lease, self._ask, self._limits())
+        hold = process.until.new_hold(lease, self._ask, self._limits())
         with process.lock:  # so that `cancel` and `close` either prevent the hold or find it
             if self._is_over():
                 return
             self.hold = hold
-            if self._ask.is_renewed:
+            if self._is_renewed:
                 process.open.add(lease)
-        if self._ask.is_renewed:
+        if self._is_renewed:
             process.renew(lease)
             hold.begin()
 

@@ -11,10 +11,11 @@ from contextvars import ContextVar
 
 from ._errors import NotAcquired
 from ._leases import Lease, Request, Use
-from ._long_waits import LONG_WAIT, waits
 from ._threads import Signal
 from ._timing import now
 from ._workers import as_task, current_worker
+
+LONG_WAIT = 10  # seconds; a block waits at least this long for each other one
 
 _enclosing: ContextVar[tuple[Block, ...]] = ContextVar("holdfast_blocks", default=())
 _running: weakref.WeakKeyDictionary[Lease, weakref.WeakSet[Block]] = weakref.WeakKeyDictionary()
@@ -46,7 +47,6 @@ class Block:
         while not self._decided.is_set:
             yield self._decided, max(0, min(LONG_WAIT, self._blocked_since + limit - now()))
             if not self._decided.is_set and now() - start >= LONG_WAIT:
-                self._warn()
                 self._give_up_after(limit)
         if self._error:
             raise self._error
@@ -113,15 +113,6 @@ class Block:
             if inner._blocker and inner._blocker not in seen and (rest := inner._blocker._path_to(others, seen)):
                 return [self._request.title, *rest]
         return []
-
-    def _warn(self) -> None:
-        waits.warn_each_minute(
-            f"block {self._request.title}",
-            "A block has waited for %s for 10 s, because another block of its transaction has that lock. If that block"
-            " waits for this one, neither can continue. Run the inner block in the context of the outer one, as"
-            " `contextvars.copy_context().run` does",
-            self._request.title,
-        )
 
 
 def _is_in_generator() -> bool:

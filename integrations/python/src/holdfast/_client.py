@@ -10,20 +10,32 @@ import ssl
 import sys
 import weakref
 from collections.abc import Callable, Coroutine, Iterable, Iterator
-from contextlib import suppress
+from contextlib import AbstractContextManager, suppress
 from typing import TYPE_CHECKING, Any, NamedTuple, TypedDict, cast
 from urllib.parse import urlencode
 
-from ._acquire import Acquire, ElectOptions, Options, Process, Seconds, TryOptions, name_list, seconds
+from ._acquire import (
+    Acquire,
+    ElectOptions,
+    Options,
+    Process,
+    Seconds,
+    TransactionOptions,
+    TryOptions,
+    name_list,
+    seconds,
+    transaction_options,
+)
 from ._credentials import AccessToken, TlsFiles
 from ._errors import LockLost, NotAcquired, Unavailable, UsageError
 from ._held import Held
-from ._kept import warn_unless_released
 from ._known_cluster import checked_identity
 from ._mutex import BoundAtEntry, F, MutexState, Owner, is_attempt, too_late, works_later
 from ._nodes import Json, Nodes, allows_unencrypted_token, parse_endpoints, require_encryption, setting
-from ._transactions import Transaction, transaction_of
+from ._until import Transaction, transaction_of, warn_unless_released
 from ._workers import log
+from .guard._scopes import Block, lock_names
+from .guard._transactions import locked
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -150,7 +162,7 @@ class Mutex(MutexState[Held]):
             raise too_late(function)
 
         @functools.wraps(function)
-        def locked(*arguments: Any, **keywords: Any) -> Any:
+        def run(*arguments: Any, **keywords: Any) -> Any:
             with self:
                 result = function(*arguments, **keywords)
                 if not works_later(result):
@@ -159,7 +171,7 @@ class Mutex(MutexState[Held]):
                     result.close()
                 raise too_late(function)
 
-        return cast(F, locked)
+        return cast(F, run)
 
 
 class Client:
@@ -204,9 +216,8 @@ class Client:
         label: describes the holder to people.
         progress_within: renews the lock only while `Held.progress` is called at least this often, in seconds.
         max_hold: the seconds after which the lock is lost, so that work that never ends does not keep it.
-        until: a Session or Connection of SQLAlchemy, or a connection of Django. The lock then lasts until their
-            transaction and its own block, if it has one, have both ended. That transaction can take the lock again,
-            and its blocks take turns.
+        until: a Session of SQLAlchemy. The lock then lasts until its transaction and its own block, if it has one, have
+            both ended. That transaction can take the lock again, and its blocks take turns.
         """
         options = ttl, wait, shared, capacity, permits, value, label, progress_within, max_hold
         return self._hold(until, lambda it: Acquire(self._process(), [name], True, it, None, None, *options))
@@ -235,6 +246,21 @@ class Client:
         others: dict[str, Any] = dict(options)
         until = others.pop("until", _NOT_GIVEN)
         return self._hold(until, lambda it: Acquire(self._process(), wanted, True, it, **others))
+
+    def transaction(
+        self, names: str | Iterable[str], database: object, **options: Unpack[TransactionOptions]
+    ) -> AbstractContextManager[Any]:
+        """Runs a `with` block in a new transaction under one lock or several, and gives it the session or connection.
+
+        The call takes the lock, presents its token as the first statement, runs the block, commits, and releases. An
+        error or a known loss of the lock rolls back. The database needs the table of `holdfast guard`.
+
+        database: a sessionmaker, Engine, Session or Connection of SQLAlchemy; `django.db.connection`; a pool of
+            psycopg; a DB-API connection, or a function that opens one. An open transaction is a `UsageError`, except
+            that a nested call for locks that the outer call has joins it.
+        """
+        wanted, own = lock_names(names), transaction_options(options)
+        return Block("locks.transaction", locked(wanted, database, lambda: self.lock_all(wanted, **own)))
 
     def mutex(self, name: str, **options: Unpack[Options]) -> Mutex:
         """Returns a reusable lock, which is also a decorator. It acquires nothing yet."""

@@ -42,7 +42,7 @@ class StaleToken(HoldfastError):
     token: int | None = None
     """The token of the refused write."""
     newest: int | None = None
-    """The newest token of the resource, if the guard knows it. It equals `token` after a refusal by `once`."""
+    """The newest token of the resource, if the database has refused it. It equals `token` after a refusal by `once`."""
 
 
 class HoldEnded(StaleToken, LockLost):

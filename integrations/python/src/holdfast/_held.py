@@ -132,7 +132,7 @@ class Held(HeldState):
         try:
             self.release()
         except LockLost:
-            if self._hold.reports_loss_after(kind):
+            if kind is None:  # an error of the block has priority
                 raise
 
     if not TYPE_CHECKING:

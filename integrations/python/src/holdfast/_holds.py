@@ -3,57 +3,24 @@
 from __future__ import annotations
 
 import sys
-import threading
-from collections.abc import Callable, Hashable, Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
 from ._errors import LockLost, UsageError
-from ._leases import RELEASED, Lease, Limits, Use
+from ._leases import Lease, Limits, Use
 from ._threads import Signal
 from ._timing import now
-from ._transactions import Transaction
 from ._workers import Worker, log
 
 CLOSED = "the client was closed"
 
 
-class Writer(Use):
-    """A use under which guards have written."""
+class Hold(Use):
+    """What stands behind one `Held`."""
 
-    def __init__(self, lease: Lease, limits: Limits) -> None:
+    def __init__(self, lease: Lease, limits: Limits, names: list[str]) -> None:
         super().__init__(lease, limits)
-        self.writes: list[Transaction] = []
-        self.threads: set[threading.Thread] = set()
-        """The threads that have worked in these transactions."""
-        self.has_prevented_commit = False
-
-    def add_write(self, transaction: Transaction) -> None:
-        with self.lease.lock:
-            self.threads.add(threading.current_thread())
-            if transaction not in self.writes:
-                self.writes = [*(it for it in self.writes if it.is_open()), transaction]
-                transaction.require(self)
-        if self.loss():
-            self._prevent_commits()
-
-    def end(self, cause: str) -> None:
-        if not self.cause and cause != RELEASED:
-            self._prevent_commits()
-        super().end(cause)
-
-    def _prevent_commits(self) -> None:
-        for it in [] if self.lease.leases.route.is_inherited else self.writes:
-            self.has_prevented_commit |= it.prevent_commit()
-
-
-class Hold(Writer):
-    """What stands behind one `Held`. `keep` gives its lease a further use if a fenced write is not committed."""
-
-    def __init__(self, lease: Lease, limits: Limits, names: list[str], keep: Callable[[Hold], None]) -> None:
-        super().__init__(lease, limits)
-        self.names, self._keep = names, keep
-        self.written: set[Hashable] | None = None
-        """The rows and resources that this hold has written, if an earlier hold has had the same token."""
+        self.names = names
         self.is_acquired = False
         """Whether it comes from `acquire` of a mutex."""
         self.worker: Worker | None = None
@@ -125,23 +92,12 @@ class Hold(Writer):
 
         return finish
 
-    def reports_loss_after(self, error: type[BaseException] | None) -> bool:
-        """An error of the block has priority, unless the loss has caused it by ending the connection."""
-        return error is None or (self.has_prevented_commit and issubclass(error, Exception))
-
     def _on_release(self) -> None:
-        self._pass_on()
         self.leave()
-
-    def _pass_on(self) -> None:
-        if self.writes and self.is_live() and not sys.is_finalizing():
-            self._keep(self)
 
     def close(self) -> None:
         if self.is_in_block:
             self.lease.lose(CLOSED)
         elif self.is_live():
-            self._pass_on()
-            self.writes = []
             self.end(CLOSED)
             self.leave()

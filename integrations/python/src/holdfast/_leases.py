@@ -20,7 +20,6 @@ from typing import NamedTuple
 from . import _timing as timing
 from ._errors import HoldfastError, LockLost, Unavailable
 from ._nodes import Answer, Json, Nodes, Route
-from ._objects import begin_grant
 from ._threads import Poller, Pool, Signal
 from ._timing import now
 from ._workers import log
@@ -156,8 +155,6 @@ class Lease(Ending):
         self.group: RenewalGroup | None = None
         self.limits = NO_LIMITS
         """The strictest limits of its uses."""
-        self.orm_query = begin_grant()
-        """Tells which objects SQLAlchemy has loaded before the grant."""
         self._cluster_id = grant.cluster_id
         self._is_settling = False
         self._releasing = threading.Lock()

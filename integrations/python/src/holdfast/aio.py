@@ -9,11 +9,20 @@ import os
 import sys
 import warnings
 from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Generator, Iterable, Mapping
-from contextlib import suppress
+from contextlib import AbstractAsyncContextManager, suppress
 from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 from . import _client
-from ._acquire import Acquire, ElectOptions, Options, Seconds, TryOptions, name_list
+from ._acquire import (
+    Acquire,
+    ElectOptions,
+    Options,
+    Seconds,
+    TransactionOptions,
+    TryOptions,
+    name_list,
+    transaction_options,
+)
 from ._client import Leader, LockInfo
 from ._errors import (
     Denied,
@@ -28,14 +37,16 @@ from ._errors import (
 )
 from ._held import HeldState
 from ._holds import Hold
-from ._kept import warn_unless_released
 from ._loops import Admission, Ticket, in_loop, wait_for_signal
 from ._mutex import BoundAtEntry, F, MutexState, Owner, is_attempt, too_late, works_later
 from ._open_waits import MAX_OPEN_FIRSTS, MAX_OPEN_WAITS, MAX_POLLS
 from ._threads import Pool, Signal
 from ._timing import MAX_LATE_RETURN, now
-from ._transactions import own_session, transaction_of_async
+from ._until import transaction_of, warn_unless_released
 from ._workers import Caller, Worker, as_task, current_caller, current_worker, known_caller
+from .guard import _aio_transactions
+from .guard._handles import own_handle
+from .guard._scopes import Block, lock_names
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -230,7 +241,7 @@ class Held(HeldState):
         return self
 
     async def __aexit__(self, kind: type[BaseException] | None, *_: object) -> None:
-        with suppress(*([] if self._hold.reports_loss_after(kind) else [LockLost])):
+        with suppress(*([LockLost] if kind else [])):  # an error of the block has priority
             await self.release()
 
 
@@ -321,9 +332,9 @@ class Client:
         self, names: list[str], options: dict[str, Any], caller: Caller | None, is_renewed: bool
     ) -> Hold:
         process, threads, started = self._client._process(), self._threads, now()
-        transaction = await transaction_of_async(options.pop("until", None))
+        transaction = transaction_of(options.pop("until", None))
         with threads.admission.ticket() as ticket:
-            if not process.kept.has_any(names):  # a lock that the caller has already needs no thread
+            if not process.until.has_any(names):  # a lock that the caller has already needs no thread
                 await ticket.enter()
             acquire = Acquire(process, names, is_renewed, transaction, caller, started, **options)
             with acquire.running():
@@ -349,7 +360,7 @@ class Client:
         """Binds a call to the present task, because `wait_for` can run it in another one."""
         caller = current_caller() if "until" in options else known_caller()
         if "until" in options and as_task(current_worker()):  # a decorator is created without a task
-            options = {**options, "until": own_session(options["until"])}
+            options = {**options, "until": own_handle(options["until"])}
 
         async def start(**changes: object) -> Held:
             hold = await self._acquire(names, {**options, **changes}, caller, True)
@@ -360,7 +371,7 @@ class Client:
         return start
 
     def lock(self, name: str, **options: Unpack[Options]) -> _Locking[Held]:
-        """Like `holdfast.Client.lock`. `until` also takes an AsyncSession or AsyncConnection of SQLAlchemy."""
+        """Like `holdfast.Client.lock`. `until` also takes an AsyncSession of SQLAlchemy."""
         return _Locking("locks.lock(name)", lambda: self._prepare([name], options))
 
     def try_lock(self, name: str, *, wait: Seconds = 0, **options: Unpack[TryOptions]) -> _Locking[Held | None]:
@@ -377,6 +388,18 @@ class Client:
 
     def lock_all(self, names: Iterable[str], **options: Unpack[Options]) -> _Locking[Held]:
         return _Locking("locks.lock_all(names)", functools.partial(self._prepare, name_list(names), options))
+
+    def transaction(
+        self, names: str | Iterable[str], database: object, **options: Unpack[TransactionOptions]
+    ) -> AbstractAsyncContextManager[Any]:
+        """Like `holdfast.Client.transaction`, for `async with`.
+
+        database: an async_sessionmaker, AsyncEngine, AsyncSession or AsyncConnection of SQLAlchemy, or a pool or
+            connection of asyncpg or psycopg.
+        """
+        wanted, own = lock_names(names), transaction_options(options)
+        block = _aio_transactions.locked(wanted, database, lambda: self.lock_all(wanted, **own))
+        return Block("locks.transaction", block)
 
     def mutex(self, name: str, **options: Unpack[Options]) -> Mutex:
         return Mutex(self, name, options)

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import weakref
+from collections.abc import Iterator
+from contextlib import contextmanager
 
 from . import aio
 from ._acquire import Seconds, seconds
@@ -10,8 +12,19 @@ from ._client import Client
 from ._leases import Lease
 from ._memory import MemoryNodes, MemoryTable
 from ._timing import now
+from .guard._handles import test_transactions
 
-__all__ = ["InMemoryCluster"]
+__all__ = ["InMemoryCluster", "rolling_back"]
+
+
+@contextmanager
+def rolling_back() -> Iterator[None]:
+    """Lets the guards use a session of SQLAlchemy that is bound to the open transaction of a test."""
+    test_transactions.append(None)
+    try:
+        yield
+    finally:
+        test_transactions.pop()
 
 
 class InMemoryCluster:

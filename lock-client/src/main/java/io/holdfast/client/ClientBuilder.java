@@ -334,7 +334,8 @@ public final class ClientBuilder {
                 threads,
                 new Reports(own, used.listeners()),
                 drift,
-                observers.isEmpty() ? ClientObserver.NONE : new ObserverGroup(List.copyOf(observers)));
+                observers.isEmpty() ? ClientObserver.NONE : new ObserverGroup(List.copyOf(observers)),
+                namespace);
     }
 
     private boolean keepsTokenOnThisHost() {

@@ -25,7 +25,7 @@ public final class Election {
      */
     @CheckReturnValue
     public HeldLock campaign(String value) throws InterruptedException {
-        return TransactionLocks.campaign(() -> client.locks().hold(request(value, LockRequest.FOREVER)));
+        return client.locks().hold(request(value, LockRequest.FOREVER));
     }
 
     /**
@@ -39,8 +39,8 @@ public final class Election {
      */
     @CheckReturnValue
     public Optional<HeldLock> tryCampaign(String value, Duration maxWait) throws InterruptedException {
-        return TransactionLocks.campaign(() -> Optional.ofNullable(
-                client.locks().tryHold(request(value, maxWait), RenewalTerms.PLAIN, KeepAlive.NO_LISTENER)));
+        return Optional.ofNullable(
+                client.locks().tryHold(request(value, maxWait), RenewalTerms.PLAIN, KeepAlive.NO_LISTENER));
     }
 
     /**

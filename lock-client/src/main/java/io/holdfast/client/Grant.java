@@ -3,7 +3,6 @@ package io.holdfast.client;
 import io.holdfast.client.internal.lease.LocalHold;
 import io.holdfast.client.internal.lease.LocalLease;
 import io.holdfast.guard.FencingHold;
-import io.holdfast.guard.UncommittedWrites;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -20,37 +19,27 @@ public final class Grant implements FencingHold {
     private final LocalHold local;
     private final List<LocalHold> set;
     private final LocalLease lease;
-    private final UncommittedWrites writes;
 
-    // Set if the application has closed the lock. The release can come later, after a transaction.
+    // Set if the application has closed the lock. A transaction of Spring can still use it.
     private volatile boolean isClosed;
-
-    Grant(Holder hold, LocalHold local, List<LocalHold> set, LocalLease lease) {
-        this(hold, local, set, lease, new UncommittedWrites());
-        writes.protectWith(this::requireProtection);
-    }
 
     /**
      * Creates a grant.
      *
      * @param set all holds that were granted together, including this one
      * @param lease the lease that came with the response
-     * @param writes the same for all grants of the set
      */
-    Grant(Holder hold, LocalHold local, List<LocalHold> set, LocalLease lease, UncommittedWrites writes) {
-        this.writes = writes;
+    Grant(Holder hold, LocalHold local, List<LocalHold> set, LocalLease lease) {
         this.hold = hold;
         this.local = local;
         this.set = set;
         this.lease = local.leaseOfGrant(lease);
-        local.noteWrites(writes);
     }
 
     /** {@return the same grants for another block of the application, which can close them independently} */
-    static List<Grant> forNextBlock(List<Grant> grants, UncommittedWrites earlier) {
-        UncommittedWrites writes = earlier.forNextBlock();
+    static List<Grant> forNextBlock(List<Grant> grants) {
         return grants.stream()
-                .map(it -> new Grant(it.hold, it.local, it.set, it.lease, writes))
+                .map(it -> new Grant(it.hold, it.local, it.set, it.lease))
                 .toList();
     }
 
@@ -67,17 +56,6 @@ public final class Grant implements FencingHold {
     /** {@return whether the client may rely on the lock, even if the application has closed it} */
     boolean isValid() {
         return local.isHeld(lease);
-    }
-
-    /** Throws an exception unless the hold lasts. The application can have renewed it, and got another grant. */
-    void requireProtection() {
-        if (!local.isHeldByNewestGrant()) {
-            check();
-        }
-    }
-
-    UncommittedWrites writes() {
-        return writes;
     }
 
     LocalHold local() {
@@ -171,7 +149,7 @@ public final class Grant implements FencingHold {
     }
 
     @Override
-    public Optional<UncommittedWrites> uncommittedWrites() {
-        return Optional.of(writes);
+    public boolean isExclusive() {
+        return terms().mode() instanceof Mode.Exclusive;
     }
 }

@@ -1,10 +1,8 @@
 package io.holdfast.client;
 
 import io.holdfast.guard.FencingHold;
-import io.holdfast.guard.UncommittedWrites;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
@@ -55,9 +53,8 @@ public final class HeldLock implements AutoCloseable, FencingHold {
 
     /** {@return a further user of the same lock, which must be closed too} */
     HeldLock share(Function<Grant, KeepAlive> renew) {
-        List<Grant> own = Grant.forNextBlock(grants, grants.get(0).writes());
+        List<Grant> own = Grant.forNextBlock(grants);
         lock.join();
-        lock.protect(own.get(0).writes());
         return new HeldLock(lock, own, renew.apply(own.get(0)), transactions, false);
     }
 
@@ -141,16 +138,14 @@ public final class HeldLock implements AutoCloseable, FencingHold {
     }
 
     @Override
-    public Optional<UncommittedWrites> uncommittedWrites() {
-        return grants.get(0).uncommittedWrites();
+    public boolean isExclusive() {
+        return grants.stream().allMatch(Grant::isExclusive);
     }
 
     /**
      * Releases the lock. An interrupt does not stop this, and a second call does nothing.
      *
-     * <p>A lock from {@link Locks#holdForTransaction} is not released here, but when its transaction ends. If a guard
-     * was given another lock, and has written in a transaction that is still open, the lock ends for the application
-     * now, but the client renews it until that transaction ends.
+     * <p>A lock from {@link Locks#holdForTransaction} is not released here, but when its transaction ends.
      *
      * <p>If no node answers, the client logs a warning, and repeats the release in the background. That is not an
      * error, because the work is done, and the lock becomes free at the latest when its lease expires.
@@ -170,18 +165,15 @@ public final class HeldLock implements AutoCloseable, FencingHold {
         }
     }
 
-    /** Ends this use of the lock. After the last one, the lock is released, or kept for its fenced writes. */
+    /** Ends this use of the lock. After the last one, the lock is released. */
     void leave(boolean throwsLoss) {
-        boolean mayKeep = isHeld() && lock.users() == 1;
         grants.forEach(Grant::close);
         if (keepAlive != lock.keepAlive) {
             keepAlive.close();
         }
-        if (!mayKeep) {
-            grants.get(0).writes().preventUnprotectedCommits();
+        if (lock.users() == 1 && lock.isValid()) {
+            transactions.warnIfSpringCommitsLater(grants.get(0));
         }
-        if (!mayKeep || !transactions.keep(lock, grants.get(0).writes())) {
-            lock.leave(throwsLoss);
-        }
+        lock.leave(throwsLoss);
     }
 }

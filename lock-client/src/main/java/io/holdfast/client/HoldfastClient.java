@@ -13,7 +13,6 @@ import io.holdfast.client.internal.lease.Watchdog;
 import io.holdfast.client.internal.protocol.ResponseReader;
 import io.holdfast.client.spi.ClientClock;
 import io.holdfast.client.spi.ClientPorts;
-import io.holdfast.guard.UncommittedWrites;
 import io.holdfast.v1.GetLockResponse;
 import io.holdfast.v1.ListLocksResponse;
 import io.holdfast.v1.LockServiceGrpc;
@@ -59,6 +58,7 @@ public final class HoldfastClient implements AutoCloseable {
     private final Watchdog watchdog;
     private final TransactionLocks transactions;
     private final Locks locks;
+    private final String namespace;
 
     HoldfastClient(
             Router router,
@@ -66,7 +66,9 @@ public final class HoldfastClient implements AutoCloseable {
             Executor executor,
             Reports reports,
             double drift,
-            ClientObserver observer) {
+            ClientObserver observer,
+            String namespace) {
+        this.namespace = namespace;
         this.router = router;
         this.clock = ports.clock();
         this.executor = executor;
@@ -85,7 +87,7 @@ public final class HoldfastClient implements AutoCloseable {
                 observer,
                 registry);
         this.sessions = new Sessions(router, clock, drift, watchdog);
-        this.transactions = new TransactionLocks(watchdog);
+        this.transactions = new TransactionLocks();
         this.locks = new Locks(this, watchdog, transactions);
     }
 
@@ -217,10 +219,7 @@ public final class HoldfastClient implements AutoCloseable {
     /** Acquires a lock, with a result that can be undone. */
     LockAcquirer.Result send(LockRequest request, Duration search, Consumer<Holder> waiting, boolean isManaged)
             throws InterruptedException {
-        return transactions.ask(
-                Locks.wantsOf(request),
-                (transactionId, check) -> acquirer.acquire(
-                        request, transactionId, atMostTimeout(search), waiting.andThen(it -> check.run()), isManaged));
+        return acquirer.acquire(request, transactions.idOfRequest(), atMostTimeout(search), waiting, isManaged);
     }
 
     static Acquisition acquisition(LockAcquirer.Result result) {
@@ -265,10 +264,7 @@ public final class HoldfastClient implements AutoCloseable {
     /** Acquires several locks, with a result that can be undone. */
     LockAcquirer.Result sendAll(LockSetRequest request, Duration search, Consumer<Holder> waiting, boolean isManaged)
             throws InterruptedException {
-        return transactions.ask(
-                request.wants(),
-                (transactionId, check) -> acquirer.acquireAll(
-                        request, transactionId, atMostTimeout(search), waiting.andThen(it -> check.run()), isManaged));
+        return acquirer.acquireAll(request, transactions.idOfRequest(), atMostTimeout(search), waiting, isManaged);
     }
 
     static LockSetAcquisition setAcquisition(LockAcquirer.Result result) {
@@ -282,13 +278,10 @@ public final class HoldfastClient implements AutoCloseable {
     }
 
     private static List<Grant> grants(LockAcquirer.Result.Granted granted) {
-        UncommittedWrites writes = new UncommittedWrites();
-        List<Grant> grants = IntStream.range(0, granted.holds().size())
-                .mapToObj(i -> new Grant(
-                        granted.holds().get(i), granted.local().get(i), granted.local(), granted.lease(), writes))
+        return IntStream.range(0, granted.holds().size())
+                .mapToObj(i ->
+                        new Grant(granted.holds().get(i), granted.local().get(i), granted.local(), granted.lease()))
                 .toList();
-        writes.protectWith(() -> grants.forEach(Grant::requireProtection));
-        return grants;
     }
 
     /**
@@ -302,9 +295,6 @@ public final class HoldfastClient implements AutoCloseable {
      * @throws InterruptedException if the thread is interrupted; the lock becomes free when its lease expires
      */
     public ReleaseResult release(Grant grant) throws InterruptedException {
-        if (grant.isHeld() && grant.writes().isOpen()) {
-            throw Holds.releaseBeforeCommit(grant.name());
-        }
         grant.end(); // before the request is sent: from then on, another client can get the lock
         return release(grant.name(), grant.owner(), OptionalLong.of(grant.token()));
     }
@@ -397,6 +387,11 @@ public final class HoldfastClient implements AutoCloseable {
      */
     public KeepAlive keepAlive(Grant grant, RenewalTerms terms, LeaseListener listener) {
         return KeepAlive.start(watchdog, grant, terms, listener);
+    }
+
+    /** {@return what precedes the names of this client's locks in the cluster; see {@link ClientBuilder#namespace}} */
+    public String namespace() {
+        return namespace;
     }
 
     /** {@return other operations on locks that are held: convert, publish a value, hand over, revoke} */

@@ -5,7 +5,6 @@ import io.holdfast.client.ThreadHolds.Hold;
 import io.holdfast.client.internal.acquire.Uninterruptibly;
 import io.holdfast.client.spi.ClientClock;
 import io.holdfast.guard.FencingHold;
-import io.holdfast.guard.UncommittedWrites;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -174,8 +173,8 @@ public final class HoldfastLock implements Lock, FencingHold {
     }
 
     @Override
-    public Optional<UncommittedWrites> uncommittedWrites() {
-        return mine().lock.uncommittedWrites();
+    public boolean isExclusive() {
+        return mine().lock.isExclusive();
     }
 
     /**

@@ -408,11 +408,6 @@ public final class Holds {
     private ReleaseResult release(
             List<String> names, Owner owner, OptionalLong token, RequestTags.Tagged<ReleaseResult> request)
             throws InterruptedException {
-        for (LocalHold hold : calls.registry().holdsOf(owner, names, token)) {
-            if (hold.hasOpenWrites()) {
-                throw releaseBeforeCommit(hold.name());
-            }
-        }
         return calls.giving(owner, names, token, "this client has released it", (tag, call) -> {
             ReleaseResult result = request.run(tag);
             if (result instanceof ReleaseResult.Released released) {
@@ -422,11 +417,6 @@ public final class Holds {
             }
             return result;
         });
-    }
-
-    static IllegalStateException releaseBeforeCommit(String name) {
-        return new IllegalStateException(name + " was not released, because the transaction of a guarded write is"
-                + " still open. Commit or roll back first");
     }
 
     private static ReleaseRequest.Builder releaseRequest(String name, OptionalLong token, int permits) {

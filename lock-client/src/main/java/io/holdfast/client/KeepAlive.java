@@ -151,17 +151,12 @@ public final class KeepAlive implements AutoCloseable {
         keeper.lose(Loss.NOT_RENEWED, "its deadline has passed, or this machine was suspended");
     }
 
-    /** From now on, a loss does not interrupt the holder. */
-    void stopInterrupts() {
-        synchronized (ending) {
-            isClosed = true;
-        }
-    }
-
     /** Stops the renewal. The lock stays held until it is released or its lease expires. */
     @Override
     public void close() {
-        stopInterrupts();
+        synchronized (ending) {
+            isClosed = true;
+        }
         if (keeper.stop()) {
             reportEnd();
         }
@@ -219,17 +214,7 @@ public final class KeepAlive implements AutoCloseable {
                 reportEnd();
                 return;
             }
-            if (grant.writes().hasUnreported()) {
-                reports.start(() -> {
-                    try {
-                        grant.writes().preventUnprotectedCommits();
-                    } finally {
-                        announce(end);
-                    }
-                });
-            } else {
-                announce(end);
-            }
+            announce(end);
             Runnable record = () -> {
                 reportEnd();
                 observer.lost(grant.name(), end.reason());

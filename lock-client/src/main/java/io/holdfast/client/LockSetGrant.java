@@ -1,9 +1,7 @@
 package io.holdfast.client;
 
 import io.holdfast.guard.FencingHold;
-import io.holdfast.guard.UncommittedWrites;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * Several locks that were granted to this process with one token. Thread safe.
@@ -44,7 +42,7 @@ public record LockSetGrant(long token, List<Grant> grants) implements FencingHol
     }
 
     @Override
-    public Optional<UncommittedWrites> uncommittedWrites() {
-        return grants.get(0).uncommittedWrites();
+    public boolean isExclusive() {
+        return grants.stream().allMatch(Grant::isExclusive);
     }
 }

@@ -209,7 +209,7 @@ public final class Locks {
     private HeldLock hold(LockRequest request, RenewalTerms terms, LeaseListener listener, Duration search)
             throws InterruptedException {
         requireOneShot(request.owner());
-        Optional<HeldLock> own = ownLock(wantsOf(request), request.requestId(), terms, listener);
+        Optional<HeldLock> own = ownLock(wantsOf(request), terms, listener);
         if (own.isPresent()) {
             return own.get();
         }
@@ -229,7 +229,7 @@ public final class Locks {
     @Nullable
     HeldLock tryHold(LockRequest request, RenewalTerms terms, LeaseListener listener) throws InterruptedException {
         requireOneShot(request.owner());
-        Optional<HeldLock> own = ownLock(wantsOf(request), request.requestId(), terms, listener);
+        Optional<HeldLock> own = ownLock(wantsOf(request), terms, listener);
         if (own.isPresent()) {
             return own.get();
         }
@@ -275,7 +275,7 @@ public final class Locks {
     private HeldLock holdAll(LockSetRequest request, RenewalTerms terms, LeaseListener listener, Duration search)
             throws InterruptedException {
         requireOneShot(request.owner());
-        Optional<HeldLock> own = ownLock(request.wants(), request.requestId(), terms, listener);
+        Optional<HeldLock> own = ownLock(request.wants(), terms, listener);
         if (own.isPresent()) {
             return own.get();
         }
@@ -304,7 +304,7 @@ public final class Locks {
      * @param request as in {@link #hold(LockRequest)}
      * @return the lock. It need not be closed; {@link HeldLock#close} only reports a loss
      * @throws IllegalStateException if this thread has no transaction of Spring. With plain JDBC or JPA, use
-     *     {@link #hold(LockRequest)}, and commit inside the lock
+     *     {@code LockedTransactions}
      * @throws HoldfastException.NotAcquired if the lock is not available, or if the thread would wait for itself: an
      *     outer transaction has the lock, or this one has only a part of what the request asks for
      * @throws HoldfastException if no leader answers in time, or the request is invalid
@@ -376,15 +376,8 @@ public final class Locks {
     }
 
     /** {@return the lock that a transaction of the caller's thread has, so that a request would wait for itself} */
-    private Optional<HeldLock> ownLock(
-            List<LockSetRequest.Want> wants, Optional<String> requestId, RenewalTerms terms, LeaseListener listener) {
-        // The cluster must see an id of the application, with which another process may repeat the request.
-        return transactions
-                .covering(wants)
-                .map(it -> shared(it, terms, listener))
-                .or(() -> requestId.isPresent()
-                        ? Optional.empty()
-                        : transactions.takeBack(wants, grants -> renewed(grants, terms, listener)));
+    private Optional<HeldLock> ownLock(List<LockSetRequest.Want> wants, RenewalTerms terms, LeaseListener listener) {
+        return transactions.covering(wants).map(it -> shared(it, terms, listener));
     }
 
     private HeldLock shared(HeldLock lock, RenewalTerms terms, LeaseListener listener) {
@@ -394,22 +387,8 @@ public final class Locks {
     private HeldLock renewed(List<Grant> grants, RenewalTerms terms, LeaseListener listener) {
         KeepAlive keepAlive = KeepAlive.startAsOne(watchdog, grants.get(0), terms, listener);
         return new HeldLock(
-                new RenewedLock(
-                        grants,
-                        keepAlive,
-                        () -> hasWaiters(grants),
-                        () -> client.holds().releaseUninterruptibly(grants),
-                        releasing),
+                new RenewedLock(grants, keepAlive, () -> client.holds().releaseUninterruptibly(grants), releasing),
                 transactions);
-    }
-
-    private boolean hasWaiters(List<Grant> grants) throws InterruptedException {
-        for (Grant grant : grants) {
-            if (client.get(grant.name(), false).map(LockInfo::waiterCount).orElse(0) > 0) {
-                return true;
-            }
-        }
-        return false;
     }
 
     private static void requireOneShot(Owner owner) {

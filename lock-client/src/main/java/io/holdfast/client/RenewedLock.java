@@ -1,7 +1,6 @@
 package io.holdfast.client;
 
 import io.holdfast.client.internal.acquire.Uninterruptibly;
-import io.holdfast.guard.UncommittedWrites;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -18,7 +17,6 @@ final class RenewedLock {
 
     final List<Grant> grants;
     final KeepAlive keepAlive;
-    final Uninterruptibly.Call<Boolean> hasWaiters;
     private final Uninterruptibly.Call<ReleaseResult> release;
     private final AtomicInteger releasing;
     private final AtomicInteger users = new AtomicInteger(1);
@@ -26,26 +24,17 @@ final class RenewedLock {
     /**
      * Creates a lock with one user.
      *
-     * @param hasWaiters asks the cluster whether a client waits for the lock
      * @param releasing counts the releases of the client that are under way
      */
     RenewedLock(
             List<Grant> grants,
             KeepAlive keepAlive,
-            Uninterruptibly.Call<Boolean> hasWaiters,
             Uninterruptibly.Call<ReleaseResult> release,
             AtomicInteger releasing) {
         this.grants = List.copyOf(grants);
         this.keepAlive = keepAlive;
-        this.hasWaiters = hasWaiters;
         this.release = release;
         this.releasing = releasing;
-        protect(first().writes());
-    }
-
-    /** Lets a loss prevent the commit of the guarded writes of one user. */
-    void protect(UncommittedWrites writes) {
-        writes.protectWith(this::requireProtection);
     }
 
     Grant first() {

@@ -1,13 +1,11 @@
 package io.holdfast.guard;
 
-import com.google.errorprone.annotations.CheckReturnValue;
 import java.io.IOException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
 
@@ -117,13 +115,13 @@ public final class FencedObject {
      *
      * @param token of the grant under which to write
      * @param content the whole object
-     * @return accepted or stale
+     * @return that the write was done
+     * @throws StaleTokenException if the token is stale
      * @throws IllegalArgumentException if the token is below 1
      * @throws IOException if the store fails, has only weak ETags, or would give the content the ETag of an earlier
      *     version. If the store did not answer, the object may have been written; then write again: a content that is
      *     there already is accepted under {@link WritesPerGrant#MANY}, and stale under {@link WritesPerGrant#ONE}
      */
-    @CheckReturnValue
     public WriteResult write(long token, byte[] content) throws IOException {
         return write(FencingHold.unchecked(token), content);
     }
@@ -133,13 +131,12 @@ public final class FencedObject {
      *
      * @param hold the lock. If it is lost or released, its {@link FencingHold#check} throws an exception
      * @param content the whole object
-     * @return accepted or stale
+     * @return that the write was done
+     * @throws StaleTokenException if the token is stale
      * @throws IOException as {@link #write(long, byte[])}
      */
-    @CheckReturnValue
     public WriteResult write(FencingHold hold, byte[] content) throws IOException {
-        hold.check();
-        long token = Tokens.requireToken(hold.token());
+        long token = Tokens.of(hold);
         String etag = '"' + md5(content) + '"';
         Optional<Version> refused = Optional.empty();
         int refusals = 0;
@@ -149,17 +146,17 @@ public final class FencedObject {
             boolean isThere = newest == token && present.map(Version::etag).equals(Optional.of(etag));
             // After a refusal, an SDK may have sent the write twice: the first one was done, its reply was lost.
             if (isThere && (refusals > 0 || writes.accepts(newest, token))) {
-                return new WriteResult.Accepted();
+                return WriteResult.ACCEPTED;
             }
             if (!writes.accepts(newest, token)) {
-                return new WriteResult.Stale(key, token, OptionalLong.of(newest));
+                throw new StaleTokenException(key, token, newest);
             }
             if (present.isPresent()) {
                 requireNewEtag(present.get(), token, etag);
             }
             hold.check();
             if (store.replace(key, present, token, content)) {
-                return new WriteResult.Accepted();
+                return WriteResult.ACCEPTED;
             }
             refusals = refusals > 0 && refused.equals(present) ? refusals + 1 : 1;
             refused = present;

@@ -1,6 +1,5 @@
 package io.holdfast.guard;
 
-import com.google.errorprone.annotations.CheckReturnValue;
 import java.util.OptionalLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.UnaryOperator;
@@ -49,20 +48,20 @@ public final class FencedResource<T> {
      * @param token of the grant under which to write
      * @param change computes the new value from the present one; not called if the token is stale. If it throws an
      *     exception, nothing has changed
-     * @return accepted or stale
+     * @return that the write was done
+     * @throws StaleTokenException if the token is stale
      * @throws IllegalArgumentException if the token is below 1
      */
-    @CheckReturnValue
     public WriteResult write(long token, UnaryOperator<T> change) {
         Tokens.requireToken(token);
         lock.lock();
         try {
             if (!newest.accepts(token, true, writes)) {
-                return new WriteResult.Stale(name, token, OptionalLong.of(newest.seen()));
+                throw new StaleTokenException(name, token, newest.seen());
             }
             value = change.apply(value);
             newest = newest.with(token, true);
-            return new WriteResult.Accepted();
+            return WriteResult.ACCEPTED;
         } finally {
             lock.unlock();
         }
@@ -73,12 +72,11 @@ public final class FencedResource<T> {
      *
      * @param hold the lock. If it is lost or released, its {@link FencingHold#check} throws an exception
      * @param change as in {@link #write(long, UnaryOperator)}
-     * @return accepted or stale
+     * @return that the write was done
+     * @throws StaleTokenException if the token is stale
      */
-    @CheckReturnValue
     public WriteResult write(FencingHold hold, UnaryOperator<T> change) {
-        hold.check();
-        return write(hold.token(), change);
+        return write(Tokens.of(hold), change);
     }
 
     /** {@return the present value; needs no lock} */
@@ -105,7 +103,7 @@ public final class FencedResource<T> {
         lock.lock();
         try {
             if (!newest.accepts(token, false, writes)) {
-                throw new StaleTokenException(new WriteResult.Stale(name, token, OptionalLong.of(newest.seen())));
+                throw new StaleTokenException(name, token, newest.seen());
             }
             newest = newest.with(token, false);
             return value;

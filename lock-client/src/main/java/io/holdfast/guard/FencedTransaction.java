@@ -1,20 +1,22 @@
 package io.holdfast.guard;
 
-import io.holdfast.guard.internal.ReportingTransaction;
+import io.holdfast.guard.internal.SpringTransactions;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Collections;
 import java.util.IdentityHashMap;
-import java.util.Map;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Runs work with a presented token: in a transaction of its own, or behind a savepoint of an open one. */
+/** Runs work with a presented token on a connection: in a new transaction, or behind a savepoint of an open one. */
 final class FencedTransaction {
-    /** The transactions that this class has begun and not ended. */
-    private static final Map<Connection, ReportingTransaction> BEGUN =
-            Collections.synchronizedMap(new IdentityHashMap<>());
+    /** The connections on which this class has begun a transaction, and not ended it. */
+    private static final Set<Connection> BEGUN =
+            Collections.synchronizedSet(Collections.newSetFromMap(new IdentityHashMap<>()));
 
     private final Connection connection;
     private final String resource;
@@ -26,31 +28,37 @@ final class FencedTransaction {
         this.hold = hold;
     }
 
-    static Optional<ReportingTransaction> begunOn(Connection connection) {
-        return Optional.ofNullable(BEGUN.get(connection));
+    /** {@return whether the application must commit the next statement} Refuses other databases than PostgreSQL. */
+    static boolean isInTransaction(Connection connection) throws SQLException {
+        if (SqlDialect.of(connection) != SqlDialect.POSTGRESQL) {
+            throw new IllegalArgumentException("PostgresFence needs PostgreSQL, but the connection leads to "
+                    + connection.getMetaData().getDatabaseProductName() + "; use LockedTransactions");
+        }
+        if (!connection.getAutoCommit()) {
+            return true;
+        }
+        // The application can have sent BEGIN. Only then does this value outlast its statement.
+        try (Statement statement = connection.createStatement()) {
+            statement.execute("SELECT set_config('holdfast.probe', 'open', true)");
+            try (ResultSet rows = statement.executeQuery("SELECT current_setting('holdfast.probe', true)")) {
+                return rows.next() && "open".equals(rows.getString(1));
+            }
+        }
     }
 
     <T extends @Nullable Object, E extends Exception> T call(Optional<Commit> commit, PostgresFence.Call<T, E> work)
             throws SQLException, E {
-        SqlDialect dialect = SqlDialect.of(connection);
-        if (dialect == SqlDialect.MYSQL || dialect == SqlDialect.SQLITE) {
-            throw new IllegalArgumentException("a fenced transaction needs PostgreSQL, but the connection leads to "
-                    + connection.getMetaData().getDatabaseProductName() + "; use FencedUpdate");
-        }
         hold.check();
-        if (!dialect.isInTransaction(connection)) {
+        if (!isInTransaction(connection)) {
             if (commit.equals(Optional.of(Commit.BY_CALLER))) {
                 throw new IllegalStateException("Commit.BY_CALLER needs an open transaction, but the connection is in"
                         + " auto-commit mode. Begin one, or use Commit.BY_GUARD");
             }
             return begin(work);
         }
-        SpringConnections.Relation toSpring = SpringConnections.relationOf(connection);
-        boolean canBeInBlock = begunOn(connection).isPresent() || toSpring != SpringConnections.Relation.FOREIGN;
-        boolean isInBlock =
-                begunOn(connection).isPresent() || (canBeInBlock && toSpring != SpringConnections.Relation.UNKNOWN);
+        boolean isInBlock = BEGUN.contains(connection) || SpringTransactions.commits(connection);
         if (commit.equals(Optional.of(Commit.BY_GUARD))) {
-            if (canBeInBlock) {
+            if (isInBlock || SpringTransactions.hidesConnections()) {
                 throw new IllegalStateException("Commit.BY_GUARD would commit a part of the transaction of Spring or of"
                         + " another fenced transaction. Use Commit.BY_CALLER");
             }
@@ -67,22 +75,14 @@ final class FencedTransaction {
 
     private <T extends @Nullable Object, E extends Exception> T begin(PostgresFence.Call<T, E> work)
             throws SQLException, E {
-        long token = hold.token(); // a Lock no longer has it if the work unlocks it
-        boolean hasOwnCheck = hold.uncommittedWrites().isPresent();
-        ReportingTransaction transaction = new ReportingTransaction();
         boolean wasAutoCommit = connection.getAutoCommit();
         connection.setAutoCommit(false);
-        BEGUN.put(connection, transaction);
+        BEGUN.add(connection);
         try {
-            PostgresFence.present(connection, resource, hold).orElseThrow();
+            FencingTable.begin(connection, List.of(resource), hold);
             T result = work.call(connection);
-            // This fails if the work has caught the error of a statement. Then a commit would silently roll back.
-            PostgresFence.present(connection, resource, token, WritesPerGrant.MANY)
-                    .orElseThrow();
-            if (!hasOwnCheck) {
-                hold.check();
-            }
-            transaction.commitBegins();
+            FencingTable.end(connection);
+            hold.check();
             connection.commit();
             connection.setAutoCommit(wasAutoCommit);
             return result;
@@ -96,36 +96,26 @@ final class FencedTransaction {
             throw e;
         } finally {
             BEGUN.remove(connection);
-            transaction.end();
         }
     }
 
     private <T extends @Nullable Object, E extends Exception> T join(PostgresFence.Call<T, E> work)
             throws SQLException, E {
         // A savepoint hides earlier ones with the same name until it is released, so blocks can nest.
-        execute("SAVEPOINT holdfast_fence");
-        Runnable forget = () -> {};
+        SqlDialect.execute(connection, "SAVEPOINT holdfast_fence");
         try {
-            PostgresFence.present(connection, resource, hold.token(), WritesPerGrant.MANY)
-                    .orElseThrow();
-            forget = UncommittedWrites.record(hold, connection);
+            FencingTable.present(connection, List.of(resource), Tokens.of(hold), WritesPerGrant.MANY);
             T result = work.call(connection);
-            execute("RELEASE SAVEPOINT holdfast_fence");
+            SqlDialect.execute(connection, "RELEASE SAVEPOINT holdfast_fence");
             return result;
         } catch (Throwable e) {
             try {
-                execute("ROLLBACK TO SAVEPOINT holdfast_fence; RELEASE SAVEPOINT holdfast_fence");
-                forget.run();
+                SqlDialect.execute(
+                        connection, "ROLLBACK TO SAVEPOINT holdfast_fence; RELEASE SAVEPOINT holdfast_fence");
             } catch (SQLException alsoFailed) {
                 e.addSuppressed(alsoFailed);
             }
             throw e;
-        }
-    }
-
-    private void execute(String sql) throws SQLException {
-        try (Statement statement = connection.createStatement()) {
-            statement.execute(sql);
         }
     }
 }

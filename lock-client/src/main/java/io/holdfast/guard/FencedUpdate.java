@@ -1,60 +1,40 @@
 package io.holdfast.guard;
 
 import com.google.errorprone.annotations.CheckReturnValue;
-import io.holdfast.guard.internal.HibernateSession;
-import io.holdfast.guard.internal.SpringTransactions;
+import io.holdfast.guard.internal.LoadedEntities;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
+import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
-import java.util.regex.Pattern;
+import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An {@code UPDATE} of one row that is refused if its token is stale. A column of the row has the newest token. Plain
- * SQL: for any JDBC database in which a single {@code UPDATE} is atomic, at any isolation level. Immutable and thread
- * safe.
+ * Guards one row with a column that contains the newest token. The rule is: claim the row, read it, write it. Plain
+ * SQL, for any JDBC database in which a single {@code UPDATE} is atomic. Immutable and thread safe.
  *
  * <pre>{@code
- * static final FencedUpdate RESERVE = FencedUpdate.of("ticket_reservations")
- *         .set("user_id = ?, status = 'SOLD'")
- *         .where("ticket_id = ?");
+ * static final FencedUpdate BALANCE = FencedUpdate.of("accounts").set("balance = ?").where("id = ?");
  *
- * RESERVE.execute(connection, lock, userId, ticketId).orElseThrow();
+ * long balance = (Long) BALANCE.claim(connection, lock, id).orElseThrow().get("balance");
+ * BALANCE.execute(connection, lock, balance - 30, id);
  * }</pre>
  *
- * <p>The statement also sets {@code last_fencing_token}, and changes the row only if that column has no newer token and
- * the condition selects no other row. In MySQL and MariaDB, a {@code SELECT … FOR UPDATE} comes first. In PostgreSQL,
- * the rest of the transaction waits at most 20 s for each lock, unless the application has set {@code lock_timeout}.
- *
- * <p>Table, column and conditions go into the statement as they are: they are code, never input.
+ * <p>Each method is part of the connection's transaction if there is one. Roll that back after an exception, because it
+ * can have locked the row. In a transaction of Spring, each method flushes Hibernate's session first, and reloads the
+ * entity of its row afterwards. Table, column and conditions go into the statement as they are: they are code, never
+ * input.
  */
 public final class FencedUpdate {
     /** The row can be added or changed between the update, which did not find it, and the query. */
     private static final int MOST_TRIES = 3;
-
-    /** A condition that is always true. It is part of the update, so that it also works in auto-commit mode. */
-    private static final String LIMIT_WAIT = "(SELECT set_config('lock_timeout',"
-            + " COALESCE(NULLIF(current_setting('lock_timeout'), '0'), '20s'), true)) IS NOT NULL";
-
-    /** Assignments such as {@code stock = stock - ?}, whose new values the database computes. */
-    private static final Pattern ONLY_ADDITIONS = Pattern.compile("(\\s*(\\S+)\\s*=\\s*\\2\\s*[-+][^,]*(,|$))*");
-
-    /**
-     * Lets a locking read fail if its row has changed since the snapshot. A plain read would itself fix the snapshot.
-     * MySQL reads this as a comment.
-     */
-    private static final String CHECK_SNAPSHOT = "/*M! SET STATEMENT innodb_snapshot_isolation=ON FOR */ ";
-
-    private static final int CHANGED_SINCE_SNAPSHOT = 1020;
-    private static final int UNKNOWN_VARIABLE = 1193;
 
     private final String table;
     private final String assignments;
@@ -112,7 +92,7 @@ public final class FencedUpdate {
     }
 
     /**
-     * Sets whether a token may write to the row once or many times.
+     * Sets whether {@link #overwrite} accepts the token that the row has already.
      *
      * @param policy {@link WritesPerGrant#MANY} unless set
      * @return an update with that policy
@@ -122,239 +102,198 @@ public final class FencedUpdate {
     }
 
     /**
-     * Runs the update, as part of the connection's transaction if there is one.
+     * Stores the token in the row unless that has a newer one, and returns the row. From then on, the row refuses
+     * earlier holders. If an earlier holder has claimed it in a transaction, this waits for the end of that.
      *
      * @param connection to the database
-     * @param hold the lock under which to write. If it is lost or released, its {@link FencingHold#check} throws an
-     *     exception, and nothing is written
-     * @param parameters of the assignments, then of the condition
-     * @return accepted; stale if the row has seen a newer token; missing if there is no such row. After a refusal, end
-     *     the transaction, because it can have locked the row
-     * @throws IllegalArgumentException if parameters are missing or too many
+     * @param hold the lock. If it is lost or released, its {@link FencingHold#check} throws an exception
+     * @param parameters of the condition
+     * @return the current values by column, in any case; empty if no row matches
+     * @throws StaleTokenException if the row has a newer token
+     * @throws IllegalArgumentException if parameters are missing or too many, or the lock is not exclusive
      * @throws IllegalStateException if the condition selects several rows, or the column is too small for the token
-     * @throws StaleTokenException if the row is not claimed, and the transaction has an old snapshot of it, or in
-     *     Spring an old entity. MariaDB has then rolled the transaction back
      * @throws SQLException as the database says
      */
     @CheckReturnValue
-    public WriteResult execute(Connection connection, FencingHold hold, @Nullable Object... parameters)
-            throws SQLException {
-        requireParameters(parameters.length);
-        hold.check();
-        FencedUpdate permitted = allowing(UncommittedWrites.permitted(hold, () -> resource(parameters), writes));
-        // The application can insert a missing row under the lock. A transaction that only this update has begun may
-        // never end.
-        boolean needsLockWithoutRow = assignments.isEmpty()
-                || SqlDialect.of(connection).hasBegun(connection)
-                || SpringTransactions.current().isPresent();
-        Execution execution = permitted.new Execution(connection, hold, parameters);
-        List<HibernateSession.Entity> loaded = execution.checkEntities();
-        WriteResult result = execution.run();
-        if (result.isAccepted() || (result instanceof WriteResult.Missing && needsLockWithoutRow)) {
-            var unused = UncommittedWrites.record(hold, connection);
+    public Optional<Map<String, @Nullable Object>> claim(
+            Connection connection, FencingHold hold, @Nullable Object... parameters) throws SQLException {
+        FencedUpdate claim = new FencedUpdate(table, "", condition, column, WritesPerGrant.MANY);
+        Execution execution = claim.new Execution(connection, hold, false, parameters);
+        try {
+            execution.run();
+            return Optional.of(execution.readAccepted(true).values());
+        } catch (RowMissingException _) {
+            return Optional.empty();
         }
-        if (result.isAccepted()) {
-            loaded.forEach(HibernateSession.Entity::refresh);
-        }
-        return result;
     }
 
     /**
-     * Runs the update with a bare token. The guard then cannot know whether the lock is still held.
+     * Claims the row with a bare token. The guard then cannot know whether the lock is still held.
+     *
+     * @param connection to the database
+     * @param token of the grant
+     * @param parameters of the condition
+     * @return as {@link #claim(Connection, FencingHold, Object...)}
+     * @throws SQLException as the database says
+     */
+    @CheckReturnValue
+    public Optional<Map<String, @Nullable Object>> claim(
+            Connection connection, long token, @Nullable Object... parameters) throws SQLException {
+        return claim(connection, FencingHold.unchecked(token), parameters);
+    }
+
+    /**
+     * Updates a row that this holder has {@linkplain #claim(Connection, FencingHold, Object...) claimed}, in this
+     * transaction or an earlier one. No other holder has written between the claim and this write.
+     *
+     * @param connection to the database
+     * @param hold the lock. If it is lost or released, its {@link FencingHold#check} throws an exception
+     * @param parameters of the assignments, then of the condition
+     * @return that the write was done
+     * @throws StaleTokenException if the row has a newer token
+     * @throws RowMissingException if no row matches
+     * @throws IllegalStateException if the row is not claimed; otherwise as the claim
+     * @throws SQLException as the database says
+     */
+    public WriteResult execute(Connection connection, FencingHold hold, @Nullable Object... parameters)
+            throws SQLException {
+        if (writes == WritesPerGrant.ONE) {
+            throw new IllegalStateException("nothing was written to " + table + ": WritesPerGrant.ONE refuses the token"
+                    + " of a claim, so it needs overwrite instead of execute");
+        }
+        new Execution(connection, hold, true, parameters).run();
+        return WriteResult.ACCEPTED;
+    }
+
+    /**
+     * Updates a claimed row with a bare token.
      *
      * @param connection to the database
      * @param token of the grant under which to write
      * @param parameters of the assignments, then of the condition
      * @return as {@link #execute(Connection, FencingHold, Object...)}
-     * @throws IllegalArgumentException if the token is below 1, or parameters are missing or too many
-     * @throws IllegalStateException if the condition selects several rows, or the column is too small for the token
      * @throws SQLException as the database says
      */
-    @CheckReturnValue
     public WriteResult execute(Connection connection, long token, @Nullable Object... parameters) throws SQLException {
         return execute(connection, FencingHold.unchecked(token), parameters);
     }
 
     /**
-     * Stores the token in the row before the row is read. From then on, the row refuses earlier holders, so its values
-     * stay the same until this holder or a later one writes. Without a claim, an earlier holder can still write between
-     * the read and the write of a later one.
+     * Updates a row and stores the token in it, unless the row has a newer one. It needs no claim, so use it only for a
+     * write that depends on no earlier read: an earlier holder can have written since that read.
      *
-     * <p>In a transaction of Spring, an entity that Hibernate has loaded from the row is refreshed. If the application
-     * has changed it before the first claim, the claim throws an {@link IllegalStateException}.
-     *
-     * <p>The write that follows needs {@link WritesPerGrant#MANY}, the default. A claim is not necessary if
-     * {@link #where} repeats all values that were read, as in {@code ticket_id = ? AND status = 'AVAILABLE'}.
-     *
-     * @param connection to the database; the claim must be committed, or be part of the same transaction
-     * @param hold the lock, which is checked first
-     * @param parameters of the condition
-     * @return as {@link #execute(Connection, FencingHold, Object...)}
-     * @throws IllegalArgumentException if parameters are missing or too many
+     * @param connection to the database
+     * @param hold the lock. If it is lost or released, its {@link FencingHold#check} throws an exception
+     * @param parameters of the assignments, then of the condition
+     * @throws StaleTokenException if the row has a newer token, or with {@link WritesPerGrant#ONE} the same one
+     * @throws RowMissingException if no row matches
      * @throws SQLException as the database says
      */
-    @CheckReturnValue
-    public WriteResult claim(Connection connection, FencingHold hold, @Nullable Object... parameters)
-            throws SQLException {
-        return new FencedUpdate(table, "", condition, column, WritesPerGrant.MANY)
-                .execute(connection, hold, parameters);
+    public void overwrite(Connection connection, FencingHold hold, @Nullable Object... parameters) throws SQLException {
+        new Execution(connection, hold, false, parameters).run();
     }
 
     /**
-     * Stores a bare token in the row; see {@link #claim(Connection, FencingHold, Object...)}.
+     * Does the same as {@link #overwrite(Connection, FencingHold, Object...)} with a bare token.
      *
-     * @param connection to the database; the claim must be committed, or be part of the same transaction
-     * @param token of the grant
-     * @param parameters of the condition
-     * @return as {@link #execute(Connection, FencingHold, Object...)}
-     * @throws IllegalArgumentException if the token is below 1, or parameters are missing or too many
+     * @param connection to the database
+     * @param token of the grant under which to write
+     * @param parameters of the assignments, then of the condition
      * @throws SQLException as the database says
      */
-    @CheckReturnValue
-    public WriteResult claim(Connection connection, long token, @Nullable Object... parameters) throws SQLException {
-        return claim(connection, FencingHold.unchecked(token), parameters);
+    public void overwrite(Connection connection, long token, @Nullable Object... parameters) throws SQLException {
+        overwrite(connection, FencingHold.unchecked(token), parameters);
     }
 
-    private record Row(long newest, List<Object> key) {}
+    private record Row(long newest, Map<String, @Nullable Object> values, List<String> texts) {}
 
-    /** One call of {@code execute}. */
+    /** One claim or write. */
     private final class Execution {
         private final Connection connection;
         private final SqlDialect dialect;
         private final FencingHold hold;
         private final long token;
+        private final boolean needsClaim;
         private final @Nullable Object[] parameters;
         private final int assigned = placeholders(assignments);
 
-        Execution(Connection connection, FencingHold hold, @Nullable Object... parameters) throws SQLException {
+        Execution(Connection connection, FencingHold hold, boolean needsClaim, @Nullable Object... parameters)
+                throws SQLException {
+            requireParameters(parameters.length);
+            this.token = Tokens.of(hold);
             this.connection = connection;
             this.dialect = SqlDialect.of(connection);
             this.hold = hold;
-            this.token = Tokens.requireToken(hold.token());
+            this.needsClaim = needsClaim;
             this.parameters = parameters;
         }
 
-        WriteResult run() throws SQLException {
-            if (dialect == SqlDialect.SQLITE && token > TokenColumn.GREATEST_IN_DOUBLE) {
-                try (Statement statement = connection.createStatement();
-                        ResultSet none = statement.executeQuery(select("1 = 0"))) {
-                    requireRoom(none);
-                }
+        void run() throws SQLException {
+            LoadedEntities entities = LoadedEntities.current();
+            if (!entities.isEmpty()) {
+                flush(entities);
             }
-            // In MySQL, the query comes first and counts the rows. A subquery of the update would take a shared lock
-            // before the exclusive one, so that two writers deadlock.
-            if (dialect != SqlDialect.MYSQL && update()) {
-                return new WriteResult.Accepted();
-            }
-            for (int tries = 1; ; tries++) {
-                OptionalLong newest = newest("", dialect == SqlDialect.MYSQL ? " FOR UPDATE" : "");
-                if (newest.isEmpty()) {
-                    return new WriteResult.Missing(resource(parameters));
-                }
-                if (!writes.accepts(newest.getAsLong(), token)) {
-                    return new WriteResult.Stale(resource(parameters), token, newest);
-                }
-                if (tries == 1) {
-                    refuseOldSnapshot(newest.getAsLong());
+            // In MySQL, a subquery of the update would take a shared lock before the exclusive one, and two writers
+            // would deadlock. In SQLite, the query shows whether the column can store a very large token.
+            boolean readsFirst = dialect == SqlDialect.MYSQL
+                    || (dialect == SqlDialect.SQLITE && token > TokenColumn.GREATEST_IN_DOUBLE)
+                    || !entities.isEmpty();
+            Optional<Row> before = readsFirst ? Optional.of(readAccepted(!entities.isEmpty())) : Optional.empty();
+            for (int tries = 1; !update(); tries++) {
+                Row now = readAccepted(!entities.isEmpty());
+                // With useAffectedRows, MySQL does not count a row that has the new values already.
+                if (dialect == SqlDialect.MYSQL && before.orElseThrow().newest() == token && now.newest() == token) {
+                    break;
                 }
                 if (tries == MOST_TRIES) {
-                    // With useAffectedRows, MySQL does not count a row that has the new values already. Otherwise the
-                    // update sees a newer token, and the query reads from a snapshot.
-                    return dialect == SqlDialect.MYSQL && newest.getAsLong() == token
-                            ? new WriteResult.Accepted()
-                            : new WriteResult.Stale(resource(parameters), token, OptionalLong.empty());
+                    throw new IllegalStateException("nothing was written to " + resource(parameters)
+                            + ": the row has changed during each try, or a trigger or a policy skips the update");
                 }
-                hold.check(); // the query can have waited for the row
-                if (update()) {
-                    return new WriteResult.Accepted();
-                }
+                before = Optional.of(now);
             }
-        }
-
-        /** Refuses a write whose values or reason can come from a snapshot without the write of an earlier holder. */
-        private void refuseOldSnapshot(long newest) throws SQLException {
-            if (dialect != SqlDialect.MYSQL || newest == 0 || newest == token || assignments.isEmpty()) {
-                return;
-            }
-            // Other servers show the snapshot only to a plain read. That opens one, so mere additions do without it.
-            String locking = ONLY_ADDITIONS.matcher(assignments).matches() ? " FOR UPDATE" : "";
-            OptionalLong seen;
-            try {
-                seen = newest(CHECK_SNAPSHOT, locking.isEmpty() ? " /*M! FOR UPDATE */" : locking);
-            } catch (SQLException e) {
-                if (e.getErrorCode() != CHANGED_SINCE_SNAPSHOT && e.getErrorCode() != UNKNOWN_VARIABLE) {
-                    throw e;
-                }
-                seen = e.getErrorCode() == UNKNOWN_VARIABLE ? newest("", locking) : OptionalLong.empty();
-            }
-            // Without a transaction, the row is not locked, and can have a newer token by now.
-            if (seen.orElse(0) < newest) {
-                throw oldRead();
-            }
-        }
-
-        /** No mere result, because the transaction must end, and MariaDB has rolled it back. */
-        private StaleTokenException oldRead() {
-            return new StaleTokenException(new WriteResult.Stale(resource(parameters), token, OptionalLong.empty()));
+            before.ifPresent(it -> entities.reload(it.values().values()));
         }
 
         /**
-         * {@return the entities of the row that Hibernate must read again after a claim} Refuses old ones otherwise.
+         * Hibernate writes all columns of an entity that it takes for changed. If the entity was loaded before the
+         * claim, that can undo the write of an earlier holder, even if the application has not touched it.
          */
-        List<HibernateSession.Entity> checkEntities() throws SQLException {
-            Map<List<String>, Optional<Row>> rows = new HashMap<>();
-            List<HibernateSession.Entity> unchanged = new ArrayList<>();
-            for (HibernateSession.Entity entity : SpringConnections.sessionOf(connection)
-                    .map(it -> it.entitiesOf(table))
-                    .orElse(List.of())) {
-                List<String> keyColumns = entity.keyColumns();
-                if (!rows.containsKey(keyColumns)) {
-                    rows.put(keyColumns, read(keyColumns));
-                }
-                Optional<Row> row =
-                        rows.getOrDefault(keyColumns, Optional.empty()).filter(it -> entity.canHaveKey(it.key()));
-                if (!assignments.isEmpty()) {
-                    if (row.filter(it -> it.newest() != 0 && it.newest() < token)
-                                    .isPresent()
-                            && entity.isOld()) {
-                        throw oldRead();
-                    }
-                } else if (row.isPresent() && !entity.isChanged()) {
-                    unchanged.add(entity);
-                } else if (row.isPresent() && row.get().newest() < token) {
-                    throw new IllegalStateException(resource(parameters) + " was not claimed: its entity was changed"
-                            + " before the claim, perhaps from old values. Roll back, and claim the row first");
-                }
+        private void flush(LoadedEntities entities) throws SQLException {
+            Optional<Row> before = read(true, dialect == SqlDialect.POSTGRESQL);
+            entities.flush();
+            Optional<Row> after = read(true, false);
+            boolean isOfEarlierHolder = Stream.concat(before.stream(), after.stream())
+                    .anyMatch(it -> it.newest() != 0 && it.newest() < token);
+            if (isOfEarlierHolder && !before.map(Row::texts).equals(after.map(Row::texts))) {
+                throw new IllegalStateException(
+                        "the entity of " + resource(parameters) + " was changed before its claim,"
+                                + " perhaps from old values. Roll back, and claim the row before you load it. If the application"
+                                + " has not changed it, give each of its converted attributes an equals method");
             }
-            return unchanged;
         }
 
-        private Optional<Row> read(List<String> keyColumns) throws SQLException {
-            String sql = "SELECT " + column + ", " + String.join(", ", keyColumns) + " FROM " + table + " WHERE "
-                    + condition + (dialect == SqlDialect.MYSQL ? " FOR UPDATE" : "");
-            try (PreparedStatement statement = connection.prepareStatement(sql)) {
-                bindCondition(statement, 1);
-                try (ResultSet rows = statement.executeQuery()) {
-                    if (!rows.next()) {
-                        return Optional.empty();
-                    }
-                    List<Object> key = new ArrayList<>();
-                    for (int i = 0; i < keyColumns.size(); i++) {
-                        key.add(rows.getObject(i + 2));
-                    }
-                    return Optional.of(new Row(rows.getLong(1), key));
-                }
+        /** {@return the row} Throws the reason why it refuses the token. */
+        Row readAccepted(boolean withValues) throws SQLException {
+            Row row = read(withValues, false).orElseThrow(() -> new RowMissingException(resource(parameters)));
+            if (!writes.accepts(row.newest(), token)) {
+                throw new StaleTokenException(resource(parameters), token, row.newest());
             }
+            if (needsClaim && row.newest() != token) {
+                throw new IllegalStateException("nothing was written: token " + token + " has not claimed "
+                        + resource(parameters) + ". Call claim before you read the row. If the write depends on no"
+                        + " read, call overwrite. LockedTransactions needs neither");
+            }
+            return row;
         }
 
         private boolean update() throws SQLException {
+            hold.check(); // a query can have waited for the row
             // Without the cast, SQLite compares the tokens of a text column as text, and takes 9 for newer than 10.
-            String isNewest = "CAST(" + column + " AS DECIMAL(19))" + (writes == WritesPerGrant.ONE ? " < ?" : " <= ?");
+            String comparison = needsClaim ? " = ?" : writes == WritesPerGrant.ONE ? " < ?" : " <= ?";
             boolean countsRows = dialect != SqlDialect.MYSQL;
             String sql = "UPDATE " + table + " SET " + assignments + (assignments.isEmpty() ? "" : ", ") + column
-                    + " = ? WHERE (" + condition + ") AND (" + column + " IS NULL OR " + isNewest + ")"
-                    + (countsRows ? " AND (SELECT COUNT(*) FROM " + table + " WHERE " + condition + ") < 2" : "")
-                    + (dialect == SqlDialect.POSTGRESQL ? " AND " + LIMIT_WAIT : "");
+                    + " = ? WHERE (" + condition + ") AND COALESCE(CAST(" + column + " AS DECIMAL(19)), 0)" + comparison
+                    + (countsRows ? " AND (SELECT COUNT(*) FROM " + table + " WHERE " + condition + ") < 2" : "");
             try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 for (int i = 0; i < assigned; i++) {
                     statement.setObject(i + 1, parameters[i]);
@@ -375,37 +314,33 @@ public final class FencedUpdate {
             }
         }
 
-        /** {@return the newest token of the row; 0 if there was none, empty if there is no such row} */
-        private OptionalLong newest(String prefix, String locking) throws SQLException {
-            try (PreparedStatement statement = connection.prepareStatement(prefix + select(condition) + locking)) {
+        /** In MySQL, a plain read would see an old snapshot, or begin one for the later reads of the application. */
+        private Optional<Row> read(boolean withValues, boolean locks) throws SQLException {
+            String sql = "SELECT " + (withValues ? "*, " : "") + column + " FROM " + table + " WHERE " + condition
+                    + (locks || dialect == SqlDialect.MYSQL ? " FOR UPDATE" : "");
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
                 bindCondition(statement, 1);
                 try (ResultSet rows = statement.executeQuery()) {
-                    if (dialect == SqlDialect.MYSQL) {
-                        requireRoom(rows);
-                    }
+                    ResultSetMetaData columns = rows.getMetaData();
+                    int index = columns.getColumnCount();
+                    TokenColumn.requireRoom(dialect, columns, index, table + "." + column, token);
                     if (!rows.next()) {
-                        return OptionalLong.empty();
+                        return Optional.empty();
                     }
-                    long newest = rows.getLong(1);
-                    int count = 1;
-                    while (rows.next()) {
-                        count++;
+                    List<String> texts = new ArrayList<>();
+                    Map<String, @Nullable Object> values = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+                    for (int i = 1; i < index; i++) {
+                        values.put(columns.getColumnLabel(i), rows.getObject(i));
+                        texts.add(rows.getString(i));
                     }
-                    if (count > 1) {
-                        throw new IllegalStateException("nothing was written: " + resource(parameters) + " selects "
-                                + count + " rows; the condition must select one, for example by a unique key");
+                    Row row = new Row(rows.getLong(index), Collections.unmodifiableMap(values), texts);
+                    if (rows.next()) {
+                        throw new IllegalStateException("nothing was written: " + resource(parameters) + " selects"
+                                + " several rows; the condition must select one, for example by a unique key");
                     }
-                    return OptionalLong.of(newest);
+                    return Optional.of(row);
                 }
             }
-        }
-
-        private String select(String where) {
-            return "SELECT " + column + " FROM " + table + " WHERE " + where;
-        }
-
-        private void requireRoom(ResultSet rows) throws SQLException {
-            TokenColumn.requireRoom(dialect, rows.getMetaData(), table + "." + column, token);
         }
 
         private void bindCondition(PreparedStatement statement, int firstIndex) throws SQLException {

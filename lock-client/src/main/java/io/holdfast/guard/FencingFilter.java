@@ -114,8 +114,7 @@ public final class FencingFilter extends Filter {
                 chain.doFilter(exchange);
             } else {
                 exchange.getResponseHeaders().set(NEWEST_HEADER, Long.toString(newer.getAsLong()));
-                WriteResult.Stale stale = new WriteResult.Stale(name, token, newer);
-                refuse(exchange, PRECONDITION_FAILED, StaleTokenException.message(stale));
+                refuse(exchange, PRECONDITION_FAILED, StaleTokenException.message(name, token, newer.getAsLong()));
             }
         } finally {
             passage.unlock();

@@ -2,18 +2,15 @@ package io.holdfast.guard;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.errorprone.annotations.CheckReturnValue;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  * });
  * }</pre>
  *
- * <p>After a token was presented, the transaction waits at most 20 s for each lock, unless the application has set
- * {@code lock_timeout}. Then the statement fails with SQLSTATE 55P03.
+ * <p>Presenting waits at most 20 s, unless the application has set {@code lock_timeout}, and then fails with SQLSTATE
+ * 55P03. If you also take the lock, {@code LockedTransactions} does all of this with one call.
  *
  * <p>This stops late writes, not attacks: a client that can write to the tables can also drop the triggers, or present
  * any token.
@@ -294,53 +291,29 @@ public final class PostgresFence {
     }
 
     /**
-     * Presents the token of a lock to the open transaction. Many transactions can present the same token.
+     * Presents a token for a resource, for the rest of the transaction. Many transactions can present the same token.
      *
      * @param connection in a transaction
      * @param resource what will be written to
-     * @param hold the lock. If it is lost or released, its {@link FencingHold#check} throws an exception
-     * @return as {@link #present(Connection, String, long, WritesPerGrant)}
+     * @param hold the lock
+     * @return as {@link #present(Connection, String, FencingHold, WritesPerGrant)}
      * @throws SQLException as the database says
      */
-    @CheckReturnValue
     public static WriteResult present(Connection connection, String resource, FencingHold hold) throws SQLException {
         return present(connection, resource, hold, WritesPerGrant.MANY);
     }
 
     /**
-     * Presents the token of a lock to the open transaction.
-     *
-     * @param connection in a transaction
-     * @param resource what will be written to
-     * @param hold the lock. If it is lost or released, its {@link FencingHold#check} throws an exception
-     * @param writes whether a token may be presented by one transaction, or by many
-     * @return as {@link #present(Connection, String, long, WritesPerGrant)}
-     * @throws SQLException as the database says
-     */
-    @CheckReturnValue
-    public static WriteResult present(Connection connection, String resource, FencingHold hold, WritesPerGrant writes)
-            throws SQLException {
-        hold.check();
-        WriteResult result =
-                present(connection, resource, hold.token(), UncommittedWrites.permitted(hold, () -> resource, writes));
-        if (result.isAccepted()) {
-            var unused = UncommittedWrites.record(hold, connection);
-        }
-        return result;
-    }
-
-    /**
-     * Presents a token for a resource. Many transactions can present the same token.
+     * Presents a bare token; see {@link #present(Connection, String, FencingHold)}.
      *
      * @param connection in a transaction
      * @param resource what will be written to
      * @param token of the grant under which to write
-     * @return as {@link #present(Connection, String, long, WritesPerGrant)}
+     * @return that the token is accepted
      * @throws SQLException as the database says
      */
-    @CheckReturnValue
     public static WriteResult present(Connection connection, String resource, long token) throws SQLException {
-        return present(connection, resource, token, WritesPerGrant.MANY);
+        return present(connection, resource, FencingHold.unchecked(token));
     }
 
     /**
@@ -350,35 +323,23 @@ public final class PostgresFence {
      *
      * @param connection in a transaction: not in auto-commit mode
      * @param resource what will be written to, for example the name of the lock
-     * @param token of the grant under which to write
+     * @param hold the lock. If it is lost or released, its {@link FencingHold#check} throws an exception
      * @param writes whether a token may be presented by one transaction, or by many
-     * @return accepted or stale. If it is stale, roll the transaction back: the triggers refuse its writes, and it can
-     *     still lock the resource
-     * @throws IllegalArgumentException if the token is below 1
+     * @return that the token is accepted
+     * @throws StaleTokenException if the resource has seen a newer token. Roll the transaction back
      * @throws IllegalStateException if the connection is in auto-commit mode, in which the token would be valid for
      *     this call only
      * @throws SQLException as the database says; above READ COMMITTED that includes 40001; then retry the transaction
      */
-    @CheckReturnValue
-    public static WriteResult present(Connection connection, String resource, long token, WritesPerGrant writes)
+    public static WriteResult present(Connection connection, String resource, FencingHold hold, WritesPerGrant writes)
             throws SQLException {
-        Tokens.requireToken(token);
-        if (!SqlDialect.POSTGRESQL.isInTransaction(connection)) {
+        long token = Tokens.of(hold);
+        if (!FencedTransaction.isInTransaction(connection)) {
             throw new IllegalStateException("the connection is in auto-commit mode: a token is presented to a"
                     + " transaction. Begin one, or use PostgresFence.runInTransaction");
         }
-        try (PreparedStatement statement = connection.prepareStatement("SELECT holdfast.present(?, ?, ?)")) {
-            statement.setString(1, resource);
-            statement.setLong(2, token);
-            statement.setBoolean(3, writes == WritesPerGrant.MANY);
-            try (ResultSet rows = statement.executeQuery()) {
-                rows.next();
-                long newest = rows.getLong(1);
-                return rows.wasNull()
-                        ? new WriteResult.Accepted()
-                        : new WriteResult.Stale(resource, token, OptionalLong.of(newest));
-            }
-        }
+        FencingTable.present(connection, List.of(resource), token, writes);
+        return WriteResult.ACCEPTED;
     }
 
     private static String literal(String text) {

@@ -3,10 +3,8 @@ package io.holdfast.guard;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.errorprone.annotations.CheckReturnValue;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.stream.IntStream;
 
 /**
@@ -97,12 +95,11 @@ public final class RedisFence {
      * @param key what to write to
      * @param hold the lock. If it is lost or released, its {@link FencingHold#check} throws an exception
      * @param arguments the write's {@code ARGV}
-     * @return accepted or stale
+     * @return that the write was done
+     * @throws StaleTokenException if the token is stale
      */
-    @CheckReturnValue
     public WriteResult execute(Eval redis, String key, FencingHold hold, String... arguments) {
-        hold.check();
-        return execute(redis, key, hold.token(), arguments);
+        return execute(redis, key, Tokens.of(hold), arguments);
     }
 
     /**
@@ -112,19 +109,20 @@ public final class RedisFence {
      * @param key what to write to
      * @param token of the grant under which to write
      * @param arguments the write's {@code ARGV}
-     * @return accepted or stale
+     * @return that the write was done
+     * @throws StaleTokenException if the token is stale
      * @throws IllegalArgumentException if the token is below 1
      */
-    @CheckReturnValue
     public WriteResult execute(Eval redis, String key, long token, String... arguments) {
         Tokens.requireToken(token);
         List<String> all = new ArrayList<>(List.of(Long.toString(token), writes == WritesPerGrant.MANY ? "1" : "0"));
         all.addAll(List.of(arguments));
         Object newest = redis.eval(SCRIPT.replace("WRITE", write), List.of(tokenKey(key), key), all);
         String text = newest instanceof byte[] bytes ? new String(bytes, US_ASCII) : String.valueOf(newest);
-        return text.isEmpty()
-                ? new WriteResult.Accepted()
-                : new WriteResult.Stale(key, token, OptionalLong.of(Long.parseLong(text)));
+        if (!text.isEmpty()) {
+            throw new StaleTokenException(key, token, Long.parseLong(text));
+        }
+        return WriteResult.ACCEPTED;
     }
 
     /**

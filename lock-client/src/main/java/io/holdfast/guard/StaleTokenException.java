@@ -11,13 +11,13 @@ public final class StaleTokenException extends RuntimeException {
 
     private final String resource;
     private final long token;
-    private final long newest; // 0 if it is not known
+    private final long newest;
 
-    StaleTokenException(WriteResult.Stale result) {
-        super(message(result));
-        this.resource = result.resource();
-        this.token = result.token();
-        this.newest = result.newest().orElse(0);
+    StaleTokenException(String resource, long token, long newest) {
+        super(message(resource, token, newest));
+        this.resource = resource;
+        this.token = token;
+        this.newest = newest;
     }
 
     /** {@return the name of the resource, as the guard uses it} */
@@ -30,19 +30,14 @@ public final class StaleTokenException extends RuntimeException {
         return token;
     }
 
-    /** {@return the newest token that the resource has seen; empty if the isolation of the transaction hides it} */
+    /** {@return the newest token that the resource has seen} */
     public OptionalLong newest() {
         return newest == 0 ? OptionalLong.empty() : OptionalLong.of(newest);
     }
 
-    static String message(WriteResult.Stale it) {
-        String refused = "write to " + it.resource() + " refused: token " + it.token();
-        if (it.newest().isEmpty()) {
-            return refused
-                    + " is stale, or the row has changed since the snapshot or the entity of this transaction was read. Roll back, and claim the row before you read it";
-        }
-        long newest = it.newest().getAsLong();
-        return newest == it.token()
+    static String message(String resource, long token, long newest) {
+        String refused = "write to " + resource + " refused: token " + token;
+        return newest == token
                 ? refused + " has claimed it or has written already (WritesPerGrant.MANY allows several writes)"
                 : refused + " is stale, token " + newest
                         + " is newer; the lock has another holder, or the token is from another cluster";

@@ -11,22 +11,23 @@ final class TokenColumn {
 
     private TokenColumn() {}
 
-    /**
-     * Checks that a token fits.
-     *
-     * @param result a query whose first column is that of the token
-     */
-    static void requireRoom(SqlDialect dialect, ResultSetMetaData result, String name, long token) throws SQLException {
-        String type = result.getColumnTypeName(1).toUpperCase(Locale.ROOT);
-        long greatest = dialect == SqlDialect.MYSQL ? greatestInMysql(type, result) : greatestInSqlite(type);
+    /** Checks that a token fits into a column of a query. */
+    static void requireRoom(SqlDialect dialect, ResultSetMetaData result, int column, String name, long token)
+            throws SQLException {
+        String type = result.getColumnTypeName(column).toUpperCase(Locale.ROOT);
+        long greatest = switch (dialect) {
+            case MYSQL -> greatestInMysql(type, result, column);
+            case SQLITE -> greatestInSqlite(type);
+            case POSTGRESQL, OTHER -> Long.MAX_VALUE;
+        };
         if (token > greatest) {
             throw new IllegalStateException("nothing was written: " + name + " has the type " + type
                     + ", which cannot store token " + token + " (at most " + greatest + "); change it to bigint");
         }
     }
 
-    private static long greatestInMysql(String type, ResultSetMetaData result) throws SQLException {
-        int signBit = result.isSigned(1) ? 1 : 0;
+    private static long greatestInMysql(String type, ResultSetMetaData result, int column) throws SQLException {
+        int signBit = result.isSigned(column) ? 1 : 0;
         return switch (type.replace(" UNSIGNED", "")) {
             case "TINYINT" -> (1L << (8 - signBit)) - 1;
             case "SMALLINT" -> (1L << (16 - signBit)) - 1;
@@ -34,8 +35,8 @@ final class TokenColumn {
             case "INT", "INTEGER" -> (1L << (32 - signBit)) - 1;
             case "FLOAT" -> 1L << 24;
             case "DOUBLE" -> GREATEST_IN_DOUBLE;
-            case "DECIMAL" -> greatestWithDigits(result.getPrecision(1) - result.getScale(1));
-            case "CHAR", "VARCHAR" -> greatestWithDigits(result.getPrecision(1));
+            case "DECIMAL" -> greatestWithDigits(result.getPrecision(column) - result.getScale(column));
+            case "CHAR", "VARCHAR" -> greatestWithDigits(result.getPrecision(column));
             default -> Long.MAX_VALUE;
         };
     }

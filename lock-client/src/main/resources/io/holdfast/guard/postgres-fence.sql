@@ -3,16 +3,34 @@
 -- 55P03 another transaction has kept the resource locked for too long.
 CREATE SCHEMA IF NOT EXISTS holdfast;
 
--- The newest token of each resource. One row a resource, for ever: a resource that is forgotten accepts old tokens.
+-- The newest token of each resource. The row with the empty name is a floor: each token below it is refused.
+-- Delete rows only with `holdfast guard postgres --prune`, which raises the floor first.
 CREATE TABLE IF NOT EXISTS holdfast.fencing (
   resource text PRIMARY KEY,
   token    bigint NOT NULL CHECK (token > 0)
 );
+INSERT INTO holdfast.fencing (resource, token) VALUES ('', 1) ON CONFLICT DO NOTHING;
+
+-- Returns the current floor. Above READ COMMITTED, it fails with 40001 if the snapshot has an older one.
+CREATE OR REPLACE FUNCTION holdfast.floor() RETURNS bigint LANGUAGE plpgsql AS $$
+DECLARE
+  lowest bigint;
+BEGIN
+  IF current_setting('transaction_isolation') = 'read committed' THEN
+    RETURN (SELECT token FROM holdfast.fencing WHERE resource = '');
+  END IF;
+  BEGIN
+    SELECT token INTO lowest FROM holdfast.fencing WHERE resource = '' FOR SHARE;
+    RAISE SQLSTATE 'HF000'; -- frees the row at once, so that a long transaction does not block the pruning
+  EXCEPTION WHEN SQLSTATE 'HF000' THEN
+    RETURN lowest;
+  END;
+END $$;
 
 -- Presents a token for the rest of the transaction. Returns NULL if it is accepted, else the newest token.
 -- An older token is always refused. An equal one is accepted if again is true: one holder may write in many transactions.
 -- The row stays locked until the transaction ends; under READ COMMITTED the condition sees what was committed last.
--- Unless the application has set lock_timeout, the rest of the transaction waits at most 20 s for each lock.
+-- Unless the application has set lock_timeout, this function waits at most 20 s.
 CREATE OR REPLACE FUNCTION holdfast.present(the_resource text, the_token bigint, again boolean DEFAULT true)
 RETURNS bigint LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
@@ -20,13 +38,12 @@ DECLARE
   presented text := COALESCE(NULLIF(current_setting('holdfast.presented', true), ''), '{}');
   marker bigint := hashtextextended('holdfast.fencing ' || the_resource, 0);
   blocker integer;
+  is_stored boolean;
+  own_timeout text := current_setting('lock_timeout');
 BEGIN
-  IF the_resource IS NULL OR the_token IS NULL OR the_token < 1 THEN
-    RAISE EXCEPTION 'resource % and token %: a token is 1 or greater', the_resource, the_token
+  IF COALESCE(the_resource, '') = '' OR the_token IS NULL OR the_token < 1 THEN
+    RAISE EXCEPTION 'resource % and token %: a resource has a name, and a token is 1 or greater', the_resource, the_token
       USING ERRCODE = 'invalid_parameter_value';
-  END IF;
-  IF current_setting('lock_timeout') = '0' THEN
-    PERFORM set_config('lock_timeout', '20s', true);
   END IF;
   LOOP
     -- Refused without a lock: a late holder that sits in its transaction must not keep the others waiting.
@@ -34,10 +51,18 @@ BEGIN
     IF newest > the_token OR (newest = the_token AND NOT again) THEN
       RETURN newest;
     END IF;
+    PERFORM set_config('lock_timeout', COALESCE(NULLIF(own_timeout, '0'), '20s'), true);
     INSERT INTO holdfast.fencing AS seen (resource, token) VALUES (the_resource, the_token)
       ON CONFLICT (resource) DO UPDATE SET token = EXCLUDED.token
       WHERE seen.token < EXCLUDED.token OR (again AND seen.token = EXCLUDED.token);
-    IF FOUND THEN
+    is_stored := FOUND;
+    PERFORM set_config('lock_timeout', own_timeout, true);
+    IF is_stored THEN
+      -- The floor is read last, because the row of a newer holder can have been pruned since the first query.
+      newest := holdfast.floor();
+      IF newest > the_token THEN
+        RETURN newest;
+      END IF;
       PERFORM set_config(
         'holdfast.presented', (presented::jsonb || jsonb_build_object(the_resource, the_token))::text, true);
       -- pg_locks does not show row locks. This shared lock blocks nobody, and shows who has the resource.

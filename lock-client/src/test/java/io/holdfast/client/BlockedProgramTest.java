@@ -37,7 +37,8 @@ class BlockedProgramTest {
                 listeners,
                 new Reports(threads, listeners),
                 0.01,
-                observer);
+                observer,
+                "");
     }
 
     /** The second lock is taken after the loss of the first, so that whatever blocks has begun to do so. */

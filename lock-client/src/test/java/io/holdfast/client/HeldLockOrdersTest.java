@@ -90,13 +90,12 @@ class HeldLockOrdersTest {
                                     grant,
                                     RenewalTerms.PLAIN.interruptingHolder(),
                                     (lost, why) -> losses.incrementAndGet()),
-                            () -> false,
                             () -> {
                                 releases.incrementAndGet();
                                 return new ReleaseResult.Released(65_536);
                             },
                             new AtomicInteger()),
-                    new TransactionLocks(watchdog));
+                    new TransactionLocks());
         }
 
         private void renew(RenewalSender.Due due) {

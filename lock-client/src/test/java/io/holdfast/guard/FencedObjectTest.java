@@ -33,12 +33,15 @@ class FencedObjectTest {
     @Test
     void an_older_token_is_refused_and_the_object_stays() throws IOException {
         FencedObject video = new FencedObject(store, "renders/17.mp4", WritesPerGrant.ONE);
-        assertThat(video.write(200, "new".getBytes(UTF_8)).isAccepted()).isTrue();
+        assertThat(Refusals.isAccepted(() -> video.write(200, "new".getBytes(UTF_8))))
+                .isTrue();
 
-        assertThat(video.write(100, "late".getBytes(UTF_8)))
-                .isEqualTo(new WriteResult.Stale("renders/17.mp4", 100, OptionalLong.of(200)));
-        assertThat(video.write(200, "again".getBytes(UTF_8)).isAccepted()).isFalse();
-        assertThat(video.write(300, "newer".getBytes(UTF_8)).isAccepted()).isTrue();
+        assertThat(Refusals.refusalOf(() -> video.write(100, "late".getBytes(UTF_8))))
+                .contains(new Refusals.Stale("renders/17.mp4", 100, OptionalLong.of(200)));
+        assertThat(Refusals.isAccepted(() -> video.write(200, "again".getBytes(UTF_8))))
+                .isFalse();
+        assertThat(Refusals.isAccepted(() -> video.write(300, "newer".getBytes(UTF_8))))
+                .isTrue();
         assertThat(bucket.written).containsExactly("new", "newer");
     }
 
@@ -47,7 +50,7 @@ class FencedObjectTest {
         for (String status : List.of("RUNNING 200", "PAUSED 200", "RUNNING 200", "RUNNING 200", "DONE 200")) {
             write(200, status).orElseThrow();
         }
-        assertThat(write(100, "late").isAccepted()).isFalse();
+        assertThat(Refusals.isAccepted(() -> write(100, "late"))).isFalse();
         assertThat(bucket.written).endsWith("PAUSED 200", "RUNNING 200", "DONE 200");
     }
 
@@ -68,7 +71,8 @@ class FencedObjectTest {
                 assertThatExceptionOfType(IOException.class).isThrownBy(() -> write(200, "DONE"));
             }
         };
-        assertThat(write(150, "late")).isEqualTo(new WriteResult.Stale("video", 150, OptionalLong.of(200)));
+        assertThat(Refusals.refusalOf(() -> write(150, "late")))
+                .contains(new Refusals.Stale("video", 150, OptionalLong.of(200)));
         assertThat(bucket.written).containsExactly("DONE", "RUNNING");
     }
 
@@ -91,7 +95,8 @@ class FencedObjectTest {
     void each_key_is_an_object_of_its_own_in_the_bucket(String key) throws IOException {
         FencedObject object = FencedObject.of(store, key);
         object.write(200, key.getBytes(UTF_8)).orElseThrow();
-        assertThat(object.write(100, key.getBytes(UTF_8)).isAccepted()).isFalse();
+        assertThat(Refusals.isAccepted(() -> object.write(100, key.getBytes(UTF_8))))
+                .isFalse();
         assertThat(bucket.keys()).containsExactly(TestBucket.PATH + key);
     }
 
@@ -121,7 +126,7 @@ class FencedObjectTest {
         assertThatExceptionOfType(IOException.class)
                 .isThrownBy(() -> write(200, "two"))
                 .withMessageContaining("weak");
-        assertThat(write(50, "late").isAccepted()).isFalse();
+        assertThat(Refusals.isAccepted(() -> write(50, "late"))).isFalse();
 
         bucket.isRefusing = true;
         assertThatExceptionOfType(IOException.class)
@@ -147,7 +152,8 @@ class FencedObjectTest {
         };
         for (WritesPerGrant policy : WritesPerGrant.values()) {
             FencedObject object = new FencedObject(sdk, policy.name(), policy);
-            assertThat(object.write(200, "new".getBytes(UTF_8)).isAccepted()).isTrue();
+            assertThat(Refusals.isAccepted(() -> object.write(200, "new".getBytes(UTF_8))))
+                    .isTrue();
         }
         assertThat(bucket.written).hasSize(2);
     }
@@ -159,7 +165,8 @@ class FencedObjectTest {
 
             @Override
             public boolean write(long token) throws IOException {
-                return object.write(token, Long.toString(token).getBytes(UTF_8)).isAccepted();
+                return Refusals.isAccepted(
+                        () -> object.write(token, Long.toString(token).getBytes(UTF_8)));
             }
 
             @Override

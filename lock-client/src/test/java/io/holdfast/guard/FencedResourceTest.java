@@ -12,9 +12,9 @@ class FencedResourceTest {
     @Test
     void a_late_write_changes_nothing() {
         FencedResource<Integer> stock = new FencedResource<>("stock/7", 1);
-        assertThat(stock.write(200, it -> it - 1).isAccepted()).isTrue();
-        assertThat(stock.write(100, it -> it - 1))
-                .isEqualTo(new WriteResult.Stale("stock/7", 100, OptionalLong.of(200)));
+        assertThat(Refusals.isAccepted(() -> stock.write(200, it -> it - 1))).isTrue();
+        assertThat(Refusals.refusalOf(() -> stock.write(100, it -> it - 1)))
+                .contains(new Refusals.Stale("stock/7", 100, OptionalLong.of(200)));
         assertThat(stock.read()).isZero();
         assertThat(stock.newestToken()).hasValue(200);
     }
@@ -22,14 +22,14 @@ class FencedResourceTest {
     @Test
     void a_token_writes_many_times_unless_the_policy_says_once() {
         FencedResource<Integer> once = new FencedResource<>("a", 0, WritesPerGrant.ONE);
-        assertThat(once.write(5, it -> it + 1).isAccepted()).isTrue();
+        assertThat(Refusals.isAccepted(() -> once.write(5, it -> it + 1))).isTrue();
         assertThatExceptionOfType(StaleTokenException.class)
                 .isThrownBy(() -> once.write(5, it -> it + 1).orElseThrow())
                 .withMessageStartingWith("write to a refused: token 5 has claimed it or has written already");
         FencedResource<Integer> many = new FencedResource<>("b", 0);
         many.write(5, it -> it + 1).orElseThrow();
         many.write(5, it -> it + 1).orElseThrow();
-        assertThat(many.write(4, it -> it + 1).isAccepted()).isFalse();
+        assertThat(Refusals.isAccepted(() -> many.write(4, it -> it + 1))).isFalse();
         assertThat(many.read()).isEqualTo(2);
     }
 
@@ -37,9 +37,9 @@ class FencedResourceTest {
     void a_read_with_a_newer_token_blocks_writes_with_an_older_one() {
         FencedResource<Integer> stock = new FencedResource<>("stock/7", 1);
         assertThat(stock.read(200)).isEqualTo(1);
-        assertThat(stock.write(100, it -> it - 1).isAccepted()).isFalse();
+        assertThat(Refusals.isAccepted(() -> stock.write(100, it -> it - 1))).isFalse();
         assertThatExceptionOfType(StaleTokenException.class).isThrownBy(() -> stock.read(100));
-        assertThat(stock.write(200, it -> it - 1).isAccepted()).isTrue();
+        assertThat(Refusals.isAccepted(() -> stock.write(200, it -> it - 1))).isTrue();
     }
 
     @Test
@@ -51,7 +51,7 @@ class FencedResourceTest {
                         })
                         .orElseThrow());
         assertThat(stock.newestToken()).isEmpty();
-        assertThat(stock.write(100, it -> it - 1).isAccepted()).isTrue();
+        assertThat(Refusals.isAccepted(() -> stock.write(100, it -> it - 1))).isTrue();
     }
 
     @Test
@@ -60,12 +60,11 @@ class FencedResourceTest {
         List<Long> accepted = Crowd.write(8, 1_000, () -> new Crowd.Writer() {
             @Override
             public boolean write(long token) {
-                return log.write(token, before -> {
-                            List<Long> after = new ArrayList<>(before);
-                            after.add(token);
-                            return List.copyOf(after);
-                        })
-                        .isAccepted();
+                return Refusals.isAccepted(() -> log.write(token, before -> {
+                    List<Long> after = new ArrayList<>(before);
+                    after.add(token);
+                    return List.copyOf(after);
+                }));
             }
 
             @Override

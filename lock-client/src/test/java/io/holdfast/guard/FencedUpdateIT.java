@@ -74,11 +74,12 @@ class FencedUpdateIT {
     @EnumSource
     void a_stale_token_is_distinguished_from_a_missing_row(Database database) throws SQLException {
         try (Connection connection = filled(database)) {
-            assertThat(RESERVE.execute(connection, 200, "ann", 7)).isEqualTo(new WriteResult.Accepted());
-            assertThat(RESERVE.execute(connection, 100, "bob", 7))
-                    .isEqualTo(new WriteResult.Stale("ticket_reservations [ticket_id = 7]", 100, OptionalLong.of(200)));
-            assertThat(RESERVE.execute(connection, 100, "bob", 9))
-                    .isEqualTo(new WriteResult.Missing("ticket_reservations [ticket_id = 9]"));
+            RESERVE.overwrite(connection, 200, "ann", 7);
+            assertThat(Refusals.refusalOf(() -> RESERVE.overwrite(connection, 100, "bob", 7)))
+                    .contains(new Refusals.Stale("ticket_reservations [ticket_id = 7]", 100, OptionalLong.of(200)));
+            assertThatExceptionOfType(RowMissingException.class)
+                    .isThrownBy(() -> RESERVE.overwrite(connection, 100, "bob", 9))
+                    .withMessageEndingWith("ticket_reservations [ticket_id = 9]");
             assertThat(row(connection)).isEqualTo("ann 200 SOLD");
         }
     }
@@ -89,11 +90,10 @@ class FencedUpdateIT {
         FencedUpdate update = RESERVE.tokenIn("text_token");
         try (Connection connection = filled(database)) {
             run(connection, "ALTER TABLE ticket_reservations ADD COLUMN text_token varchar(20)");
-            assertThat(update.execute(connection, 1_000_000_000_000_000_000L, "ann", 7)
-                            .isAccepted())
+            assertThat(Refusals.isAccepted(() -> update.overwrite(connection, 1_000_000_000_000_000_000L, "ann", 7)))
                     .isTrue();
-            assertThat(update.execute(connection, 999_999_999_999_999_999L, "bob", 7))
-                    .isInstanceOf(WriteResult.Stale.class);
+            assertThat(Refusals.isAccepted(() -> update.overwrite(connection, 999_999_999_999_999_999L, "bob", 7)))
+                    .isFalse();
         }
     }
 
@@ -102,10 +102,14 @@ class FencedUpdateIT {
     void a_token_writes_many_times_unless_the_policy_says_once(Database database) throws SQLException {
         FencedUpdate once = RESERVE.allowing(WritesPerGrant.ONE);
         try (Connection connection = filled(database)) {
-            assertThat(once.execute(connection, 200, "ann", 7).isAccepted()).isTrue();
-            assertThat(once.execute(connection, 200, "amy", 7).isAccepted()).isFalse();
-            assertThat(RESERVE.execute(connection, 200, null, 7).isAccepted()).isTrue();
-            assertThat(RESERVE.execute(connection, 199, "bob", 7).isAccepted()).isFalse();
+            assertThat(Refusals.isAccepted(() -> once.overwrite(connection, 200, "ann", 7)))
+                    .isTrue();
+            assertThat(Refusals.isAccepted(() -> once.overwrite(connection, 200, "amy", 7)))
+                    .isFalse();
+            assertThat(Refusals.isAccepted(() -> RESERVE.overwrite(connection, 200, null, 7)))
+                    .isTrue();
+            assertThat(Refusals.isAccepted(() -> RESERVE.overwrite(connection, 199, "bob", 7)))
+                    .isFalse();
             assertThat(row(connection)).isEqualTo("null 200 SOLD");
         }
     }
@@ -114,12 +118,17 @@ class FencedUpdateIT {
     @EnumSource
     void a_claim_with_a_newer_token_blocks_writes_with_an_older_one(Database database) throws SQLException {
         try (Connection connection = filled(database)) {
-            assertThat(RESERVE.claim(connection, 200, 7).isAccepted()).isTrue();
+            assertThat(RESERVE.claim(connection, 200, 7).orElseThrow()).containsEntry("status", "FREE");
             assertThat(row(connection)).isEqualTo("null 200 FREE");
-            assertThat(RESERVE.execute(connection, 100, "bob", 7).isAccepted()).isFalse();
-            assertThat(RESERVE.claim(connection, 100, 7).isAccepted()).isFalse();
-            assertThat(RESERVE.claim(connection, 200, 9)).isInstanceOf(WriteResult.Missing.class);
-            assertThat(RESERVE.execute(connection, 200, "ann", 7).isAccepted()).isTrue();
+            assertThat(Refusals.isAccepted(() -> RESERVE.overwrite(connection, 100, "bob", 7)))
+                    .isFalse();
+            assertThatExceptionOfType(StaleTokenException.class).isThrownBy(() -> RESERVE.claim(connection, 100, 7));
+            assertThat(RESERVE.claim(connection, 200, 9)).isEmpty();
+            assertThatExceptionOfType(IllegalStateException.class)
+                    .isThrownBy(() -> RESERVE.execute(connection, 300, "cat", 7))
+                    .withMessageContaining("has not claimed");
+            assertThat(Refusals.isAccepted(() -> RESERVE.execute(connection, 200, "ann", 7)))
+                    .isTrue();
         }
     }
 
@@ -139,7 +148,7 @@ class FencedUpdateIT {
         return new Crowd.Writer() {
             @Override
             public boolean write(long token) throws SQLException {
-                return RESERVE.execute(connection, token, "user " + token, 7).isAccepted();
+                return Refusals.isAccepted(() -> RESERVE.overwrite(connection, token, "user " + token, 7));
             }
 
             @Override
@@ -156,16 +165,16 @@ class FencedUpdateIT {
             connection.setAutoCommit(false);
             FencedUpdate all = FencedUpdate.of("ticket_reservations").where("ticket_id > ?");
             assertThatExceptionOfType(IllegalStateException.class)
-                    .isThrownBy(() -> all.execute(connection, 5, 1))
-                    .withMessageContaining("2 rows");
+                    .isThrownBy(() -> all.overwrite(connection, 5, 1))
+                    .withMessageContaining("several rows");
             connection.rollback();
             assertThatExceptionOfType(IllegalArgumentException.class)
-                    .isThrownBy(() -> RESERVE.execute(connection, 5, 7))
+                    .isThrownBy(() -> RESERVE.overwrite(connection, 5, 7))
                     .withMessageContaining("have 2");
             assertThatExceptionOfType(IllegalArgumentException.class)
-                    .isThrownBy(() -> RESERVE.execute(connection, 0, "ann", 7));
+                    .isThrownBy(() -> RESERVE.overwrite(connection, 0, "ann", 7));
             assertThatExceptionOfType(IllegalArgumentException.class)
-                    .isThrownBy(() -> FencedUpdate.of("t").execute(connection, 5))
+                    .isThrownBy(() -> FencedUpdate.of("t").overwrite(connection, 5))
                     .withMessageContaining("where");
             assertThat(row(connection)).isEqualTo("null 0 FREE");
         }
@@ -177,7 +186,7 @@ class FencedUpdateIT {
         TestHold lost = new TestHold(200).lose();
         try (Connection connection = filled(database)) {
             assertThatExceptionOfType(TestHold.Lost.class)
-                    .isThrownBy(() -> RESERVE.execute(connection, lost, "ann", 7));
+                    .isThrownBy(() -> RESERVE.overwrite(connection, lost, "ann", 7));
             assertThatExceptionOfType(TestHold.Lost.class).isThrownBy(() -> RESERVE.claim(connection, lost, 7));
             assertThat(row(connection)).isEqualTo("null 0 FREE");
         }
@@ -188,10 +197,10 @@ class FencedUpdateIT {
     void a_condition_for_two_rows_writes_none_even_if_only_one_accepts_the_token(Database database)
             throws SQLException {
         try (Connection connection = filled(database)) {
-            RESERVE.claim(connection, 200, 8).orElseThrow();
+            var _ = RESERVE.claim(connection, 200, 8).orElseThrow();
             for (long token : new long[] {100, 300}) {
                 assertThatExceptionOfType(IllegalStateException.class)
-                        .isThrownBy(() -> RESERVE.where("ticket_id > ?").execute(connection, token, "bob", 1))
+                        .isThrownBy(() -> RESERVE.where("ticket_id > ?").overwrite(connection, token, "bob", 1))
                         .withMessageContaining("nothing was written");
             }
             assertThat(row(connection)).isEqualTo("null 0 FREE");
@@ -204,15 +213,9 @@ class FencedUpdateIT {
         FencedUpdate withAlias = FencedUpdate.of("ticket_reservations AS t").set("user_id = ?");
         try (Connection connection = filled(database)) {
             RESERVE.where("ticket_id = (SELECT MAX(ticket_id) FROM ticket_reservations WHERE status = ?)")
-                    .execute(connection, 1, "ann", "FREE")
-                    .orElseThrow();
-            RESERVE.where("status = ? OR ticket_id = ?")
-                    .execute(connection, 2, "bob", "FREE", 7)
-                    .orElseThrow();
-            withAlias
-                    .where("t.ticket_id < ? AND t.user_id = ?")
-                    .execute(connection, 3, "cat", 9, "bob")
-                    .orElseThrow();
+                    .overwrite(connection, 1, "ann", "FREE");
+            RESERVE.where("status = ? OR ticket_id = ?").overwrite(connection, 2, "bob", "FREE", 7);
+            withAlias.where("t.ticket_id < ? AND t.user_id = ?").overwrite(connection, 3, "cat", 9, "bob");
             assertThat(row(connection)).isEqualTo("cat 3 SOLD");
         }
     }
@@ -223,29 +226,23 @@ class FencedUpdateIT {
         try (Connection connection = filled(Database.SQLITE)) {
             run(connection, "ALTER TABLE ticket_reservations ADD COLUMN rounded REAL");
             run(connection, "ALTER TABLE ticket_reservations ADD COLUMN exact NUMERIC");
-            RESERVE.tokenIn("exact").execute(connection, greatest + 1, "ann", 7).orElseThrow();
-            RESERVE.execute(connection, greatest + 1, "ann", 7).orElseThrow();
-            RESERVE.tokenIn("rounded").execute(connection, greatest, "ann", 7).orElseThrow();
+            RESERVE.tokenIn("exact").overwrite(connection, greatest + 1, "ann", 7);
+            RESERVE.overwrite(connection, greatest + 1, "ann", 7);
+            RESERVE.tokenIn("rounded").overwrite(connection, greatest, "ann", 7);
 
             assertThatExceptionOfType(IllegalStateException.class)
-                    .isThrownBy(() -> RESERVE.tokenIn("rounded").execute(connection, greatest + 1, "bob", 7))
+                    .isThrownBy(() -> RESERVE.tokenIn("rounded").overwrite(connection, greatest + 1, "bob", 7))
                     .withMessageContaining("change it to bigint");
             assertThat(row(connection)).startsWith("ann");
         }
     }
 
     @Test
-    void postgresql_limits_the_waits_of_the_transaction_unless_the_application_has_a_limit() throws SQLException {
+    void a_claim_changes_no_setting_of_postgresql() throws SQLException {
         try (Connection connection = filled(Database.POSTGRESQL)) {
             connection.setAutoCommit(false);
-            RESERVE.claim(connection, 5, 7).orElseThrow();
-            assertThat(TestPostgres.lockTimeout(connection)).isEqualTo("20s");
-            connection.commit();
+            var _ = RESERVE.claim(connection, 5, 7).orElseThrow();
             assertThat(TestPostgres.lockTimeout(connection)).isEqualTo("0");
-
-            run(connection, "SET lock_timeout = '5min'");
-            RESERVE.claim(connection, 5, 7).orElseThrow();
-            assertThat(TestPostgres.lockTimeout(connection)).isEqualTo("5min");
         }
     }
 }

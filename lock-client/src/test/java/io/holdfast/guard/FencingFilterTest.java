@@ -77,7 +77,8 @@ class FencingFilterTest {
         assertThat(late.statusCode()).isEqualTo(412);
         assertThat(late.body()).startsWith("write to /orders/42 refused: token 100 is stale, token 200 is newer");
         assertThat(late.headers().firstValue(FencingFilter.NEWEST_HEADER)).hasValue("200");
-        assertThat(WriteResult.of(late)).isEqualTo(new WriteResult.Stale("/orders/42", 100, OptionalLong.of(200)));
+        assertThat(Refusals.refusalOf(() -> WriteResult.of(late)))
+                .contains(new Refusals.Stale("/orders/42", 100, OptionalLong.of(200)));
         assertThat(put("/orders/43", 100)).isEqualTo(200);
         assertThat(written).containsExactly(200L, 100L);
     }
@@ -125,7 +126,7 @@ class FencingFilterTest {
         assertThat(send("GET", "/orders/a", FencingFilter.HEADER, "100").statusCode())
                 .isEqualTo(412);
         HttpResponse<String> done = send("PUT", "/orders/a", FencingFilter.HEADER, "200");
-        assertThat(WriteResult.of(done)).isEqualTo(new WriteResult.Accepted());
+        assertThat(WriteResult.of(done)).isEqualTo(WriteResult.ACCEPTED);
     }
 
     @Test

@@ -55,16 +55,10 @@ class GuardExamplesIT {
         try (Connection connection = tickets()) {
             // docs:begin column
             FencedUpdate sell = FencedUpdate.of("tickets").set("buyer = ?").where("id = ? AND buyer IS NULL");
-
-            WriteResult result = sell.execute(connection, lock, "ann", 7);
-            if (result instanceof WriteResult.Missing) {
-                System.out.println("ticket 7 does not exist or is sold already");
-            } else {
-                result.orElseThrow(); // StaleTokenException: the lock has a newer holder
-            }
+            sell.overwrite(connection, lock, "ann", 7); // RowMissingException if the ticket is sold already
             // docs:end
-            assertThat(result.isAccepted()).isTrue();
-            assertThat(sell.execute(connection, lock, "bob", 7)).isInstanceOf(WriteResult.Missing.class);
+            assertThatExceptionOfType(RowMissingException.class)
+                    .isThrownBy(() -> sell.overwrite(connection, lock, "bob", 7));
         }
     }
 
@@ -91,8 +85,7 @@ class GuardExamplesIT {
             // docs:end
             assertThat(isFree(connection, 7)).isFalse();
             connection.setAutoCommit(false);
-            assertThat(PostgresFence.present(connection, "tickets/7", late.token())
-                            .isAccepted())
+            assertThat(Refusals.isAccepted(() -> PostgresFence.present(connection, "tickets/7", late.token())))
                     .isFalse();
         }
     }
@@ -116,7 +109,7 @@ class GuardExamplesIT {
                     .build();
             HttpResponse<String> response =
                     HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.ofString());
-            WriteResult.of(response).orElseThrow();
+            WriteResult.of(response);
             assertThat(response.statusCode()).isEqualTo(204);
         } finally {
             server.stop(0);
@@ -130,16 +123,14 @@ class GuardExamplesIT {
         try (RedisServer server = new RedisServer(folder);
                 EvalConnection jedis = new EvalConnection(server)) {
             // docs:begin redis
-            RedisFence.SET
-                    .execute(jedis::eval, "status/nightly", lock, "RUNNING")
-                    .orElseThrow();
+            RedisFence.SET.execute(jedis::eval, "status/nightly", lock, "RUNNING");
 
             RedisFence take = RedisFence.of("redis.call('DECR', KEYS[1])").allowing(WritesPerGrant.ONE);
-            take.execute(jedis::eval, "stock/7", lock).orElseThrow();
+            take.execute(jedis::eval, "stock/7", lock);
             // docs:end
             assertThatExceptionOfType(TestHold.Lost.class).isThrownBy(() -> take.execute(jedis::eval, "stock/7", lost));
             assertThat(jedis.get("stock/7")).isEqualTo("-1");
-            assertThat(take.execute(jedis::eval, "stock/7", late.token()).isAccepted())
+            assertThat(Refusals.isAccepted(() -> take.execute(jedis::eval, "stock/7", late.token())))
                     .isFalse();
         }
     }
@@ -153,18 +144,20 @@ class GuardExamplesIT {
             HttpObjectStore store = new HttpObjectStore(HttpClient.newHttpClient(), bucket);
 
             FencedObject video = FencedObject.of(store, "renders/17.mp4");
-            video.write(lock, bytes).orElseThrow();
+            video.write(lock, bytes);
             // docs:end
             assertThatExceptionOfType(TestHold.Lost.class).isThrownBy(() -> video.write(lost, bytes));
-            assertThat(video.write(late.token(), bytes).isAccepted()).isFalse();
+            assertThat(Refusals.isAccepted(() -> video.write(late.token(), bytes)))
+                    .isFalse();
         }
     }
 
     @Test
     void memory() {
         FencedResource<Integer> stock = new FencedResource<>("stock/7", 1);
-        stock.write(lock, it -> it - 1).orElseThrow();
+        stock.write(lock, it -> it - 1);
         assertThatExceptionOfType(TestHold.Lost.class).isThrownBy(() -> stock.write(lost, it -> it - 1));
-        assertThat(stock.write(late.token(), it -> it - 1).isAccepted()).isFalse();
+        assertThat(Refusals.isAccepted(() -> stock.write(late.token(), it -> it - 1)))
+                .isFalse();
     }
 }

@@ -74,14 +74,15 @@ class PostgresFenceIT {
 
     /** The usual write: one item less. */
     private static WriteResult sell(Connection connection, long token) throws SQLException {
-        WriteResult result = PostgresFence.present(connection, "stock/7", token);
-        if (result.isAccepted()) {
+        try {
+            WriteResult result = PostgresFence.present(connection, "stock/7", token);
             run(connection, "UPDATE stock SET amount = amount - 1, writer = " + token + " WHERE item = 7");
             connection.commit();
-        } else {
+            return result;
+        } catch (StaleTokenException e) {
             connection.rollback();
+            throw e;
         }
-        return result;
     }
 
     private static void assertRefused(Connection connection, String sql, String state) throws SQLException {
@@ -93,11 +94,9 @@ class PostgresFenceIT {
 
     @Test
     void the_late_write_is_refused_with_both_tokens_named() throws SQLException {
-        assertThat(sell(transaction(), 200).isAccepted()).isTrue();
-        WriteResult late = sell(transaction(), 100);
-        assertThat(late).isEqualTo(new WriteResult.Stale("stock/7", 100, OptionalLong.of(200)));
+        assertThat(Refusals.isAccepted(() -> sell(transaction(), 200))).isTrue();
         assertThatExceptionOfType(StaleTokenException.class)
-                .isThrownBy(late::orElseThrow)
+                .isThrownBy(() -> sell(transaction(), 100))
                 .withMessage("write to stock/7 refused: token 100 is stale, token 200 is newer;"
                         + " the lock has another holder, or the token is from another cluster");
         assertThat(column(transaction(), "SELECT amount FROM stock WHERE item = 7"))
@@ -124,7 +123,7 @@ class PostgresFenceIT {
         PostgresFence.present(bystander, "stock/8", 1).orElseThrow();
         Connection frozen = transaction();
         PostgresFence.present(frozen, "stock/7", 1).orElseThrow();
-        assertThat(TestPostgres.lockTimeout(frozen)).isEqualTo("20s");
+        assertThat(TestPostgres.lockTimeout(frozen)).isEqualTo("0");
         long pid = column(frozen, "SELECT pg_backend_pid()").get(0);
         Connection next = transaction();
         run(next, "SET LOCAL lock_timeout = '50ms'");
@@ -136,7 +135,7 @@ class PostgresFenceIT {
 
         next.rollback();
         run(next, "SELECT pg_terminate_backend(" + pid + ")");
-        assertThat(sell(next, 2).isAccepted()).isTrue();
+        assertThat(Refusals.isAccepted(() -> sell(next, 2))).isTrue();
     }
 
     @Test
@@ -195,7 +194,8 @@ class PostgresFenceIT {
     void a_transaction_that_continues_after_a_refusal_cannot_write() throws SQLException {
         sell(transaction(), 200);
         Connection late = transaction();
-        assertThat(PostgresFence.present(late, "stock/7", 100).isAccepted()).isFalse();
+        assertThat(Refusals.isAccepted(() -> PostgresFence.present(late, "stock/7", 100)))
+                .isFalse();
         assertRefused(late, "UPDATE stock SET amount = 5 WHERE item = 7", "HF002");
     }
 
@@ -235,9 +235,11 @@ class PostgresFenceIT {
             run(connection, "SELECT holdfast.require('stock/7', 5)");
             connection.commit();
         }
-        assertThat(PostgresFence.present(connection, "stock/7", 5, WritesPerGrant.ONE))
-                .isEqualTo(new WriteResult.Stale("stock/7", 5, OptionalLong.of(5)));
-        assertThat(PostgresFence.present(connection, "stock/7", 4).isAccepted()).isFalse();
+        assertThat(Refusals.refusalOf(
+                        () -> PostgresFence.present(connection, "stock/7", new TestHold(5), WritesPerGrant.ONE)))
+                .contains(new Refusals.Stale("stock/7", 5, OptionalLong.of(5)));
+        assertThat(Refusals.isAccepted(() -> PostgresFence.present(connection, "stock/7", 4)))
+                .isFalse();
     }
 
     @Test
@@ -300,7 +302,7 @@ class PostgresFenceIT {
         Connection connection = transaction();
         PostgresFence.present(connection, "stock/7", 9).orElseThrow();
         connection.rollback();
-        assertThat(sell(connection, 5).isAccepted()).isTrue();
+        assertThat(Refusals.isAccepted(() -> sell(connection, 5))).isTrue();
     }
 
     @Test
@@ -326,7 +328,7 @@ class PostgresFenceIT {
                     .equals(List.of(1L)));
             assertThat(result).isNotDone();
             older.commit();
-            assertThat(result.get().isAccepted()).isTrue();
+            assertThat(Refusals.isAccepted(() -> result.get())).isTrue();
         } finally {
             thread.shutdownNow();
         }
@@ -335,13 +337,27 @@ class PostgresFenceIT {
     }
 
     @Test
+    void a_snapshot_from_before_a_pruning_does_not_accept_a_token_whose_successor_was_pruned() throws SQLException {
+        Connection late = transaction();
+        run(late, "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; SELECT 1");
+        sell(transaction(), 200);
+        run(autoCommitting(), "UPDATE holdfast.fencing SET token = 300 WHERE resource = ''");
+        run(autoCommitting(), "DELETE FROM holdfast.fencing WHERE token < 300");
+
+        assertRefused(late, "SELECT holdfast.require('stock/7', 100)", "40001");
+        assertRefused(late, "SELECT holdfast.require('stock/7', 100)", "HF001");
+    }
+
+    @Test
     void a_stale_writer_is_refused_at_once_and_blocks_nobody() throws SQLException {
         sell(transaction(), 100);
         Connection late = transaction();
-        assertThat(PostgresFence.present(late, "stock/7", 50).isAccepted()).isFalse();
+        assertThat(Refusals.isAccepted(() -> PostgresFence.present(late, "stock/7", 50)))
+                .isFalse();
         Connection current = transaction();
         run(current, "SET LOCAL lock_timeout = 1"); // ms
-        assertThat(sell(current, 200).isAccepted()).isTrue(); // though the late one is still in its transaction
+        assertThat(Refusals.isAccepted(() -> sell(current, 200)))
+                .isTrue(); // though the late one is still in its transaction
     }
 
     @Test
@@ -353,13 +369,13 @@ class PostgresFenceIT {
             return new Crowd.Writer() {
                 @Override
                 public boolean write(long token) throws SQLException {
-                    WriteResult result = PostgresFence.present(connection, "stock/7", token);
-                    if (result.isAccepted()) {
+                    boolean isAccepted = Refusals.isAccepted(() -> PostgresFence.present(connection, "stock/7", token));
+                    if (isAccepted) {
                         run(connection, "UPDATE stock SET writer = " + token + " WHERE item = 7");
                         run(connection, "INSERT INTO ledger (token) VALUES (" + token + ")");
                     }
                     connection.commit();
-                    return result.isAccepted();
+                    return isAccepted;
                 }
 
                 @Override
@@ -391,7 +407,7 @@ class PostgresFenceIT {
         sell(transaction(), 200);
         try (Connection connection = POSTGRES.connect()) {
             PostgresFence.install(connection, STOCK);
-            assertThat(sell(transaction(), 100).isAccepted()).isFalse();
+            assertThat(Refusals.isAccepted(() -> sell(transaction(), 100))).isFalse();
             run(connection, PostgresFence.removal(STOCK));
             run(connection, "UPDATE stock SET amount = 5 WHERE item = 7");
         }

@@ -36,15 +36,13 @@ class RedisFenceIT {
     @Test
     void an_older_token_is_refused_with_the_newest_and_changes_nothing() throws IOException {
         try (EvalConnection connection = new EvalConnection(redis.orElseThrow())) {
-            assertThat(RedisFence.SET.execute(connection, "stock/7", 200, "0").isAccepted())
+            assertThat(Refusals.isAccepted(() -> RedisFence.SET.execute(connection, "stock/7", 200, "0")))
                     .isTrue();
 
-            assertThat(RedisFence.SET.execute(connection, "stock/7", 100, "-1"))
-                    .isEqualTo(new WriteResult.Stale("stock/7", 100, OptionalLong.of(200)));
-            assertThat(RedisFence.SET
-                            .allowing(WritesPerGrant.ONE)
-                            .execute(connection, "stock/7", 200, "-1")
-                            .isAccepted())
+            assertThat(Refusals.refusalOf(() -> RedisFence.SET.execute(connection, "stock/7", 100, "-1")))
+                    .contains(new Refusals.Stale("stock/7", 100, OptionalLong.of(200)));
+            assertThat(Refusals.isAccepted(() ->
+                            RedisFence.SET.allowing(WritesPerGrant.ONE).execute(connection, "stock/7", 200, "-1")))
                     .isFalse();
             assertThat(connection.get("stock/7")).isEqualTo("0");
         }
@@ -58,9 +56,10 @@ class RedisFenceIT {
             many.execute(connection, "big", Long.MAX_VALUE - 1, "b").orElseThrow();
             many.execute(connection, "big", Long.MAX_VALUE, "c").orElseThrow();
 
-            assertThat(many.execute(connection, "big", Long.MAX_VALUE - 1, "d").isAccepted())
+            assertThat(Refusals.isAccepted(() -> many.execute(connection, "big", Long.MAX_VALUE - 1, "d")))
                     .isFalse();
-            assertThat(many.execute(connection, "big", 99, "e").isAccepted()).isFalse();
+            assertThat(Refusals.isAccepted(() -> many.execute(connection, "big", 99, "e")))
+                    .isFalse();
             assertThat(connection.get("big")).isEqualTo("c");
         }
     }
@@ -72,7 +71,7 @@ class RedisFenceIT {
             assertThatExceptionOfType(UncheckedIOException.class)
                     .isThrownBy(
                             () -> half.execute(connection, "half", 200, "new").orElseThrow());
-            assertThat(RedisFence.SET.execute(connection, "half", 100, "late").isAccepted())
+            assertThat(Refusals.isAccepted(() -> RedisFence.SET.execute(connection, "half", 100, "late")))
                     .isFalse();
             assertThat(connection.get("half")).isEqualTo("new");
         }
@@ -88,9 +87,9 @@ class RedisFenceIT {
                     .until(() -> connection.call(List.of("CLUSTER", "INFO")).contains("cluster_state:ok"));
             for (String key :
                     List.of("stock/7", "{user7}.stock", "stock.{user7}", "odd}key", "{}odd", "a{b", "{a}", "a")) {
-                assertThat(RedisFence.SET.execute(connection, key, 200, key).isAccepted())
+                assertThat(Refusals.isAccepted(() -> RedisFence.SET.execute(connection, key, 200, key)))
                         .isTrue();
-                assertThat(RedisFence.SET.execute(connection, key, 100, "late").isAccepted())
+                assertThat(Refusals.isAccepted(() -> RedisFence.SET.execute(connection, key, 100, "late")))
                         .as(key)
                         .isFalse();
                 assertThat(connection.get(key)).isEqualTo(key);
@@ -106,7 +105,7 @@ class RedisFenceIT {
             return new Crowd.Writer() {
                 @Override
                 public boolean write(long token) {
-                    return append.execute(connection, "log", token, token + " ").isAccepted();
+                    return Refusals.isAccepted(() -> append.execute(connection, "log", token, token + " "));
                 }
 
                 @Override

@@ -1,8 +1,11 @@
 package io.holdfast.cli.data;
 
+import io.holdfast.cli.options.ClientOptions;
 import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.cli.output.ExitCode;
 import io.holdfast.cli.output.Printer;
+import io.holdfast.client.HoldfastClient;
+import io.holdfast.guard.FencingTable;
 import io.holdfast.guard.PostgresFence;
 import io.holdfast.guard.PostgresFence.GuardedTable;
 import java.sql.Connection;
@@ -12,35 +15,140 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code holdfast guard}. */
 @Command(
         name = "guard",
-        description = "Makes a database refuse writes with an old fencing token.",
-        subcommands = GuardCommand.Postgres.class)
+        description = "Creates or prunes the table with which a database refuses old fencing tokens.",
+        subcommands = {GuardCommand.Postgres.class, GuardCommand.MariaDb.class, GuardCommand.Sqlite.class})
 public final class GuardCommand {
+    /**
+     * The option {@code --prune}. Its SQL stores the floor before it deletes a row, and the floor is never greater than
+     * the newest token of the table. So the address of a wrong cluster cannot make the database refuse future tokens.
+     */
+    static final class Pruning {
+        @Option(
+                names = "--prune",
+                description = "Give the SQL that deletes the rows of locks that have ended. The database then refuses"
+                        + " each token that is older than all held locks. Needs the cluster, and the permissions read and"
+                        + " acquire for all names.")
+        private boolean isGiven;
+
+        @Mixin
+        private ClientOptions cluster = new ClientOptions();
+
+        /** {@return the statements, with the floor in the place of {@code FLOOR}} */
+        String sql(String statements) throws InterruptedException {
+            try (HoldfastClient client = cluster.client()) {
+                TokenFloor floor = TokenFloor.of(client);
+                Printer.note("the SQL prunes below token " + floor.token() + ": " + floor.reason());
+                return statements.replace("FLOOR", Long.toString(floor.token()));
+            }
+        }
+    }
+
+    /** {@code holdfast guard mariadb}. */
+    @Command(
+            name = "mariadb",
+            description = "Prints the SQL for MariaDB and MySQL.",
+            footer = {
+                "",
+                "Creates the table holdfast_fencing with the newest token of each lock. The application needs SELECT,"
+                        + " INSERT and UPDATE on it. Run the SQL with a pipe, or copy it into a migration.",
+                "",
+                "Examples:",
+                "  holdfast guard mariadb | mariadb shop",
+                "  holdfast guard mariadb --prune | mariadb shop"
+            })
+    static final class MariaDb implements Callable<ExitCode> {
+        // With READ COMMITTED, the deletion locks only the rows that it deletes.
+        private static final String PRUNE = """
+            SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED;
+            SET @lowest = (SELECT LEAST(FLOOR, COALESCE(max(token), 1)) FROM holdfast_fencing);
+            INSERT INTO holdfast_fencing (resource, token) VALUES ('', @lowest)
+              ON DUPLICATE KEY UPDATE token = GREATEST(token, @lowest);
+            COMMIT;
+            SET @lowest = (SELECT token FROM holdfast_fencing WHERE resource = '');
+            DELETE FROM holdfast_fencing WHERE token < @lowest;
+            COMMIT;""";
+
+        @Mixin
+        private Pruning pruning = new Pruning();
+
+        @Override
+        public ExitCode call() throws InterruptedException {
+            Printer.result(pruning.isGiven ? pruning.sql(PRUNE) : FencingTable.MARIADB_DDL);
+            return ExitCode.YES;
+        }
+    }
+
+    /** {@code holdfast guard sqlite}. */
+    @Command(
+            name = "sqlite",
+            description = "Prints the SQL for SQLite.",
+            footer = {
+                "",
+                "Creates the table holdfast_fencing with the newest token of each lock. Run the SQL with a pipe, or copy"
+                        + " it into a migration.",
+                "",
+                "Examples:",
+                "  holdfast guard sqlite | sqlite3 shop.db",
+                "  holdfast guard sqlite --prune | sqlite3 -cmd '.timeout 5000' shop.db"
+            })
+    static final class Sqlite implements Callable<ExitCode> {
+        private static final String PRUNE = """
+            INSERT INTO holdfast_fencing (resource, token)
+              VALUES ('', (SELECT min(FLOOR, coalesce(max(token), 1)) FROM holdfast_fencing))
+              ON CONFLICT (resource) DO UPDATE SET token = max(token, excluded.token);
+            DELETE FROM holdfast_fencing WHERE token < (SELECT token FROM holdfast_fencing WHERE resource = '');""";
+
+        @Mixin
+        private Pruning pruning = new Pruning();
+
+        @Override
+        public ExitCode call() throws InterruptedException {
+            Printer.result(pruning.isGiven ? pruning.sql(PRUNE) : FencingTable.SQLITE_DDL);
+            return ExitCode.YES;
+        }
+    }
+
     /** {@code holdfast guard postgres}. */
     @Command(
             name = "postgres",
-            description = "Guards tables without a column for the token: prints or runs SQL.",
+            description = "Prints or runs the SQL for PostgreSQL.",
             footer = {
                 "",
-                "Creates a schema 'holdfast' with the newest token of each resource, and triggers for each --table. Then a"
-                        + " transaction can write to a row only after it has presented a valid token for the resource of"
-                        + " this row:",
+                "Creates a schema 'holdfast' with the newest token of each lock. With --table, it also creates triggers."
+                        + " Then a transaction can write to a row only after it has presented a valid token for the lock"
+                        + " of this row:",
                 "  BEGIN; SELECT holdfast.require('tickets/7', 3342336); UPDATE …; COMMIT;",
-                "Needs no cluster. If a statement fails, nothing is changed. Run it again after an upgrade of Holdfast, and"
+                "Only --prune needs a cluster. If a statement fails, nothing is changed. Run it again after an upgrade of Holdfast, and"
                         + " after you have added a partition or a child table; the newest tokens stay. Locks each table for"
                         + " a moment.",
                 "Exit code: 0 printed or installed, 2 bad input, 3 the database cannot be reached, 1 it refused.",
                 "",
                 "Examples:",
+                "  holdfast guard postgres --install --url postgresql://shop@db/shop",
+                "  holdfast guard postgres --prune --install",
                 "  holdfast guard postgres --table stock:item:stock/",
                 "  holdfast guard postgres --table stock:item --install  # $HOLDFAST_POSTGRES_URL",
                 "  holdfast guard postgres --table stock:item --install --remove"
             })
     static final class Postgres implements Callable<ExitCode> {
+        private static final String RAISE_FLOOR = """
+            UPDATE holdfast.fencing SET token = GREATEST(token, LEAST(FLOOR, (SELECT max(token) FROM holdfast.fencing)))
+              WHERE resource = '';""";
+
+        // A locked row belongs to an open transaction, which can be frozen.
+        private static final String DELETE_ROWS = """
+            DELETE FROM holdfast.fencing WHERE resource IN (SELECT resource FROM holdfast.fencing
+              WHERE token < (SELECT token FROM holdfast.fencing WHERE resource = '') FOR UPDATE SKIP LOCKED);""";
+
+        @Mixin
+        private Pruning pruning = new Pruning();
+
         @Option(
                 names = "--table",
                 paramLabel = "TABLE:KEY[:PREFIX]",
@@ -63,21 +171,25 @@ public final class GuardCommand {
         private @Nullable String url;
 
         @Override
-        public ExitCode call() {
+        public ExitCode call() throws InterruptedException {
             List<GuardedTable> guarded = tables.stream().map(Postgres::table).toList();
             if (isRemoving && guarded.isEmpty()) {
                 throw CommandFailure.usage(
                         "--table", "--remove needs --table: the tables whose triggers are to be removed");
             }
-            String sql = sql(guarded);
-            if (isInstalling) {
-                install(
-                        PostgresUrl.of(url),
-                        sql); // before the SQL is printed, so that an error message is easy to find
+            if (pruning.isGiven && (isRemoving || !guarded.isEmpty())) {
+                throw CommandFailure.usage("--prune", "--prune applies to all tables; remove --table and --remove");
             }
-            Printer.result(sql);
+            // The pruning installs the functions first, because those of an earlier version ignore the floor.
+            List<String> transactions = pruning.isGiven
+                    ? List.of(PostgresFence.ddl() + pruning.sql(RAISE_FLOOR), DELETE_ROWS)
+                    : List.of(sql(guarded));
+            if (isInstalling) { // before the SQL is printed, so that an error message is easy to find
+                transactions.forEach(it -> install(PostgresUrl.of(url), it));
+            }
+            Printer.result(String.join("\n", transactions));
             if (isInstalling) {
-                Printer.note(isRemoving ? "removed" : "installed");
+                Printer.note(pruning.isGiven ? "pruned" : isRemoving ? "removed" : "installed");
             }
             return ExitCode.YES;
         }

@@ -87,7 +87,7 @@ final class PostgresStock implements Stock {
     @Override
     public int look(long token, boolean isGuarded) {
         if (isGuarded) {
-            check(() -> SELL.claim(connection, token, 7)).orElseThrow();
+            var _ = check(() -> SELL.claim(connection, token, 7)).orElseThrow();
         }
         return amount();
     }
@@ -99,7 +99,7 @@ final class PostgresStock implements Stock {
             return Optional.empty();
         }
         try {
-            check(() -> SELL.execute(connection, token, 7)).orElseThrow();
+            check(() -> SELL.execute(connection, token, 7));
             return Optional.empty();
         } catch (StaleTokenException e) {
             return Optional.ofNullable(e.getMessage());

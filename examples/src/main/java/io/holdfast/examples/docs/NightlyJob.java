@@ -26,9 +26,9 @@ public class NightlyJob {
                 System.out.println("the job runs on another host");
                 return;
             }
-            STATUS.execute(database, lock, "RUNNING").orElseThrow();
+            STATUS.overwrite(database, lock, "RUNNING");
             work.run();
-            STATUS.execute(database, lock, "DONE").orElseThrow(); // fails if the lock has a newer holder
+            STATUS.overwrite(database, lock, "DONE"); // fails if the lock has a newer holder
         }
     }
 }

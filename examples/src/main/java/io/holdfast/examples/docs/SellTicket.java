@@ -4,8 +4,8 @@ import io.holdfast.client.HeldLock;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.guard.FencedUpdate;
+import io.holdfast.guard.RowMissingException;
 import io.holdfast.guard.StaleTokenException;
-import io.holdfast.guard.WriteResult;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
@@ -28,12 +28,10 @@ public class SellTicket {
             if (lock == null) {
                 return "others want ticket 7 too: try again later";
             }
-            WriteResult result = SELL.execute(database, lock, buyer, 7);
-            if (result instanceof WriteResult.Missing) {
-                return "ticket 7 is sold already"; // no row has this id and no buyer
-            }
-            result.orElseThrow();
+            SELL.overwrite(database, lock, buyer, 7);
             return "sold to " + buyer + " under token " + lock.token();
+        } catch (RowMissingException e) {
+            return "ticket 7 is sold already"; // no row has this id and no buyer
         } catch (StaleTokenException | HoldfastException.LeaseLost e) {
             return "the lock was lost, the table shows who has the ticket: " + e.getMessage();
         }

@@ -48,7 +48,7 @@ public final class TicketOffice {
             if (isFree(ticket, held.token())) {
                 checkOut();
                 try (Connection connection = database.getConnection()) {
-                    RESERVATION.execute(connection, held.token(), user, ticket).orElseThrow();
+                    RESERVATION.execute(connection, held.token(), user, ticket);
                 }
             }
         }
@@ -60,7 +60,7 @@ public final class TicketOffice {
      */
     private boolean isFree(int ticket, long token) throws SQLException {
         try (Connection connection = database.getConnection()) {
-            RESERVATION.claim(connection, token, ticket).orElseThrow();
+            var _ = RESERVATION.claim(connection, token, ticket).orElseThrow();
         }
         return find("SELECT ticket_id FROM ticket_reservations WHERE status = 'FREE' AND ticket_id = ?", ticket)
                 .isPresent();

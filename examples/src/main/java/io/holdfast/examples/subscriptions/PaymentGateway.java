@@ -38,7 +38,7 @@ final class PaymentGateway {
 
     private int send(HttpRequest.Builder request) throws IOException, InterruptedException {
         HttpResponse<Void> response = http.send(request.build(), HttpResponse.BodyHandlers.discarding());
-        WriteResult.of(response).orElseThrow();
+        WriteResult.of(response);
         return response.statusCode();
     }
 }

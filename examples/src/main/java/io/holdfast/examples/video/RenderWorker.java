@@ -59,7 +59,7 @@ public final class RenderWorker {
             if (begin(video, held.token())) {
                 String file = encoder.encode(video, held::progress);
                 try (Connection connection = database.getConnection()) {
-                    RENDER.execute(connection, held.token(), file, video.id()).orElseThrow();
+                    RENDER.execute(connection, held.token(), file, video.id());
                 }
             }
         }
@@ -70,7 +70,7 @@ public final class RenderWorker {
         try (Connection connection = database.getConnection();
                 PreparedStatement look =
                         connection.prepareStatement("SELECT 1 FROM renders WHERE file IS NULL AND video_id = ?")) {
-            RENDER.claim(connection, token, video.id()).orElseThrow();
+            var _ = RENDER.claim(connection, token, video.id()).orElseThrow();
             look.setInt(1, video.id());
             return look.executeQuery().next();
         }

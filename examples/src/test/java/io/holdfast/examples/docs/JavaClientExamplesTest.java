@@ -13,7 +13,6 @@ import io.holdfast.client.HoldfastException;
 import io.holdfast.client.LockRequest;
 import io.holdfast.client.RenewalTerms;
 import io.holdfast.client.observe.MicrometerObserver;
-import io.holdfast.guard.FencedUpdate;
 import io.holdfast.guard.StaleTokenException;
 import io.holdfast.testing.InMemoryHoldfastExtension;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -125,18 +124,6 @@ class JavaClientExamplesTest {
         } catch (SQLException e) {
             throw new IllegalStateException(e);
         }
-    }
-
-    @Test
-    void the_readme_writes_with_a_token(HoldfastClient client) throws Exception {
-        run("CREATE TABLE orders (id int, state text, last_fencing_token bigint); INSERT INTO orders (id) VALUES (42)");
-        // docs:begin readme
-        FencedUpdate pay = FencedUpdate.of("orders").set("state = 'paid'").where("id = ?");
-        try (HeldLock held = client.locks().hold(LockRequest.of("orders/42"))) {
-            pay.execute(database, held, 42).orElseThrow();
-        }
-        // docs:end
-        assertThatThrownBy(() -> pay.execute(database, 1, 42).orElseThrow()).isInstanceOf(StaleTokenException.class);
     }
 
     @Test

@@ -123,11 +123,7 @@ class ZooKeeperExampleIT {
         };
         lock.acquire();
         try {
-            FencedUpdate.of("orders")
-                    .set("status = 'shipped'")
-                    .where("id = ?")
-                    .execute(database, lock.token(), 42)
-                    .orElseThrow();
+            FencedUpdate.of("orders").set("status = 'shipped'").where("id = ?").overwrite(database, lock.token(), 42);
         } finally {
             lock.release();
         }

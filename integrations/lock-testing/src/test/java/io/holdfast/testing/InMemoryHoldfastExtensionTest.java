@@ -2,11 +2,13 @@ package io.holdfast.testing;
 
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.client.HeldLock;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.LockRequest;
 import io.holdfast.guard.FencedResource;
+import io.holdfast.guard.StaleTokenException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -22,12 +24,12 @@ class InMemoryHoldfastExtensionTest {
         holdfast.freeze(worker);
         holdfast.clock().advance(ofSeconds(15));
         try (HeldLock next = holdfast.newClient().locks().hold(LockRequest.of("stock"))) {
-            assertThat(stock.write(next.token(), it -> it - 1).isAccepted()).isTrue();
+            stock.write(next.token(), it -> it - 1);
         }
         holdfast.thaw(worker);
 
         assertThat(late.isHeld()).isFalse();
-        assertThat(stock.write(late.token(), it -> it - 1).isAccepted()).isFalse();
+        assertThatThrownBy(() -> stock.write(late.token(), it -> it - 1)).isInstanceOf(StaleTokenException.class);
         assertThat(stock.read()).isZero();
     }
 

@@ -5,9 +5,7 @@ import io.holdfast.client.HoldfastException;
 import io.holdfast.client.HoldfastLock;
 import io.holdfast.client.Notice;
 import io.holdfast.guard.FencingHold;
-import io.holdfast.guard.UncommittedWrites;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -23,7 +21,7 @@ import java.util.function.Function;
  * {@link #check} and {@link #unlock} throw {@link HoldfastException.LeaseLost}, and {@link #lostFuture} completes. Only
  * the {@link #token} protects a resource from a late write.
  *
- * <p>To hold a lock until the end of {@code @Transactional}, use {@link io.holdfast.client.Locks#holdForTransaction}.
+ * <p>To protect a transaction, use {@link Locked}.
  *
  * <p>If the lock is being revoked, {@link #noticeFuture} completes, and the {@code tryLock} methods throw an
  * {@link IllegalStateException} for the thread that holds it. A leader of Spring Integration then resigns at its next
@@ -164,8 +162,8 @@ public class FencedLock implements Lock, FencingHold {
     }
 
     @Override
-    public Optional<UncommittedWrites> uncommittedWrites() {
-        return lock.uncommittedWrites();
+    public boolean isExclusive() {
+        return lock.isExclusive();
     }
 
     /**

@@ -20,6 +20,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param tls encrypted connections
  * @param registry the locks of Spring Integration
  * @param leader the leader election
+ * @param locked the methods with {@link Locked}
  */
 @ConfigurationProperties("holdfast")
 public record HoldfastProperties(
@@ -32,7 +33,8 @@ public record HoldfastProperties(
         @DefaultValue("false") boolean allowUnencryptedToken,
         @DefaultValue Tls tls,
         @DefaultValue Registry registry,
-        @DefaultValue Leader leader) {
+        @DefaultValue Leader leader,
+        @DefaultValue LockedMethods locked) {
     /** Refuses two access tokens. */
     public HoldfastProperties {
         if (accessToken != null && accessTokenFile != null) {
@@ -66,6 +68,14 @@ public record HoldfastProperties(
      * @param ttl how long a lock stays locked after its process has died
      */
     public record Registry(@DefaultValue("10s") Duration ttl) {}
+
+    /**
+     * The methods with {@link Locked}.
+     *
+     * @param joinTestTransaction whether such a method runs inside an open transaction instead of refusing it; only for
+     *     tests that roll back, because that transaction can have read old values
+     */
+    public record LockedMethods(@DefaultValue("false") boolean joinTestTransaction) {}
 
     /**
      * The leader election.

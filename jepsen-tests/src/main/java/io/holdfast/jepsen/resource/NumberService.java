@@ -69,7 +69,7 @@ public final class NumberService implements AutoCloseable {
 
     private long write(String name, long token, long value) {
         if (isGuarded) {
-            resource(name).write(token, before -> value).orElseThrow();
+            resource(name).write(token, before -> value);
         } else {
             open.put(name, value);
         }

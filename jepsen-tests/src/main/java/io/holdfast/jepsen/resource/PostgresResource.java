@@ -1,7 +1,7 @@
 package io.holdfast.jepsen.resource;
 
 import io.holdfast.guard.FencedUpdate;
-import io.holdfast.guard.WriteResult;
+import io.holdfast.guard.StaleTokenException;
 import io.holdfast.guard.WritesPerGrant;
 import io.holdfast.jepsen.history.Answer;
 import java.sql.Connection;
@@ -39,9 +39,10 @@ final class PostgresResource implements Resource {
                 row.setString(1, name);
                 row.executeUpdate();
             }
-            return WRITE.claim(connection, token, name).isAccepted()
-                    ? OptionalLong.of(value(name))
-                    : OptionalLong.empty();
+            var _ = WRITE.claim(connection, token, name).orElseThrow();
+            return OptionalLong.of(value(name));
+        } catch (StaleTokenException _) {
+            return OptionalLong.empty();
         } catch (SQLException e) {
             throw new IllegalStateException("the database reports: " + e.getMessage(), e);
         }
@@ -60,11 +61,10 @@ final class PostgresResource implements Resource {
     @Override
     public Answer write(String name, long token, long value) {
         try {
-            return switch (WRITE.execute(connection, token, value, name)) {
-                case WriteResult.Accepted accepted -> Answer.YES;
-                case WriteResult.Stale stale -> Answer.NO;
-                case WriteResult.Missing missing -> throw new IllegalStateException("no row " + name);
-            };
+            WRITE.overwrite(connection, token, value, name);
+            return Answer.YES;
+        } catch (StaleTokenException _) {
+            return Answer.NO;
         } catch (SQLException e) {
             throw new IllegalStateException("the database reports: " + e.getMessage(), e);
         }

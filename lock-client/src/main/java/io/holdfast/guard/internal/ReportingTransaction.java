@@ -3,24 +3,19 @@ package io.holdfast.guard.internal;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A transaction whose owner reports its end. Thread safe. */
-public final class ReportingTransaction implements OpenTransaction {
+/** A transaction of Spring, which reports its end. Thread safe. */
+public final class ReportingTransaction {
     // Guarded by this object.
     private final List<Runnable> actions = new ArrayList<>();
     private final List<Runnable> checks = new ArrayList<>();
     private boolean isOpen = true;
 
-    @Override
+    /** {@return whether it can still be committed} */
     public synchronized boolean isOpen() {
         return isOpen;
     }
 
-    @Override
-    public boolean hasEnded() {
-        return !isOpen();
-    }
-
-    @Override
+    /** Adds a check that prevents the commit if it throws an exception. */
     public synchronized void beforeCommit(Runnable check) {
         checks.add(check);
     }
@@ -34,7 +29,7 @@ public final class ReportingTransaction implements OpenTransaction {
         due.forEach(Runnable::run);
     }
 
-    @Override
+    /** Runs an action after the commit or rollback; at once if that is over. */
     public void afterEnd(Runnable action) {
         synchronized (this) {
             if (isOpen) {

@@ -1,109 +1,120 @@
 package io.holdfast.guard.internal;
 
 import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.stream.Stream;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the Spring transaction of the current thread. Uses reflection, so that the guards need only the JDK. */
+/**
+ * Finds the Spring transaction of the current thread. Calls public methods of Spring by reflection, so that the guards
+ * need only the JDK.
+ */
 public final class SpringTransactions {
-    private static final String PACKAGE = "org.springframework.transaction.support.";
-    private static final Optional<SpringTransactions> SPRING = load();
+    private static final String MANAGER = "org.springframework.transaction.support.TransactionSynchronizationManager";
+    private static final String CALLBACKS = "org.springframework.transaction.support.TransactionSynchronization";
+    private static final String CONNECTION_HOLDER = "org.springframework.jdbc.datasource.ConnectionHolder";
+    private static final Map<String, Optional<Class<?>>> TYPES = new ConcurrentHashMap<>();
 
-    private final Class<?> synchronization;
-    private final Method isTransactionActive;
-    private final Method isSynchronizationActive;
-    private final Method getSynchronizations;
-    private final Method registerSynchronization;
-    private final Method getResourceMap;
-    private final Method isReadOnly;
+    private SpringTransactions() {}
 
-    private SpringTransactions() throws ReflectiveOperationException {
-        Class<?> manager = Class.forName(PACKAGE + "TransactionSynchronizationManager");
-        synchronization = Class.forName(PACKAGE + "TransactionSynchronization");
-        isTransactionActive = manager.getMethod("isActualTransactionActive");
-        isSynchronizationActive = manager.getMethod("isSynchronizationActive");
-        getSynchronizations = manager.getMethod("getSynchronizations");
-        registerSynchronization = manager.getMethod("registerSynchronization", synchronization);
-        getResourceMap = manager.getMethod("getResourceMap");
-        isReadOnly = manager.getMethod("isCurrentTransactionReadOnly");
-    }
-
-    private static Optional<SpringTransactions> load() {
-        try {
-            return Optional.of(new SpringTransactions());
-        } catch (ReflectiveOperationException | LinkageError e) {
-            return Optional.empty(); // the application does not use spring-tx
-        }
+    /** {@return whether Spring has begun a transaction in this thread, and has not finished it} */
+    public static boolean isActive() {
+        return type(MANAGER).isPresent() && (boolean) call(null, MANAGER, "isActualTransactionActive");
     }
 
     /** {@return the same object for all calls in one transaction; empty outside of one} */
     public static Optional<ReportingTransaction> current() {
-        return SPRING.flatMap(SpringTransactions::findOrRegister);
+        if (!isActive() || !(boolean) call(null, MANAGER, "isSynchronizationActive")) {
+            return Optional.empty();
+        }
+        for (Object it : (List<?>) call(null, MANAGER, "getSynchronizations")) {
+            if (Proxy.isProxyClass(it.getClass()) && Proxy.getInvocationHandler(it) instanceof Callbacks found) {
+                return Optional.of(found.transaction());
+            }
+        }
+        Class<?> type = type(CALLBACKS).orElseThrow();
+        Callbacks callbacks = new Callbacks(new ReportingTransaction());
+        Object proxy = Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, callbacks);
+        invoke(null, MANAGER, "registerSynchronization", List.of(type), proxy);
+        return Optional.of(callbacks.transaction());
     }
 
     /** {@return as {@link #current}, but empty in a transaction that only reads} */
     public static Optional<ReportingTransaction> currentUnlessReadOnly() {
-        return SPRING.filter(it -> !(boolean) read(it.isReadOnly)).flatMap(SpringTransactions::findOrRegister);
+        return isActive() && (boolean) call(null, MANAGER, "isCurrentTransactionReadOnly")
+                ? Optional.empty()
+                : current();
     }
 
-    /** {@return the connections that the transaction managers of the current thread show; one can occur twice} */
-    public static List<Connection> connections() {
-        // Spring also binds, but does not commit, a connection of a data source that has no transaction.
-        Stream<Connection> ofJdbc = resources("org.springframework.jdbc.datasource.ConnectionHolder")
-                .filter(it -> Reflection.test(it, "isTransactionActive")
-                        || !Reflection.test(it, "isSynchronizedWithTransaction"))
-                .filter(it -> Reflection.test(it, "hasConnection"))
-                .map(it -> (Connection) Reflection.get(it, "getConnection"));
-        return Stream.concat(ofJdbc, sessions().stream().map(HibernateSession::connection))
-                .toList();
+    /** {@return whether a connection belongs to a transaction of Spring. The application can have opened another} */
+    public static boolean commits(Connection connection) throws SQLException {
+        for (Object holder : resources(CONNECTION_HOLDER)) {
+            Connection own = (Connection) call(holder, CONNECTION_HOLDER, "getConnection");
+            // Spring hands out proxies, but the metadata names the connection of the pool.
+            if (own.getMetaData()
+                    .getConnection()
+                    .equals(connection.getMetaData().getConnection())) {
+                return true;
+            }
+        }
+        return false;
     }
 
-    /** {@return the sessions of Hibernate in the transactions of the current thread} */
-    public static List<HibernateSession> sessions() {
-        return resources("org.springframework.orm.jpa.EntityManagerHolder")
-                .flatMap(it -> HibernateSession.of(Reflection.get(it, "getEntityManager")).stream())
-                .toList();
+    /** {@return whether a transaction is active whose manager, such as that of JTA, shows no connection} */
+    public static boolean hidesConnections() {
+        return isActive() && resources(CONNECTION_HOLDER).isEmpty();
     }
 
-    private static Stream<?> resources(String type) {
-        return SPRING.stream()
-                .flatMap(it -> List.copyOf(((Map<?, ?>) read(it.getResourceMap)).values()).stream())
-                .filter(it -> Reflection.is(it, type));
+    static List<Object> resources(String type) {
+        return isActive()
+                ? ((Map<?, ?>) call(null, MANAGER, "getResourceMap"))
+                        .values().stream()
+                                .filter(it -> is(it, type))
+                                .map(Object.class::cast)
+                                .toList()
+                : List.of();
     }
 
-    private static Object read(Method getter) {
+    static boolean is(Object object, String type) {
+        return type(type).filter(it -> it.isInstance(object)).isPresent();
+    }
+
+    /** {@return the result of a public method whose parameters have the type {@code Object}; true if it has none} */
+    static Object call(@Nullable Object target, String type, String method, Object... arguments) {
+        return invoke(target, type, method, Collections.nCopies(arguments.length, Object.class), arguments);
+    }
+
+    private static Object invoke(
+            @Nullable Object target, String type, String name, List<Class<?>> parameters, Object... arguments) {
         try {
-            return getter.invoke(null);
+            Method method = type(type).orElseThrow().getMethod(name, parameters.toArray(Class<?>[]::new));
+            return Objects.requireNonNullElse(method.invoke(target, arguments), true);
         } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("cannot read the transaction of Spring; roll it back", e);
+            if (e instanceof InvocationTargetException && e.getCause() instanceof RuntimeException cause) {
+                throw cause;
+            }
+            throw new IllegalStateException(
+                    "cannot call " + type + "." + name + "; the guards need Spring 7 and Hibernate 7", e);
         }
     }
 
-    private Optional<ReportingTransaction> findOrRegister() {
-        try {
-            if (!(boolean) isTransactionActive.invoke(null) || !(boolean) isSynchronizationActive.invoke(null)) {
-                return Optional.empty();
+    private static Optional<Class<?>> type(String name) {
+        return TYPES.computeIfAbsent(name, _ -> {
+            try {
+                return Optional.of(Class.forName(name));
+            } catch (ClassNotFoundException | LinkageError _) {
+                return Optional.empty(); // the application does not use that library
             }
-            for (Object it : (List<?>) getSynchronizations.invoke(null)) {
-                if (Proxy.isProxyClass(it.getClass()) && Proxy.getInvocationHandler(it) instanceof Callbacks found) {
-                    return Optional.of(found.transaction());
-                }
-            }
-            Callbacks callbacks = new Callbacks(new ReportingTransaction());
-            registerSynchronization.invoke(
-                    null,
-                    Proxy.newProxyInstance(
-                            synchronization.getClassLoader(), new Class<?>[] {synchronization}, callbacks));
-            return Optional.of(callbacks.transaction());
-        } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("cannot register with the transaction of Spring; roll it back", e);
-        }
+        });
     }
 
     /** Implements Spring's {@code TransactionSynchronization}. */

@@ -307,18 +307,6 @@ public final class HoldRegistry {
         });
     }
 
-    /** {@return the holds that a release with these arguments would end} */
-    public List<LocalHold> holdsOf(Owner owner, List<String> names, OptionalLong token) {
-        return lock.get(Turn.NEW_CALL, () -> {
-            OwnerState state = owners.get(owner);
-            return state == null
-                    ? List.of()
-                    : holdsOf(state, names).stream()
-                            .filter(it -> token.orElse(it.token) == it.token)
-                            .toList();
-        });
-    }
-
     /** {@return the owner for which this client has one of the locks with this token}. Visits all owners. */
     public Optional<Owner> ownerOf(List<String> names, long token) {
         return lock.get(
@@ -437,7 +425,6 @@ public final class HoldRegistry {
             return changeAndGet(Turn.OPEN_CALL, () -> {
                 LocalHold hold = register(new LocalHold(HoldRegistry.this, owner, name, token, fromCluster, lease));
                 hold.grants++;
-                hold.newestLease = hold.leaseOfGrant(lease);
                 notice.ifPresent(it -> revokingLocked(hold, it, lease.sent()));
                 if (owner instanceof Owner.Session) {
                     hold.lease.extend(lease.sent());

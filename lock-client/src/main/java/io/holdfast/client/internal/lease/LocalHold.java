@@ -3,7 +3,6 @@ package io.holdfast.client.internal.lease;
 import io.holdfast.client.Loss;
 import io.holdfast.client.Notice;
 import io.holdfast.client.Owner;
-import io.holdfast.guard.UncommittedWrites;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -28,12 +27,6 @@ public final class LocalHold {
      * if the cluster still has this lock.
      */
     final LocalLease lease;
-
-    /** The lease of the newest grant, for example that of a renewal by the application. */
-    volatile LocalLease newestLease;
-
-    // Those of the first grant.
-    private volatile @Nullable UncommittedWrites writes;
 
     volatile @Nullable HoldEnd end;
 
@@ -66,7 +59,6 @@ public final class LocalHold {
         this.token = token;
         this.clusterId = clusterId;
         this.lease = owner instanceof Owner.Session ? lease.copy() : lease;
-        this.newestLease = this.lease;
         this.validUntilNanos = lease.deadlineNanos();
     }
 
@@ -93,23 +85,6 @@ public final class LocalHold {
                 && (period == null || period.deadlineNanos - registry.nanoTime() > 0)
                 && doubts == 0
                 && end == null;
-    }
-
-    public boolean isHeldByNewestGrant() {
-        return isHeld(newestLease);
-    }
-
-    /** Remembers the guarded writes of the first grant, for a release that names no grant. */
-    public void noteWrites(UncommittedWrites ofGrant) {
-        if (writes == null) {
-            writes = ofGrant;
-        }
-    }
-
-    /** {@return whether it is held, and the transaction of a guarded write is open}. Can send a query. */
-    public boolean hasOpenWrites() {
-        UncommittedWrites known = writes;
-        return known != null && (isHeld(lease) || isHeldByNewestGrant()) && known.isOpen();
     }
 
     /** {@return the end of the given lease, or of the grace period of a revocation if that is earlier} */

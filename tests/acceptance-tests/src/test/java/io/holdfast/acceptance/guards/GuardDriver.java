@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.holdfast.acceptance.guards.Combination.Language;
+import io.holdfast.acceptance.guards.Cell.Language;
 import io.holdfast.jepsen.process.ClassArchive;
 import io.holdfast.support.Checkout;
 import java.io.IOException;
@@ -14,9 +14,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -26,11 +26,8 @@ import java.util.concurrent.atomic.AtomicInteger;
  * at the same time, with one pool of 8 connections for each library and database.
  */
 final class GuardDriver implements AutoCloseable {
-    /** The property {@code guards.integrations} can name the clients of another checkout. */
-    static final Path INTEGRATIONS = Path.of(System.getProperty(
-                    "guards.integrations", Checkout.file("integrations").toString()))
-            .toAbsolutePath()
-            .normalize();
+    static final Path INTEGRATIONS =
+            Checkout.file("integrations").toAbsolutePath().normalize();
 
     /** {@code .ci/install-tools} creates it, with the newest database libraries. */
     static final String PYTHON =
@@ -39,10 +36,7 @@ final class GuardDriver implements AutoCloseable {
     static final Path GO_PROGRAMS = INTEGRATIONS.resolveSibling("target/go-programs");
 
     private static final ObjectMapper JSON = new ObjectMapper();
-    private static final Duration LONGEST_PROGRAM = Duration.ofMinutes(2);
-
-    /** What the client has warned of. */
-    final List<String> warnings = new CopyOnWriteArrayList<>();
+    private static final Duration LONGEST_PROGRAM = Duration.ofSeconds(Long.getLong("guards.patience", 120));
 
     private final GuardServers servers;
     private final Process process;
@@ -52,11 +46,14 @@ final class GuardDriver implements AutoCloseable {
     /**
      * How a program has ended.
      *
-     * @param error empty, {@code Failed}, the name of an error of the client, or {@code Other}
-     * @param token and {@code newest} are the fields of a stale token
-     * @param tokens what the steps {@link Steps#REPORT_TOKEN} have reported
+     * @param error empty, {@code Failed}, {@code LockLost}, {@code StaleToken}, {@code RowMissing}, {@code Refused} for
+     *     a wrong use, or {@code Other}
      */
-    record Ending(String error, String message, String token, String newest, List<Long> tokens) {}
+    record Ending(String error, String message) {
+        boolean isSuccess() {
+            return error.isEmpty();
+        }
+    }
 
     /** A running program. */
     final class Run {
@@ -69,27 +66,19 @@ final class GuardDriver implements AutoCloseable {
         }
 
         Run awaitPause() {
-            var unused = next("paused");
+            var _ = next("paused");
             return this;
         }
 
         Run proceed() {
-            send(Map.of("continue", id));
+            send(Map.of("id", id));
             return this;
         }
 
         Ending awaitEnd() {
             JsonNode end = next("ended");
             runs.remove(id);
-            return new Ending(
-                    end.path("error").asText(),
-                    end.path("message").asText(),
-                    end.path("token").asText(),
-                    end.path("newest").asText(),
-                    end.path("tokens")
-                            .valueStream()
-                            .map(it -> Long.valueOf(it.asText()))
-                            .toList());
+            return new Ending(end.path("error").asText(), end.path("message").asText());
         }
 
         /** Waits for the end, which must have this error. */
@@ -100,7 +89,7 @@ final class GuardDriver implements AutoCloseable {
         }
 
         void succeeds() {
-            var unused = ends("");
+            var _ = ends("");
         }
 
         private JsonNode next(String expected) {
@@ -160,22 +149,17 @@ final class GuardDriver implements AutoCloseable {
         }
         try {
             JsonNode message = JSON.readTree(line);
-            Run run = runs.get(message.path("id").asInt());
-            if (run != null) {
-                run.states.add(message);
-            } else {
-                warnings.add(message.path("warning").asText());
-            }
+            Objects.requireNonNull(runs.get(message.path("id").asInt())).states.add(message);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    Run start(Combination combination, Object... steps) {
-        Run run = new Run(combination + " " + List.of(steps));
+    Run start(Cell cell, Object... steps) {
+        Run run = new Run(cell + " " + List.of(steps));
         runs.put(run.id, run);
-        String url = servers.url(combination.server());
-        send(Map.of("id", run.id, "library", combination.library(), "url", url, "steps", List.of(steps)));
+        String url = servers.url(cell);
+        send(Map.of("id", run.id, "library", cell.library(), "url", url, "steps", List.of(steps)));
         return run;
     }
 

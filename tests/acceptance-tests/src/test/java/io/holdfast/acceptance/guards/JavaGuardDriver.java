@@ -2,315 +2,164 @@ package io.holdfast.acceptance.guards;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.AppenderBase;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.holdfast.acceptance.guards.JavaLibrary.Session;
 import io.holdfast.client.HeldLock;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.client.LockRequest;
-import io.holdfast.client.LockSetRequest;
-import io.holdfast.client.RenewalTerms;
-import io.holdfast.guard.Commit;
 import io.holdfast.guard.FencedUpdate;
 import io.holdfast.guard.FencingHold;
-import io.holdfast.guard.PostgresFence;
+import io.holdfast.guard.RowMissingException;
 import io.holdfast.guard.StaleTokenException;
 import io.holdfast.guard.WritesPerGrant;
 import java.io.BufferedReader;
-import java.io.IOException;
 import java.io.InputStreamReader;
-import java.io.PrintStream;
-import java.sql.ResultSet;
-import java.sql.Statement;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.NoSuchElementException;
 import java.util.Objects;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.LoggerFactory;
+import java.util.function.Consumer;
 
-/** The Java application of the guard tests. It reads programs as lines of JSON, and runs each in a thread. */
+/** Runs one program of {@link Steps} in Java. Its {@code main} is the process of {@link GuardDriver}. */
 final class JavaGuardDriver {
     private static final ObjectMapper JSON = new ObjectMapper();
-    private static final FencedUpdate SET_BALANCE =
-            FencedUpdate.of("accounts").set("balance = ?").where("id = ?");
+    private static final FencedUpdate DEBIT = FencedUpdate.of("accounts")
+            .set("balance = balance - 30, state = 'PAID'")
+            .where("id = ? AND balance >= 30");
 
-    private final PrintStream answers;
-    private final HoldfastClient client = HoldfastClient.builder()
-            .endpoints(List.of(System.getenv("HOLDFAST_ENDPOINTS").split(",", -1)))
-            .timeout(Duration.ofSeconds(60))
-            .build();
-    private final Map<List<String>, SqlLibrary> libraries = new ConcurrentHashMap<>();
-    private final Map<Integer, Program> programs = new ConcurrentHashMap<>();
+    private final HoldfastClient client;
+    private final JavaLibrary library;
+    private final int id;
+    private final Semaphore proceed = new Semaphore(0);
+    private int balance;
 
-    /** The application's own error. */
     private static final class Failed extends RuntimeException {
         private static final long serialVersionUID = 1L;
     }
 
-    private JavaGuardDriver(PrintStream answers) {
-        this.answers = answers;
+    private JavaGuardDriver(HoldfastClient client, JavaLibrary library, int id) {
+        this.client = client;
+        this.library = library;
+        this.id = id;
     }
 
-    public static void main(String[] arguments) throws IOException {
-        PrintStream answers = System.out;
-        System.setOut(System.err); // for the log
-        JavaGuardDriver driver = new JavaGuardDriver(answers);
-        driver.reportWarnings();
+    public static void main(String[] arguments) throws Exception {
+        HoldfastClient client = HoldfastClient.builder()
+                .endpoints(List.of(Objects.requireNonNull(System.getenv("HOLDFAST_ENDPOINTS"))))
+                .timeout(Duration.ofMinutes(1))
+                .build();
+        Map<String, JavaLibrary> libraries = new HashMap<>();
+        Map<Integer, JavaGuardDriver> programs = new HashMap<>();
         BufferedReader input = new BufferedReader(new InputStreamReader(System.in, UTF_8));
         for (String line = input.readLine(); line != null; line = input.readLine()) {
-            driver.receive(JSON.readTree(line));
-        }
-    }
-
-    private void reportWarnings() {
-        AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
-            @Override
-            protected void append(ILoggingEvent event) {
-                answers.println(JSON.createObjectNode().put("warning", event.getFormattedMessage()));
+            JsonNode order = JSON.readTree(line);
+            int id = order.path("id").asInt();
+            if (!order.has("steps")) {
+                Objects.requireNonNull(programs.get(id)).proceed.release();
+                continue;
             }
-        };
-        appender.start();
-        ((Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME)).setLevel(Level.WARN);
-        Logger logger = (Logger) LoggerFactory.getLogger("io.holdfast");
-        logger.setLevel(Level.WARN);
-        logger.addAppender(appender);
-    }
-
-    private void receive(JsonNode message) {
-        if (message.has("continue")) {
-            Objects.requireNonNull(programs.get(message.get("continue").asInt()))
-                    .proceed
-                    .release();
-            return;
-        }
-        Program program = new Program(message.get("id").asInt());
-        programs.put(program.id, program);
-        Thread.ofPlatform().daemon().start(() -> program.runAndReport(message));
-    }
-
-    /** One program, with the balances that it has read. For one thread. */
-    private final class Program {
-        final int id;
-        final Semaphore proceed = new Semaphore(0);
-        private final Map<Integer, Long> balances = new HashMap<>();
-        private final ArrayNode tokens = JSON.createArrayNode();
-
-        Program(int id) {
-            this.id = id;
-        }
-
-        private ObjectNode state(String name) {
-            return JSON.createObjectNode().put("id", id).put("state", name);
-        }
-
-        void runAndReport(JsonNode message) {
-            ObjectNode end = state("ended")
-                    .put("error", "")
-                    .put("message", "")
-                    .put("token", "")
-                    .put("newest", "");
-            try {
-                SqlLibrary library = libraries.computeIfAbsent(
-                        List.of(
-                                message.get("library").asText(),
-                                message.get("url").asText()),
-                        key -> SqlLibrary.open(key.get(0), key.get(1)));
-                runAll(message.get("steps"), library, null);
-            } catch (RuntimeException | LinkageError e) {
-                describe(e, end);
+            String name = order.path("library").asText();
+            String url = order.path("url").asText();
+            JavaLibrary library = libraries.get(name + url);
+            if (library == null) {
+                library = JavaLibrary.open(client, name, url);
+                libraries.put(name + url, library);
             }
-            programs.remove(id);
-            answers.println(end.set("tokens", tokens).toString());
+            JavaGuardDriver program = new JavaGuardDriver(client, library, id);
+            programs.put(id, program);
+            Thread.ofPlatform().daemon().start(() -> program.run(order.path("steps")));
         }
-
-        private void runAll(JsonNode steps, SqlLibrary library, @Nullable FencingHold hold) {
-            steps.forEach(step -> run(step, library, hold));
-        }
-
-        private void run(JsonNode step, SqlLibrary library, @Nullable FencingHold hold) {
-            JsonNode body = step.get(step.size() - 1);
-            switch (step.get(0).asText()) {
-                case "lock" -> {
-                    try (HeldLock lock =
-                            lock(step.get(1), Duration.ofMillis(step.get(2).asLong()))) {
-                        runAll(body, library, lock);
-                    }
-                }
-                case "lock-until" -> {
-                    try (HeldLock lock = lockUntilEnd(step)) {
-                        runAll(body, library, lock);
-                    }
-                }
-                case "together" -> runAll(body, library, hold);
-                case "check" -> Objects.requireNonNull(hold).check();
-                case "report-token" ->
-                    tokens.add(Long.toString(Objects.requireNonNull(hold).token()));
-                case "fenced-commit" ->
-                    library.withConnection(connection -> PostgresFence.runInTransaction(
-                            connection,
-                            step.get(1).asText(),
-                            Objects.requireNonNull(hold),
-                            step.get(2).asBoolean() ? Commit.BY_GUARD : Commit.BY_CALLER,
-                            same -> runAll(body, SqlLibrary.within(same), hold)));
-                case "token" ->
-                    runAll(
-                            body,
-                            library,
-                            FencingHold.unchecked(Long.parseLong(step.get(1).asText())));
-                case "release" -> ((HeldLock) Objects.requireNonNull(hold)).close();
-                case "transaction" -> library.inTransaction(inside -> runAll(body, inside, hold));
-                case "fenced" ->
-                    library.withConnection(connection -> {
-                        String resource = step.get(1).asText();
-                        PostgresFence.Work<RuntimeException> work = same -> runAll(body, SqlLibrary.within(same), hold);
-                        if (connection.getAutoCommit() || library instanceof SqlLibrary.Spring) {
-                            PostgresFence.runInTransaction(connection, resource, Objects.requireNonNull(hold), work);
-                        } else {
-                            PostgresFence.runInTransaction(
-                                    connection, resource, Objects.requireNonNull(hold), Commit.BY_CALLER, work);
-                        }
-                    });
-                case "sql" -> execute(library, step.get(1).asText());
-                case "read" -> read(library, step.get(1).asInt());
-                case "store" ->
-                    execute(
-                            library,
-                            "UPDATE accounts SET balance = " + newBalance(step) + " WHERE id = " + step.get(1));
-                case "try" -> {
-                    try {
-                        runAll(body, library, hold);
-                    } catch (RuntimeException expected) {
-                        // The program asks for this.
-                    }
-                }
-                case "fail" -> throw new Failed();
-                case "pause" -> {
-                    answers.println(state("paused"));
-                    proceed.acquireUninterruptibly();
-                }
-                default -> update(step, library, Objects.requireNonNull(hold));
-            }
-        }
-
-        private void update(JsonNode step, SqlLibrary library, FencingHold hold) {
-            library.withConnection(connection -> (switch (step.get(0).asText()) {
-                        case "claim" ->
-                            SET_BALANCE.claim(connection, hold, step.get(1).asInt());
-                        case "write" ->
-                            SET_BALANCE.execute(
-                                    connection,
-                                    hold,
-                                    newBalance(step),
-                                    step.get(1).asInt());
-                        case "add" ->
-                            FencedUpdate.of("accounts")
-                                    .set("balance = balance + ?")
-                                    .where(step.get(1).asText() + " = ?")
-                                    .allowing(step.get(4).asBoolean() ? WritesPerGrant.ONE : WritesPerGrant.MANY)
-                                    .execute(
-                                            connection,
-                                            hold,
-                                            step.get(3).asLong(),
-                                            step.get(2).asInt());
-                        default -> throw new UnsupportedOperationException("unknown step " + step);
-                    })
-                    .orElseThrow());
-        }
-
-        private long newBalance(JsonNode step) {
-            return Objects.requireNonNull(balances.get(step.get(1).asInt()))
-                    + step.get(2).asLong();
-        }
-
-        private void read(SqlLibrary library, int account) {
-            library.withConnection(connection -> {
-                try (Statement statement = connection.createStatement();
-                        ResultSet rows = statement.executeQuery("SELECT balance FROM accounts WHERE id = " + account)) {
-                    rows.next();
-                    balances.put(account, rows.getLong(1));
-                }
-            });
-        }
+        Runtime.getRuntime().halt(0);
     }
 
-    private static void execute(SqlLibrary library, String sql) {
-        library.withConnection(connection -> {
-            try (Statement statement = connection.createStatement()) {
-                statement.execute(sql);
-            }
-        });
-    }
-
-    private HeldLock lock(JsonNode names, Duration ttl) {
-        String[] all = names.valueStream().map(JsonNode::asText).toArray(String[]::new);
+    private void run(JsonNode steps) {
         try {
-            return all.length == 1
-                    ? client.locks().hold(LockRequest.of(all[0]).withTtl(ttl).withMaxWait(LockRequest.FOREVER))
-                    : client.locks()
-                            .holdAll(
-                                    LockSetRequest.of(all).withTtl(ttl).withMaxWait(LockRequest.FOREVER),
-                                    RenewalTerms.PLAIN,
-                                    (grant, reason) -> {});
-        } catch (InterruptedException e) {
-            throw new IllegalStateException(e);
+            library.request(session -> all(steps, session, FencingHold.unchecked(1)));
+            say("ended", "", "");
+        } catch (RuntimeException | LinkageError e) {
+            StringWriter trace = new StringWriter();
+            e.printStackTrace(new PrintWriter(trace));
+            say("ended", kindOf(e), trace.toString());
         }
     }
 
-    private HeldLock lockUntilEnd(JsonNode step) {
-        String[] all = step.get(1).valueStream().map(JsonNode::asText).toArray(String[]::new);
-        Duration ttl = Duration.ofMillis(step.get(2).asLong());
-        Duration maxHold = Duration.ofMillis(step.get(3).asLong());
-        RenewalTerms terms = maxHold.isZero() ? RenewalTerms.PLAIN : RenewalTerms.PLAIN.withMaxHold(maxHold);
-        return all.length == 1
-                ? client.locks()
-                        .holdForTransaction(LockRequest.of(all[0]).withTtl(ttl).withMaxWait(LockRequest.FOREVER), terms)
-                : client.locks()
-                        .holdForTransaction(
-                                LockSetRequest.of(all).withTtl(ttl).withMaxWait(LockRequest.FOREVER), terms);
+    private static String kindOf(Throwable error) {
+        return switch (error) {
+            case Failed _ -> "Failed";
+            case HoldfastException.LeaseLost _ -> "LockLost";
+            case StaleTokenException _ -> "StaleToken";
+            case RowMissingException _ -> "RowMissing";
+            case IllegalStateException _, IllegalArgumentException _ -> "Refused";
+            default -> "Other";
+        };
     }
 
-    private static void describe(Throwable error, ObjectNode end) {
-        end.put(
-                "error",
-                switch (error) {
-                    case HoldfastException.LeaseLost lost -> "LockLost";
-                    // The loss has ended the connection, and the end of the block has reported it.
-                    case Throwable it
-                    when Stream.of(it.getSuppressed()).anyMatch(HoldfastException.LeaseLost.class::isInstance) ->
-                        "LockLost";
-                    case HoldfastException.NotAcquired refused -> "NotAcquired";
-                    case StaleTokenException stale -> "StaleToken";
-                    case NoSuchElementException missing -> "RowMissing";
-                    case Failed failed -> "Failed";
-                    case IllegalArgumentException invalid when isFromHoldfast(invalid) -> "InvalidArgument";
-                    case IllegalStateException wrongUse when isFromHoldfast(wrongUse) -> "UsageError";
-                    default -> "Other";
-                });
-        end.put(
-                "message",
-                Stream.iterate(error, Objects::nonNull, Throwable::getCause)
-                        .map(Throwable::toString)
-                        .collect(Collectors.joining("; caused by ")));
-        if (error instanceof StaleTokenException stale) {
-            end.put("token", Long.toString(stale.token()));
-            stale.newest().ifPresent(newest -> end.put("newest", Long.toString(newest)));
+    private void say(String state, String error, String message) {
+        System.out.println(JSON.valueToTree(Map.of("id", id, "state", state, "error", error, "message", message)));
+    }
+
+    private void all(JsonNode steps, Session session, FencingHold hold) {
+        try {
+            for (JsonNode step : steps) {
+                one(step, session, hold);
+            }
+        } catch (RuntimeException e) {
+            throw e;
+        } catch (Exception e) {
+            throw new RuntimeException(e);
         }
     }
 
-    private static boolean isFromHoldfast(Throwable error) {
-        return error.getStackTrace()[0].getClassName().matches("io.holdfast.(guard|client).*");
+    private void one(JsonNode step, Session session, FencingHold hold) throws Exception {
+        JsonNode first = step.path(1);
+        JsonNode second = step.path(2);
+        JsonNode body = step.path(3);
+        int account = first.asInt();
+        Consumer<Session> inside = inner -> all(body, inner, hold);
+        switch (step.path(0).asText()) {
+            case "transaction" ->
+                library.locked(first.valueStream().map(JsonNode::asText).toList(), second.asInt(), inside);
+            case "under" -> library.under(hold, first.asText(), inside);
+            case "own" -> library.own(inside);
+            case "lock" -> {
+                LockRequest request = LockRequest.of(first.asText())
+                        .withTtl(Duration.ofMinutes(10))
+                        .withMaxWait(LockRequest.FOREVER);
+                try (HeldLock lock = client.locks().hold(second.asBoolean() ? request.shared() : request)) {
+                    all(body, session, lock);
+                }
+            }
+            case "token" -> all(body, session, FencingHold.unchecked(first.asLong()));
+            case "ignore" -> {
+                try {
+                    inside.accept(session);
+                } catch (RuntimeException _) {
+                    // as a careless program does
+                }
+            }
+            case "release" -> ((HeldLock) hold).close();
+            case "read" -> balance = session.read(account);
+            case "write" -> session.write(account, balance - 30);
+            case "pay" -> session.pay(account);
+            case "claim" -> balance = session.claim(hold, account);
+            case "update" -> session.update(hold, account, balance - 30);
+            case "overwrite" -> {
+                FencedUpdate debit = DEBIT.allowing(second.asBoolean() ? WritesPerGrant.ONE : WritesPerGrant.MANY);
+                session.withConnection(connection -> debit.overwrite(connection, hold, account));
+            }
+            case "sql" -> session.execute(first.asText());
+            case "pause" -> {
+                say("paused", "", "");
+                proceed.acquire();
+            }
+            case "fail" -> throw new Failed();
+            default -> throw new AssertionError(step);
+        }
     }
 }

@@ -4,10 +4,10 @@ import io.holdfast.client.HeldLock;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.LockRequest;
 import io.holdfast.guard.FencedUpdate;
+import io.holdfast.jpa.FencedEntity;
 import jakarta.persistence.EntityManager;
 import java.time.Duration;
 import java.util.function.UnaryOperator;
-import org.hibernate.Session;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -15,7 +15,8 @@ import org.springframework.transaction.support.TransactionTemplate;
 /** The payment of the manual. */
 // docs:begin service
 class Payments {
-    private static final FencedUpdate ROW = FencedUpdate.of("purchases").where("id = ?");
+    private static final FencedEntity<Purchase> PURCHASES =
+            new FencedEntity<>(Purchase.class, FencedUpdate.of("purchases").where("id = ?"));
 
     private final HoldfastClient client;
     private final EntityManager entities;
@@ -32,21 +33,12 @@ class Payments {
     public void pay(int id, UnaryOperator<String> charge) throws InterruptedException {
         LockRequest request = LockRequest.of("purchases/" + id).withMaxWait(Duration.ofSeconds(30));
         try (HeldLock lock = client.locks().hold(request)) {
-            Purchase purchase = transactions.execute(status -> claim(lock, id));
+            Purchase purchase = transactions.execute(status -> PURCHASES.claim(entities, lock, id));
             if (purchase.receipt.isEmpty()) {
                 String receipt = charge.apply("purchase-" + id);
-                transactions.executeWithoutResult(status -> claim(lock, id).receipt = receipt);
+                transactions.executeWithoutResult(status -> PURCHASES.claim(entities, lock, id).receipt = receipt);
             }
         }
-    }
-
-    /** Protects the changes of the entity until the end of this transaction. */
-    private Purchase claim(HeldLock lock, int id) {
-        entities.unwrap(Session.class)
-                .doWork(connection -> ROW.claim(connection, lock, id).orElseThrow());
-        Purchase purchase = entities.find(Purchase.class, id);
-        entities.refresh(purchase); // the same web request can have loaded it before the claim
-        return purchase;
     }
 }
 // docs:end

@@ -84,7 +84,7 @@ class ClientScenariosIT {
         database = new TestDatabase();
         execute("CREATE TABLE orders (id int PRIMARY KEY, state text)");
         execute("INSERT INTO orders (id) VALUES (0), (1), (2), (3), (4), (42)");
-        execute(Files.readAllLines(Checkout.file("docs/developers/guards.md")).stream()
+        execute(Files.readAllLines(Checkout.file("docs/developers/guard-reference.md")).stream()
                 .filter(line -> line.startsWith("ALTER TABLE tickets ADD COLUMN"))
                 .findFirst()
                 .orElseThrow()
@@ -662,8 +662,8 @@ class ClientScenariosIT {
     @Test
     void the_examples_of_the_manual_run_with_the_installed_packages() throws Exception {
         String examples = """
-                PYTHONPATH=site $python -B $from/python/examples/fenced_update.py
-                node fenced-update.mjs
+                PYTHONPATH=site $python -B $from/python/examples/pay_order.py
+                node pay-order.mjs
                 """;
 
         assertThat(run("""
@@ -676,7 +676,7 @@ class ClientScenariosIT {
                 npm install --silent --offline --no-audit "./$(npm pack --silent $from/node)"
                 test -f node_modules/holdfast/target/src/index.d.ts -a -f node_modules/holdfast/LICENSE
                 ln -s $from/node/node_modules/pg node_modules/
-                cp $from/node/target/tests/examples/fenced-update.js fenced-update.mjs
+                cp $from/node/target/tests/examples/pay-order.js pay-order.mjs
                 cp $from/node/target/tests/examples/election.js election.mjs
                 """ + examples)).isEqualTo("paid\npaid\n");
 
@@ -687,11 +687,15 @@ class ClientScenariosIT {
                 .startsWith("writing with token");
 
         String readme = Files.readString(Checkout.file("README.md"));
-        Files.writeString(folder.resolve("readme.py"), withSetup("python/examples/fenced_update.py", readme, "python"));
-        Files.writeString(folder.resolve("readme.mjs"), withSetup("node/examples/fenced-update.ts", readme, "js"));
-        run("PYTHONPATH=site $python readme.py; node readme.mjs");
+        Files.writeString(folder.resolve("readme.py"), withSetup("python/examples/pay_order.py", readme, "python"));
+        Files.writeString(folder.resolve("readme.mjs"), withSetup("node/examples/pay-order.ts", readme, "js"));
+        for (String program : List.of("PYTHONPATH=site $python readme.py", "node readme.mjs")) {
+            execute("UPDATE orders SET state = 'open' WHERE id = 42");
+            run(program);
+            execute("SELECT 1 / count(*) FROM orders WHERE id = 42 AND state = 'paid'"); // fails unless it is stored
+        }
 
-        execute("UPDATE orders SET last_fencing_token = " + Long.MAX_VALUE + " WHERE id = 42");
+        execute("UPDATE holdfast.fencing SET token = " + Long.MAX_VALUE + " WHERE resource = 'orders/42'");
         assertThat(run(examples)).isEqualTo("refused: the lock has a newer holder\n".repeat(2));
     }
 

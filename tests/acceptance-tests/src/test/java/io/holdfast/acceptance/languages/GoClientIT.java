@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.holdfast.acceptance.languages.Driver.Kind;
 import io.holdfast.acceptance.ports.ProtectedCluster;
-import io.holdfast.guard.PostgresFence;
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RealCluster;
 import io.holdfast.jepsen.resource.TestDatabase;
@@ -100,19 +99,6 @@ class GoClientIT {
 
         assertThat(Driver.shell(folder, variables + "'" + Driver.GO_PROGRAMS + "/tests.test' -test.run=^TestLocks"))
                 .isEqualTo("PASS\n");
-    }
-
-    @Test
-    void the_guards_work_with_sqlx_and_with_pgx() throws Exception {
-        try (TestDatabase database = new TestDatabase();
-                Connection connection = DriverManager.getConnection(database.address());
-                Statement sql = connection.createStatement()) {
-            sql.execute(PostgresFence.ddl());
-            String url = database.address().replace("jdbc:", "").replace("localhost", "127.0.0.1");
-
-            assertThat(Driver.shell(folder, "DATABASE_URL='" + url + "' $from/go/tests/libraries/run"))
-                    .startsWith("ok");
-        }
     }
 
     @Test

@@ -10,7 +10,7 @@ import io.holdfast.client.LockRequest;
 import io.holdfast.client.LockSetRequest;
 import io.holdfast.client.RenewalTerms;
 import io.holdfast.guard.FencedUpdate;
-import io.holdfast.guard.WriteResult;
+import io.holdfast.guard.StaleTokenException;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -241,8 +241,10 @@ final class JavaDriver {
         try (Connection connection = DriverManager.getConnection("jdbc:" + url)) {
             FencedUpdate update =
                     FencedUpdate.of("orders").set("state = 'java'").where("id = ?");
-            WriteResult result = update.execute(connection, lock.token(), row);
-            return result instanceof WriteResult.Stale ? "StaleToken false: " + result : "ok";
+            update.overwrite(connection, lock.token(), row);
+            return "ok";
+        } catch (StaleTokenException e) {
+            return "StaleToken false: " + e.getMessage();
         }
     }
 

@@ -59,7 +59,11 @@ class ManualTest {
 
     @Test
     void the_section_that_an_error_of_the_client_for_node_js_names_exists() {
-        assertThat(leadsSomewhere(Manual.pages(), "README.md", "docs/developers/node.md", "prisma"))
+        assertThat(leadsSomewhere(
+                        Manual.pages(),
+                        "README.md",
+                        "docs/developers/guard-reference.md",
+                        "other-libraries-for-nodejs"))
                 .isTrue();
     }
 

@@ -1,0 +1,67 @@
+package io.holdfast.spring;
+
+import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.springframework.context.expression.MethodBasedEvaluationContext;
+import org.springframework.core.DefaultParameterNameDiscoverer;
+import org.springframework.expression.EvaluationContext;
+import org.springframework.expression.Expression;
+import org.springframework.expression.ParserContext;
+import org.springframework.expression.common.CompositeStringExpression;
+import org.springframework.expression.spel.standard.SpelExpressionParser;
+
+/** Computes the names of {@link Locked} from the arguments of a call. An argument is a value, never an expression. */
+final class LockNames {
+    private final Method method;
+    private final List<Expression> templates;
+
+    LockNames(Method method, String[] templates) {
+        SpelExpressionParser parser = new SpelExpressionParser();
+        this.method = method;
+        this.templates = Arrays.stream(templates)
+                .map(it -> parser.parseExpression(it, ParserContext.TEMPLATE_EXPRESSION))
+                .toList();
+        for (String template : templates) {
+            // In @Cacheable, "#id" is an expression. Here, it would be one constant name for all calls.
+            if (template.replaceAll("#\\{.*?}", "").matches(".*#\\p{Alpha}.*")) {
+                throw new IllegalStateException("@Locked of " + method + " has the name \"" + template
+                        + "\"; an expression needs braces, as in \"shows/#{#id}\"");
+            }
+        }
+    }
+
+    List<String> of(@Nullable Object[] arguments) {
+        EvaluationContext context =
+                new MethodBasedEvaluationContext(method, method, arguments, new DefaultParameterNameDiscoverer());
+        List<String> names = new ArrayList<>();
+        for (Expression template : templates) {
+            if (template instanceof CompositeStringExpression parts) {
+                StringBuilder name = new StringBuilder();
+                for (Expression part : parts.getExpressions()) {
+                    name.append(text(part, part.getValue(context)));
+                }
+                names.add(name.toString());
+            } else {
+                Object value = template.getValue(context);
+                for (Object it : value instanceof Collection<?> all ? all : Arrays.asList(value)) {
+                    names.add(text(template, it));
+                }
+            }
+        }
+        return names;
+    }
+
+    /** Spring gives null for a variable that does not exist, and would leave it out of the name. */
+    private String text(Expression expression, @Nullable Object value) {
+        if (value == null || value instanceof Collection<?>) {
+            throw new IllegalArgumentException("no lock was taken: " + expression.getExpressionString()
+                    + " in @Locked of " + method + " is " + value + "; it must be one value. Check the name of the"
+                    + " parameter, and compile with -parameters");
+        }
+        return value.toString();
+    }
+}
