@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
 /** {@code holdfast guard}. */
 @Command(
         name = "guard",
-        description = "Creates or prunes the table with which a database refuses old fencing tokens.",
+        description = "Creates or prunes the table of tokens in a SQL database.",
         subcommands = {GuardCommand.Postgres.class, GuardCommand.MariaDb.class, GuardCommand.Sqlite.class})
 public final class GuardCommand {
     /**

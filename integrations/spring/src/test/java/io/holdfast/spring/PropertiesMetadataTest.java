@@ -29,7 +29,7 @@ class PropertiesMetadataTest {
                 .toList();
         String manual = Files.readString(Path.of("../../docs/developers/spring.md"));
 
-        assertThat(names).hasSize(14);
+        assertThat(names).hasSize(15);
         assertThat(names).allSatisfy(name -> assertThat(manual).contains(name));
     }
 }
