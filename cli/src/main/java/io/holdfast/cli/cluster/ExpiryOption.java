@@ -2,7 +2,6 @@ package io.holdfast.cli.cluster;
 
 import io.holdfast.cli.output.JsonObject;
 import io.holdfast.cli.output.LocalTimes;
-import io.holdfast.cli.output.Printer;
 import io.holdfast.client.AccessAdmin;
 import io.holdfast.client.PrincipalInfo;
 import io.holdfast.protocol.InvisibleCharacters;
@@ -33,9 +32,6 @@ final class ExpiryOption {
             Pattern.compile("(?i)(?:(\\d{1,6}) *y(?:ears?|rs?)? *)?(?:(\\d{1,6}) *mo(?:nths?)? *)?"
                     + "(?:(\\d{1,6}) *w(?:eeks?)? *)?(.*)");
 
-    /** In many programs, a capital M is a month. */
-    private static final Pattern CAPITAL_M = Pattern.compile("(?:.*[yY] *)?(\\d+) *M");
-
     @Option(
             names = "--expires",
             paramLabel = "WHEN",
@@ -53,18 +49,8 @@ final class ExpiryOption {
         @Override
         public End convert(String text) {
             Instant end = parse(text, ZonedDateTime.now(ZoneId.systemDefault()));
-            warning(text).ifPresent(it -> Printer.note("holdfast: warning: " + it));
             return new End(end, InvisibleCharacters.strip(text).strip().matches(DATE));
         }
-    }
-
-    static Optional<String> warning(String typed) {
-        Matcher minutes = CAPITAL_M.matcher(InvisibleCharacters.strip(typed).strip());
-        if (!minutes.matches()) {
-            return Optional.empty();
-        }
-        String number = minutes.group(1);
-        return Optional.of("in --expires, " + number + "M means minutes; for months, write " + number + "mo");
     }
 
     static Instant parse(String typed, ZonedDateTime now) {

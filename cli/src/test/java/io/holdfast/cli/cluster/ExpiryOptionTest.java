@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.time.Instant;
 import java.time.ZonedDateTime;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine.TypeConversionException;
@@ -20,7 +19,7 @@ class ExpiryOptionTest {
         "6mo, 2030-07-10T10:00:00Z",
         "1y, 2031-01-10T11:00:00Z",
         "1 Year 1 month 2d, 2031-02-12T11:00:00Z",
-        "3M, 2030-01-10T11:03:00Z",
+        "3m, 2030-01-10T11:03:00Z",
         "1h30m, 2030-01-10T12:30:00Z",
         "2030-03-01, 2030-02-28T23:00:00Z",
         "' 2030-07-01 ', 2030-06-30T22:00:00Z",
@@ -32,19 +31,12 @@ class ExpiryOptionTest {
         assertThat(ExpiryOption.parse(text, NOW)).isEqualTo(end);
     }
 
-    @Test
-    void a_capital_m_that_could_mean_months_gives_a_warning() {
-        assertThat(ExpiryOption.warning("3M")).contains("in --expires, 3M means minutes; for months, write 3mo");
-        assertThat(ExpiryOption.warning("1y6M")).isPresent();
-        assertThat(ExpiryOption.warning("3m")).isEmpty();
-        assertThat(ExpiryOption.warning("1H30M")).isEmpty();
-        assertThat(ExpiryOption.warning("PT3M")).isEmpty();
-    }
-
     @ParameterizedTest
     @CsvSource({
         "'', neither a duration nor a date",
         "90, neither a duration nor a date",
+        "3M, 6mo or 1y",
+        "1y6M, 6mo or 1y",
         "1w1y, neither a duration nor a date",
         "1.5y, neither a duration nor a date",
         "999999y, before the year 10000",
