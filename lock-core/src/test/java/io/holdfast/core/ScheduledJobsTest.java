@@ -107,6 +107,19 @@ final class ScheduledJobsTest {
     }
 
     @Test
+    void a_scheduled_time_is_missed_if_the_start_that_has_taken_it_never_begins_its_command() {
+        Start stopped = start(daily(TODAY, false));
+        assertThat(start(daily(TODAY, false)).isGranted()).isFalse();
+        stopped.end(RunEnd.NO_LOCK, "");
+
+        at(TODAY, 2);
+        assertThat(state()).isEqualTo(JobState.OVERDUE);
+
+        start(daily(TODAY, false)).end(RunEnd.SUCCESS, "");
+        assertThat(state()).isEqualTo(JobState.OK);
+    }
+
+    @Test
     void a_host_whose_clock_is_far_behind_repeats_no_period() {
         for (long day = TODAY; day < TODAY + 30; day++) {
             at(day, 0);

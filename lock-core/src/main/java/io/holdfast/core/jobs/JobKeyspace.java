@@ -317,6 +317,10 @@ public final class JobKeyspace implements HostedKeyspace {
         RecordedRun ended = open.run().ended(how, code, locks.wallTimeMillis());
         boolean isSuccess = how == RunEnd.SUCCESS || (how == RunEnd.FINISHED && !hasPeriods());
         JobRecord job = recordOf(open);
+        // The other hosts may have skipped their starts, so nothing else would report this scheduled time.
+        if (how == RunEnd.NO_LOCK && open.period().isPresent()) {
+            job = job.with(job.timetable().reopening(open.period().get(), locks.wallTimeMillis()));
+        }
         // The output must not take the room that the result needs.
         if (!store.put(job.with(ended, isSuccess, errorOutput)) && !errorOutput.isEmpty()) {
             var unused = store.put(job.with(ended, isSuccess, ""));

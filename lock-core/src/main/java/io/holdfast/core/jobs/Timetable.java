@@ -54,6 +54,13 @@ public record Timetable(String schedule, String zone, long nextMillis, long grac
                 : new Timetable(schedule, zone, period.endMillis(), period.graceMillis(), nowMillis);
     }
 
+    /** {@return a copy in which this period needs a run again, unless a later one has had its run} */
+    Timetable reopening(Period period, long nowMillis) {
+        return hasScheduleOf(period) && nextMillis == period.endMillis()
+                ? waitingFor(period.beginMillis(), nowMillis)
+                : this;
+    }
+
     /** {@return a copy that waits for another scheduled time; with 0, for none until the next start} */
     Timetable waitingFor(long millis, long nowMillis) {
         return graceMillis == 0 ? this : new Timetable(schedule, zone, millis, graceMillis, nowMillis);
