@@ -67,6 +67,9 @@ final class ScheduleOptions {
             throw CommandFailure.usage("once-per", "--schedule and --once-per exclude each other; leave one out");
         }
         if (cron != null) {
+            if (zone == null) {
+                CronSchedule.requireZoneOfCrontab(System.getenv().getOrDefault("CRON_TZ", ""), zone());
+            }
             return Optional.of(CronSchedule.of(cron, zone()).periodAt(Instant.now(), Optional.ofNullable(grace)));
         }
         if (grace != null) {

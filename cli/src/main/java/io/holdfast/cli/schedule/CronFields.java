@@ -53,13 +53,29 @@ final class CronFields {
                     "it must have the five fields of a crontab, or be one of @hourly, @daily,"
                             + " @weekly, @monthly and @yearly");
         }
-        Cron cron = parser().parse(text());
+        if (text.contains("|")) { // the library would read several expressions
+            throw new IllegalArgumentException("cron does not know |");
+        }
+        Cron cron = parser().parse(String.join(
+                " ",
+                withoutLongStep(words.get(0), 0, 59),
+                withoutLongStep(words.get(1), 0, 23),
+                withoutLongStep(words.get(2), 1, 31),
+                withoutLongStep(words.get(3), 1, 12),
+                withoutLongStep(words.get(4), 0, SUNDAY)));
         minutes = values(cron, CronFieldName.MINUTE, 0, 59);
         hours = values(cron, CronFieldName.HOUR, 0, 23);
         days = values(cron, CronFieldName.DAY_OF_MONTH, 1, 31);
         months = values(cron, CronFieldName.MONTH, 1, 12);
         weekdays = values(cron, CronFieldName.DAY_OF_WEEK, 0, SUNDAY);
         weekdays.set(SUNDAY, weekdays.get(0) || weekdays.get(SUNDAY));
+    }
+
+    /** In cron, a step such as 24 hours matches only the first value of its field. The library refuses it. */
+    private static String withoutLongStep(String field, int least, int most) {
+        return field.matches("\\*/\\d{1,9}") && Integer.parseInt(field.substring(2)) > most
+                ? Integer.toString(least)
+                : field;
     }
 
     /** The library's own definition for Unix turns 7 into 0, and therefore refuses the range 5-7. */

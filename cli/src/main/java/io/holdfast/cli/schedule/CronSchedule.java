@@ -60,6 +60,26 @@ public final class CronSchedule {
         }
     }
 
+    /**
+     * Refuses a start whose crontab names another zone than that of this process. Only some versions of cron obey that
+     * variable, so neither zone is certain.
+     *
+     * @param variable the value of {@code CRON_TZ}; empty if it is not set
+     * @throws CommandFailure if the zones differ
+     */
+    public static void requireZoneOfCrontab(String variable, ZoneId own) {
+        boolean isSame = variable.isEmpty()
+                || (ZoneId.getAvailableZoneIds().contains(variable)
+                        && ZoneId.of(variable).getRules().equals(own.getRules()));
+        if (!isSame) {
+            throw CommandFailure.usage(
+                    "zone",
+                    "the zone of --schedule is not certain: CRON_TZ is '" + InvisibleCharacters.escape(variable)
+                            + "', and this host has " + own
+                            + ". Add --zone with the zone in which cron starts the job");
+        }
+    }
+
     /** {@return the schedule in the record of a job; empty if that is no cron expression} */
     public static Optional<CronSchedule> of(JobInfo job) {
         try {

@@ -43,6 +43,7 @@ final class CronScheduleTest {
             0 2 1 */5 *          | 1.1. 1.6. 1.11. 1.1.
             0 2 1 jul,oct-dec *  | 1.7. 1.10. 1.11. 1.12.
             0  2  29  2  *       | 29.2. 29.2. 29.2. 29.2.
+            0 2 */40 * *         | 1.1. 1.2. 1.3. 1.4.
             @weekly              | 3.1. 10.1. 17.1. 24.1.
             @monthly             | 1.2. 1.3. 1.4. 1.5.
             """)
@@ -54,6 +55,8 @@ final class CronScheduleTest {
     @CsvSource(delimiter = '|', textBlock = """
             5/20 * * * *   | 2027-01-01T00:00:00Z | 01:05+01 01:25+01 01:45+01 02:05+01
             */45 9-17/8 * * * | 2027-01-01T00:00:00Z | 09:00+01 09:45+01 17:00+01 17:45+01
+            */60 * * * *   | 2027-01-01T00:00:00Z | 02:00+01 03:00+01 04:00+01 05:00+01
+            5 */24 * * *   | 2027-01-01T00:00:00Z | 00:05+01 00:05+01 00:05+01 00:05+01
             30 2 * * *     | 2027-03-27T00:00:00Z | 02:30+01 03:00+02 02:30+02 02:30+02
             30 2 * * *     | 2027-10-30T00:00:00Z | 02:30+02 02:30+02 02:30+01 02:30+01
             30 * * * *     | 2027-03-27T23:00:00Z | 00:30+01 01:30+01 03:30+02 04:30+02
@@ -80,6 +83,17 @@ final class CronScheduleTest {
                 .isEqualTo(late.end());
     }
 
+    @Test
+    void a_crontab_with_another_zone_than_its_host_needs_the_option() {
+        CronSchedule.requireZoneOfCrontab("", ZoneId.of("Europe/Berlin"));
+        CronSchedule.requireZoneOfCrontab("Europe/Berlin", ZoneId.of("Europe/Berlin"));
+        CronSchedule.requireZoneOfCrontab("UTC", ZoneId.of("Etc/UTC"));
+
+        assertThatThrownBy(() -> CronSchedule.requireZoneOfCrontab("Europe/London", ZoneId.of("Etc/UTC")))
+                .isInstanceOf(CommandFailure.class)
+                .hasMessageContainingAll("CRON_TZ is 'Europe/London'", "Etc/UTC", "--zone");
+    }
+
     @ParameterizedTest
     @ValueSource(
             strings = {
@@ -101,6 +115,7 @@ final class CronScheduleTest {
                 "*/0 * * * *",
                 "0 22-2 * * *",
                 "0 2 * * funday",
+                "0 2|3 * * *",
                 "1- 2 * * *",
                 ", 2 * * *",
                 "-1 2 * * *",
