@@ -374,13 +374,18 @@ public final class AccessControl {
         return expected.isEmpty() ? headers.containsKey(FORWARDED_BY) : secret != null && isEqual(secret, expected);
     }
 
-    /** {@return whether a request has a token that the file {@code access.tokens} admits to the metrics} */
-    public boolean hasMetricsToken(Metadata headers) {
+    /**
+     * {@return the caller, if the file {@code access.tokens} admits the token of a request to the metrics} That caller
+     * has no permission, unless the token also belongs to a principal.
+     */
+    public Optional<Caller> byMetricsToken(Metadata headers) {
         return Optional.ofNullable(headers.get(AUTHORIZATION))
                 .flatMap(AccessControl::bearer)
-                .map(AccessTokens::hash)
-                .flatMap(hash -> tokenFile().filter(it -> it.ofMetrics().contains(hash)))
-                .isPresent();
+                .filter(token -> tokenFile()
+                        .filter(it -> it.ofMetrics().contains(AccessTokens.hash(token)))
+                        .isPresent())
+                .map(token ->
+                        knowsPermissions() ? byToken(token, policy(), true).orElse(Caller.UNKNOWN) : Caller.UNKNOWN);
     }
 
     private static Optional<String> bearer(String header) {

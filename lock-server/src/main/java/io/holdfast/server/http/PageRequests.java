@@ -33,11 +33,12 @@ record PageRequests(HttpSite site, ClientChecks checks, HttpConnection connectio
         if (refusal.isPresent()) {
             connection.respond(refusal.get());
         } else {
-            // The token for metrics has no permission, like a caller of the health pages.
-            Optional<Caller> caller =
-                    needsToken && !site.security().access().hasMetricsToken(ClientChecks.headers(request.headers()))
-                            ? checks.identify(request)
-                            : Optional.of(Caller.UNKNOWN);
+            Optional<Caller> caller = needsToken
+                    ? site.security()
+                            .access()
+                            .byMetricsToken(ClientChecks.headers(request.headers()))
+                            .or(() -> checks.identify(request))
+                    : Optional.of(Caller.UNKNOWN);
             boolean withMessages =
                     !checks.lacksCertificate() && checks.checkHost(request).isEmpty();
             site.workers().execute(() -> {
