@@ -4,6 +4,7 @@ import { randomUUID } from "node:crypto";
 import { test } from "node:test";
 import { drizzle } from "drizzle-orm/node-postgres";
 import { claim, fencedTransaction, overwrite, present, type Database, type TransactionSource } from "holdfast";
+import { CamelCasePlugin, Kysely, PostgresDialect } from "kysely";
 import pg from "pg";
 import { add, cluster, count, database, inTransaction, increment, locks, newCounter } from "./postgres.js";
 import { url, withKnex } from "./postgres.js";
@@ -42,6 +43,29 @@ test("the work gets the transaction type of its library, and a query that it ret
   const source: TransactionSource = { beginTransaction: inTransaction };
   await locks.transaction(id, source, (it) => it.execute(increment(id), []));
   assert.equal(await count(id), 3);
+});
+
+test("a work that rolls back fails, although knex reports no error for that", async () => {
+  const id = await newCounter();
+  const rollBack = (end: () => void) =>
+    locks.transaction(id, withKnex, async (trx) => {
+      await trx.raw(increment(id));
+      await trx.rollback();
+      end();
+    });
+  await assert.rejects(rollBack(assert.fail), { name: "AssertionError" });
+  await assert.rejects(
+    rollBack(() => {}),
+    /^UsageError.*failed or ended/,
+  );
+  assert.equal(await count(id), 0);
+});
+
+test("a claim works with a library that renames the columns of each result", async () => {
+  const id = await newCounter();
+  const kysely = new Kysely({ dialect: new PostgresDialect({ pool: database }), plugins: [new CamelCasePlugin()] });
+  const row = await claim(kysely, TOKEN, "counters", { where: { id } });
+  assert.deepEqual(row, { id, n: 0, data: null, tags: null, lastFencingToken: String(TOKEN) });
 });
 
 test("a known loss prevents the commit, and a shared lock is refused", async () => {

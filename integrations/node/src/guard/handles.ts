@@ -55,7 +55,10 @@ export function adapt(given: unknown, known?: Dialect): Adapter {
     async begin<T>(work: (transaction: Adapter) => Promise<T>) {
       if (!library.begin) refuse(given);
       const own = "beginTransaction" in handle && !handle.query ? undefined : await dialect();
-      return (await library.begin((inner) => work(adapt(inner, own)))) as T;
+      // After `trx.rollback()`, knex reports a success at once, and drops the error of the work.
+      let result: Promise<T> | undefined;
+      await library.begin((inner) => (result = work(adapt(inner, own))));
+      return result ?? refuse(given);
     },
   };
 }

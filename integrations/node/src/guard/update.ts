@@ -126,7 +126,7 @@ class RowGuard {
   async claim(): Promise<Row> {
     await this.write();
     const row = await this.#readAccepted("*, ");
-    delete row.holdfast_token;
+    delete row.holdfasttoken;
     return this.model.fromDatabase({ ...row });
   }
 
@@ -199,7 +199,8 @@ class RowGuard {
   /** In MySQL, a plain read would see an old snapshot, or begin one for the later reads of the program. */
   async #read(conditions: Condition[], columns = ""): Promise<Row[]> {
     const values: unknown[] = [];
-    const token = `CAST(${this.#stored} AS ${this.#isMysql ? "char" : "text"}) AS holdfast_token`;
+    // The name has no underscore, because a library can change the names of a result to camel case.
+    const token = `CAST(${this.#stored} AS ${this.#isMysql ? "char" : "text"}) AS holdfasttoken`;
     const sql = `SELECT ${columns}${token} FROM ${this.#target} WHERE ${this.#matches(values, conditions)} LIMIT 2`;
     return (await this.adapter.execute(this.#isMysql ? `${sql} FOR UPDATE` : sql, values)).rows;
   }
@@ -241,5 +242,5 @@ class RowGuard {
 }
 
 function tokenOf(row: Row): bigint {
-  return BigInt(String(row.holdfast_token).replace(/\.0$/, ""));
+  return BigInt(String(row.holdfasttoken).replace(/\.0$/, ""));
 }
