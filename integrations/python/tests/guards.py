@@ -6,6 +6,7 @@ GuardsIT runs this with the oldest and the newest libraries, and has the rules o
 import asyncio
 import enum
 import gc
+import itertools
 import os
 import sqlite3
 import unittest
@@ -123,7 +124,19 @@ class SqlAlchemy(WithWallet, unittest.TestCase):
         with self.locks.transaction(self.name, Sessions) as session:
             session.get(Wallet, self.id).balance -= 30
             session.commit()
-        self.assertEqual(self.stored(), 70)
+        with self.locks.transaction(self.name, engine) as other:
+            other.execute(sqlalchemy.text(self.debit))
+            other.get_transaction().commit()
+        self.assertEqual(self.stored(), 40)
+
+    def test_a_block_that_rolls_back_or_closes_reports_no_success(self):
+        ends = lambda it: it.get_transaction().rollback(), lambda it: it.close()
+        for database, end in itertools.product((Sessions, engine), ends):
+            with self.assertRaisesRegex(UsageError, "had failed"), self.locks.transaction(self.name, database) as it:
+                with it.begin_nested():
+                    it.execute(sqlalchemy.text(self.debit))
+                end(it)
+        self.assertEqual(self.stored(), 100)
 
     def test_an_engine_that_commits_each_statement_is_refused_before_the_block(self):
         refused = self.assertRaisesRegex(UsageError, "autocommit")
@@ -206,6 +219,27 @@ class Tasks(WithWallet, unittest.IsolatedAsyncioTestCase):
             await locks.lock(self.name, until=session)
             self.assertEqual(await session.scalar(read, row), before - 90)
         await (await locks.lock(self.name, wait=0)).release()
+
+    async def test_the_rollback_waits_for_a_nested_call_of_another_task(self):
+        locks, database = self.cluster.connect_async(), create_async_engine(os.environ["ASYNC_URL"])
+        self.addAsyncCleanup(database.dispose)
+        sessions, row = sessionmaker(database, class_=AsyncSession), {"id": int(os.environ["ACCOUNT"])}
+        read, has_begun = sqlalchemy.text("SELECT balance FROM accounts WHERE id = :id"), asyncio.Event()
+
+        async def debit():
+            async with locks.transaction(self.name, sessions) as session:
+                has_begun.set()
+                for _ in range(2):
+                    await session.execute(sqlalchemy.text("UPDATE accounts SET balance = 0 WHERE id = :id"), row)
+
+        with self.assertRaises(KeyError):
+            async with locks.transaction(self.name, sessions) as session:
+                before, task = await session.scalar(read, row), asyncio.create_task(debit())
+                await has_begun.wait()
+                raise KeyError
+        await task
+        async with sessions() as session:
+            self.assertEqual(await session.scalar(read, row), before)
 
 
 class Psycopg2(WithWallet, unittest.TestCase):

@@ -257,7 +257,10 @@ async def _block(scope: Scope) -> AsyncIterator[None]:
     try:
         with scope.running():
             yield
-        async with scope.turn:  # the nested calls of other tasks can still be running
-            pass
     finally:
-        scope.is_running = False
+        try:
+            # The nested calls of other tasks can still be running. After a rollback, they would write without a guard.
+            async with scope.turn:
+                pass
+        finally:
+            scope.is_running = False

@@ -112,12 +112,16 @@ def release_mark() -> Steps[None]:
     try:
         yield Query("RELEASE " + MARK.sql)
     except Exception as error:
-        raise UsageError(
-            "the transaction had failed or ended before the end of its block. The block must not ignore the error of a"
-            " statement, commit or roll back. Only what it has committed itself is stored",
-            "",
-            True,
-        ) from error
+        raise ended_early() from error
+
+
+def ended_early() -> UsageError:
+    return UsageError(
+        "the transaction had failed or ended before the end of its block. The block must not ignore the error of a"
+        " statement, commit or roll back. Only what it has committed itself is stored",
+        "",
+        True,
+    )
 
 
 def in_autocommit_mode() -> UsageError:

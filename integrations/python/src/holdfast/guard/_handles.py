@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Iterator, Mapping
-from contextlib import closing, contextmanager, nullcontext, suppress
+from contextlib import ExitStack, closing, contextmanager, nullcontext, suppress
 from typing import Any, TypeVar, cast
 
 from .._errors import InvalidArgument, UsageError
 from ._drivers import describe, has_code, has_transaction, is_async, packages_of
-from ._fence import in_autocommit_mode
+from ._fence import ended_early, in_autocommit_mode
 from ._models import DjangoModel, SqlAlchemyModel, SqlAlchemyName, Typed, not_a_table
 from ._rows import RowGuard, Table
 from ._sql import Dialect, Query, Result, Steps
@@ -60,7 +60,7 @@ class Handle:
         guard.table.reload(guard)
 
     def flush(self) -> bool:
-        """Sends the changes of the ORM. Returns false if the program has ended the transaction through the library."""
+        """Sends the changes of the ORM. Returns false if the program has itself committed through the library."""
         return True
 
     def expire(self) -> None:
@@ -169,7 +169,9 @@ class _Django(Handle):
 
 
 class _SqlAlchemyConnection(Handle):
+    _COMMIT_EVENT = "commit"
     _begun: Any = None
+    _is_committed = False
 
     def connection(self) -> Any:
         return self.database
@@ -193,7 +195,13 @@ class _SqlAlchemyConnection(Handle):
             raise in_autocommit_mode()
 
     def flush(self) -> bool:
-        return self._begun is None or self.database.get_transaction() is self._begun
+        is_open = self._begun is None or self.database.get_transaction() is self._begun
+        if not is_open and not self._is_committed:
+            raise ended_early()
+        return is_open
+
+    def _on_commit(self, _: object) -> None:
+        self._is_committed = True
 
     def is_in_transaction(self) -> bool:
         return bool(self.database.in_transaction())
@@ -207,7 +215,13 @@ class _SqlAlchemyConnection(Handle):
     @contextmanager
     def transaction(self) -> Iterator[None]:
         """SQLAlchemy refuses each statement that follows a commit inside this block."""
-        with self.database.begin():
+        sqlalchemy, listener = sys.modules["sqlalchemy"], (self.database, self._COMMIT_EVENT, self._on_commit)
+        with ExitStack() as stack:
+            # Version 1.4 has no events for a connection from `engine.execution_options`, so its block cannot commit.
+            with suppress(sqlalchemy.exc.InvalidRequestError):
+                sqlalchemy.event.listen(*listener)
+                stack.callback(sqlalchemy.event.remove, *listener)
+            stack.enter_context(self.database.begin())
             self._begun = self.database.get_transaction()
             self.expire()
             yield
@@ -217,6 +231,11 @@ class _SqlAlchemyConnection(Handle):
 
 
 class _SqlAlchemySession(_SqlAlchemyConnection):
+    _COMMIT_EVENT = "after_commit"
+
+    def _on_commit(self, _: object) -> None:
+        self._is_committed = not self.database.in_nested_transaction()  # a savepoint has the same event
+
     def connection(self) -> Any:
         return self.database.connection()
 
