@@ -60,8 +60,8 @@ public final class FencingTable {
             SqlDialect.execute(connection, "RELEASE SAVEPOINT holdfast_transaction");
         } catch (SQLException e) {
             throw new SQLException(
-                    "the transaction was not committed, because it had failed or ended before its work returned. The"
-                            + " work must not ignore the error of a statement, commit or roll back",
+                    "the transaction had failed or ended before its work returned. The work must not ignore the error of"
+                            + " a statement, commit or roll back. Only what it has committed itself is stored",
                     e.getSQLState(),
                     e);
         }

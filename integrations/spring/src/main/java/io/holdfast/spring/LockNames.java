@@ -13,6 +13,7 @@ import org.springframework.expression.Expression;
 import org.springframework.expression.ParserContext;
 import org.springframework.expression.common.CompositeStringExpression;
 import org.springframework.expression.spel.standard.SpelExpressionParser;
+import org.springframework.util.ObjectUtils;
 
 /** Computes the names of {@link Locked} from the arguments of a call. An argument is a value, never an expression. */
 final class LockNames {
@@ -42,17 +43,22 @@ final class LockNames {
             if (template instanceof CompositeStringExpression parts) {
                 StringBuilder name = new StringBuilder();
                 for (Expression part : parts.getExpressions()) {
-                    name.append(text(part, part.getValue(context)));
+                    name.append(text(part, withoutArray(part.getValue(context))));
                 }
                 names.add(name.toString());
             } else {
-                Object value = template.getValue(context);
+                Object value = withoutArray(template.getValue(context));
                 for (Object it : value instanceof Collection<?> all ? all : Arrays.asList(value)) {
                     names.add(text(template, it));
                 }
             }
         }
         return names;
+    }
+
+    /** The text of an array is its identity, so each call would get a lock of its own. */
+    private static @Nullable Object withoutArray(@Nullable Object value) {
+        return ObjectUtils.isArray(value) ? Arrays.asList(ObjectUtils.toObjectArray(value)) : value;
     }
 
     /** Spring gives null for a variable that does not exist, and would leave it out of the name. */

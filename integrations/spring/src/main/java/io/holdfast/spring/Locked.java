@@ -27,7 +27,7 @@ import java.lang.annotation.Target;
 public @interface Locked {
     /**
      * {@return the names of the locks} Each can contain expressions in {@code #{…}}, in which the parameters are
-     * variables. A name that is only one expression can give a collection of names.
+     * variables. A name that is only one expression can give a collection or an array of names.
      */
     String[] value();
 

@@ -10,9 +10,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Flow;
+import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
@@ -42,7 +44,6 @@ final class LockedInterceptor implements MethodInterceptor {
 
     private final BeanFactory beans;
     private final Environment environment;
-    private final TransactionAttributeSource attributes = new AnnotationTransactionAttributeSource(false);
     private final Map<MethodClassKey, LockedMethod> methods = new ConcurrentHashMap<>();
 
     /** What the annotations of one method say. The attribute is that of {@code @Transactional}. */
@@ -51,15 +52,28 @@ final class LockedInterceptor implements MethodInterceptor {
             LockedTransactions<?> transactions,
             @Nullable TransactionAttribute attribute) {}
 
-    /** The end of a method whose transaction commits. */
-    private record Ending(@Nullable Object result, @Nullable Throwable exception) {}
+    /** What a method has returned or thrown. */
+    private record Ending(@Nullable Object result, @Nullable Throwable exception) {
+        /** {@return the exception, or that of a future that has failed already, as for {@code @Transactional}} */
+        @Nullable
+        Throwable failure() {
+            // The result of CompletableFuture.failedStage does not tell its state, but its copy does.
+            Object it = result instanceof CompletableFuture<?> stage ? stage.toCompletableFuture() : result;
+            return it instanceof Future<?> future && future.state() == Future.State.FAILED
+                    ? future.exceptionNow()
+                    : exception;
+        }
+    }
 
-    /** Carries an exception of the method through the rollback. */
+    /** Carries the end of a method through the rollback. */
     private static final class Rollback extends UndeclaredThrowableException {
         private static final long serialVersionUID = 1L;
 
-        Rollback(Throwable cause) {
+        final transient Ending ending;
+
+        Rollback(Throwable cause, Ending ending) {
             super(cause, cause.toString());
+            this.ending = ending;
         }
     }
 
@@ -83,7 +97,7 @@ final class LockedInterceptor implements MethodInterceptor {
         try {
             ending = method.transactions.call(names, _ -> proceed(call, attribute));
         } catch (Rollback e) {
-            throw e.getUndeclaredThrowable();
+            ending = e.ending;
         } catch (SQLException e) {
             throw new UncategorizedSQLException("the transaction of " + names, null, e);
         } catch (InterruptedException _) {
@@ -97,14 +111,17 @@ final class LockedInterceptor implements MethodInterceptor {
     }
 
     private static Ending proceed(MethodInvocation call, @Nullable TransactionAttribute attribute) {
+        Ending ending;
         try {
-            return new Ending(call.proceed(), null);
+            ending = new Ending(call.proceed(), null);
         } catch (Throwable e) {
-            if (attribute == null || attribute.rollbackOn(e)) {
-                throw new Rollback(e);
-            }
-            return new Ending(null, e);
+            ending = new Ending(null, e);
         }
+        Throwable failure = ending.failure();
+        if (failure != null && (attribute == null || attribute.rollbackOn(failure))) {
+            throw new Rollback(failure, ending);
+        }
+        return ending;
     }
 
     private LockedMethod read(Method method, Class<?> type) {
@@ -117,7 +134,10 @@ final class LockedInterceptor implements MethodInterceptor {
             throw new IllegalStateException("@Locked cannot protect " + method + ", because the work of a "
                     + result.getSimpleName() + " runs after the commit. Return the finished result");
         }
-        TransactionAttribute attribute = attributes.getTransactionAttribute(method, type);
+        // The source of the application has its default rules for rollbacks, and resolves placeholders.
+        TransactionAttribute attribute = beans.getBeanProvider(TransactionAttributeSource.class)
+                .getIfUnique(() -> new AnnotationTransactionAttributeSource(false))
+                .getTransactionAttribute(method, type);
         if (attribute != null && !JOINING.contains(attribute.getPropagationBehavior())) {
             throw new IllegalStateException("@Locked begins the transaction of " + method + ", so its @Transactional"
                     + " must join that. Remove the propagation");

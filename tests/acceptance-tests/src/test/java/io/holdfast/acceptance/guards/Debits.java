@@ -17,6 +17,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import javax.sql.DataSource;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
@@ -94,6 +95,20 @@ final class Debits {
         @Locked("accounts/#{#id}")
         public void run(int id, Runnable work) {
             work.run();
+        }
+
+        @Locked("#{#names}")
+        public long tokenOfAll(String... names) {
+            return LockedTransactions.currentLock().token();
+        }
+
+        @Locked("accounts/#{#ids}")
+        public void withSeveralValuesInOneName(int... ids) {}
+
+        @Locked("accounts/#{#id}")
+        public CompletableFuture<String> debitAndReturn(int id, CompletableFuture<String> result) {
+            Objects.requireNonNull(entities.find(Account.class, id)).balance -= 30;
+            return result;
         }
 
         @Locked("accounts/#{#misspelled}")

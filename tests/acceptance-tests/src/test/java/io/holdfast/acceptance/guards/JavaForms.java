@@ -22,9 +22,11 @@ import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
 import java.io.IOException;
 import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -36,10 +38,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.context.annotation.Configuration;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
 import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.annotation.EnableTransactionManagement;
+import org.springframework.transaction.annotation.RollbackOn;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** The forms of the guards that only Java and Spring have, and their recipes in the manual. */
@@ -64,11 +69,13 @@ abstract class JavaForms {
         entities = SharedEntityManagerCreator.createSharedEntityManager(factory);
         manager = new JpaTransactionManager(factory);
         transactions = new TransactionTemplate(manager);
-        service = serviceWith(servers().client, Map.of());
+        service = serviceWith(Map.of(), JavaLibrary.Transactions.class);
     }
 
-    private Debits.Service serviceWith(HoldfastClient client, Map<String, Object> properties) {
-        AnnotationConfigApplicationContext context = JavaLibrary.application(client, manager, properties);
+    private Debits.Service serviceWith(Map<String, Object> properties, Class<?> configuration) {
+        HoldfastClient client = servers().client;
+        AnnotationConfigApplicationContext context =
+                JavaLibrary.application(client, manager, properties, configuration);
         context.registerBean(Debits.Service.class, () -> new Debits.Service(client, entities));
         context.refresh();
         return context.getBean(Debits.Service.class);
@@ -169,6 +176,48 @@ abstract class JavaForms {
         assertThat(debits()).isOne();
     }
 
+    @Configuration(proxyBeanMethods = false)
+    @EnableTransactionManagement(proxyTargetClass = true, rollbackOn = RollbackOn.ALL_EXCEPTIONS)
+    static class RollingBackAlways {}
+
+    @Test
+    void the_default_rule_of_the_application_decides_the_rollback_too() {
+        Debits.Service strict = serviceWith(Map.of(), RollingBackAlways.class);
+        Exception checked = new Exception();
+
+        assertThatThrownBy(() -> strict.debitAndThrow(id, checked)).isSameAs(checked);
+
+        assertThat(debits()).isZero();
+    }
+
+    @Test
+    void a_method_that_returns_a_failed_future_rolls_back() {
+        CompletableFuture<String> failed = CompletableFuture.failedFuture(new IOException());
+
+        assertThat(service.debitAndReturn(id, failed)).isSameAs(failed);
+        assertThat(debits()).isZero();
+        assertThat(service.debitAndReturn(id, CompletableFuture.completedFuture("sold")))
+                .isCompletedWithValue("sold");
+        assertThat(debits()).isOne();
+    }
+
+    @Test
+    void an_array_names_a_lock_for_each_element() {
+        long token = service.tokenOfAll("left/" + id, "right/" + id);
+
+        assertThat(servers().value(CELL, "SELECT token FROM holdfast.fencing WHERE resource = 'right/" + id + "'"))
+                .isEqualTo(Long.toString(token));
+        assertThatThrownBy(() -> service.withSeveralValuesInOneName(id, 1)).hasMessageContaining("must be one value");
+    }
+
+    @Test
+    void the_error_for_a_work_that_has_committed_does_not_deny_that() {
+        assertThatThrownBy(
+                        () -> LockedTransactions.of(servers().client, pool).run("accounts/" + id, Connection::commit))
+                .isInstanceOf(SQLException.class)
+                .hasMessageContaining("Only what it has committed itself is stored");
+    }
+
     @Test
     void an_annotation_that_would_not_protect_is_refused() {
         assertThatThrownBy(() -> service.withUnknownParameter(id)).hasMessageContaining("#misspelled");
@@ -188,7 +237,8 @@ abstract class JavaForms {
 
     @Test
     void a_test_that_rolls_back_can_let_the_method_join_its_transaction() {
-        Debits.Service inTest = serviceWith(servers().client, Map.of("holdfast.locked.join-test-transaction", true));
+        Debits.Service inTest =
+                serviceWith(Map.of("holdfast.locked.join-test-transaction", true), JavaLibrary.Transactions.class);
 
         transactions.executeWithoutResult(test -> {
             inTest.debit(id);

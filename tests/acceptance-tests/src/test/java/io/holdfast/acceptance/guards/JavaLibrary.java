@@ -176,12 +176,15 @@ interface JavaLibrary {
 
     /** {@return an application with the starter} */
     static AnnotationConfigApplicationContext application(
-            HoldfastClient client, PlatformTransactionManager manager, Map<String, Object> properties) {
+            HoldfastClient client,
+            PlatformTransactionManager manager,
+            Map<String, Object> properties,
+            Class<?> transactions) {
         AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext();
         context.getEnvironment().getPropertySources().addFirst(new MapPropertySource("test", properties));
         context.getBeanFactory().registerSingleton("client", client);
         context.getBeanFactory().registerSingleton("transactionManager", manager);
-        context.register(Transactions.class, HoldfastAutoConfiguration.class, LockedAutoConfiguration.class);
+        context.register(transactions, HoldfastAutoConfiguration.class, LockedAutoConfiguration.class);
         return context;
     }
 
@@ -320,7 +323,7 @@ interface JavaLibrary {
                 PlatformTransactionManager manager,
                 Session session,
                 Consumer<Runnable> view) {
-            AnnotationConfigApplicationContext context = application(client, manager, Map.of());
+            AnnotationConfigApplicationContext context = application(client, manager, Map.of(), Transactions.class);
             context.register(LockedBean.class);
             context.refresh();
             return new Spring(
