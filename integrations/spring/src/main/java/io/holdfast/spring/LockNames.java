@@ -13,6 +13,7 @@ import org.springframework.expression.Expression;
 import org.springframework.expression.ParserContext;
 import org.springframework.expression.common.CompositeStringExpression;
 import org.springframework.expression.spel.standard.SpelExpressionParser;
+import org.springframework.util.ClassUtils;
 import org.springframework.util.ObjectUtils;
 
 /** Computes the names of {@link Locked} from the arguments of a call. An argument is a value, never an expression. */
@@ -27,17 +28,19 @@ final class LockNames {
                 .map(it -> parser.parseExpression(it, ParserContext.TEMPLATE_EXPRESSION))
                 .toList();
         for (String template : templates) {
-            // In @Cacheable, "#id" is an expression. Here, it would be one constant name for all calls.
-            if (template.replaceAll("#\\{.*?}", "").matches(".*#\\p{Alpha}.*")) {
+            // In other annotations, "#id" and "{id}" are variables. Here, they would be one constant name for all
+            // calls.
+            if (template.replaceAll("#\\{.*?}", "").matches(".*[#{]\\p{Alpha}.*")) {
                 throw new IllegalStateException("@Locked of " + method + " has the name \"" + template
-                        + "\"; an expression needs braces, as in \"shows/#{#id}\"");
+                        + "\"; an expression needs braces after a #, as in \"shows/#{#id}\"");
             }
         }
     }
 
     List<String> of(@Nullable Object[] arguments) {
+        // The root has no properties, so "#{name}" fails instead of giving a name that the program does not mean.
         EvaluationContext context =
-                new MethodBasedEvaluationContext(method, method, arguments, new DefaultParameterNameDiscoverer());
+                new MethodBasedEvaluationContext(new Object(), method, arguments, new DefaultParameterNameDiscoverer());
         List<String> names = new ArrayList<>();
         for (Expression template : templates) {
             if (template instanceof CompositeStringExpression parts) {
@@ -67,6 +70,12 @@ final class LockNames {
             throw new IllegalArgumentException("no lock was taken: " + expression.getExpressionString()
                     + " in @Locked of " + method + " is " + value + "; it must be one value. Check the name of the"
                     + " parameter, and compile with -parameters");
+        }
+        // The text of another object can contain its identity or its state, and then differs between two calls.
+        if (!ClassUtils.isSimpleValueType(value.getClass())) {
+            throw new IllegalArgumentException("no lock was taken: " + expression.getExpressionString()
+                    + " in @Locked of " + method + " is a " + value.getClass().getName() + "; it must be a simple"
+                    + " value, such as a text, a number or a UUID. Use its id, as in #{#show.id}");
         }
         return value.toString();
     }

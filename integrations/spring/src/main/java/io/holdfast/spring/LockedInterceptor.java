@@ -23,6 +23,7 @@ import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.annotation.BeanFactoryAnnotationUtils;
 import org.springframework.boot.convert.DurationStyle;
+import org.springframework.core.KotlinDetector;
 import org.springframework.core.MethodClassKey;
 import org.springframework.core.ReactiveAdapterRegistry;
 import org.springframework.core.annotation.AnnotatedElementUtils;
@@ -126,6 +127,10 @@ final class LockedInterceptor implements MethodInterceptor {
 
     private LockedMethod read(Method method, Class<?> type) {
         Locked locked = Objects.requireNonNull(AnnotatedElementUtils.findMergedAnnotation(method, Locked.class));
+        if (KotlinDetector.isSuspendingFunction(method)) {
+            throw new IllegalStateException("@Locked cannot protect " + method + ", because the work of a suspending"
+                    + " function runs after the commit. Remove suspend");
+        }
         Class<?> result = method.getReturnType();
         boolean isFuture = CompletionStage.class.isAssignableFrom(result);
         if (Stream.class.isAssignableFrom(result)
