@@ -1,6 +1,7 @@
 package guard
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -72,7 +73,7 @@ func TransactionAll[Tx any](
 	opts ...holdfast.Option,
 ) error {
 	if isNested, err := join(ctx, names, db, work); isNested || db.refusal != nil {
-		return errors.Join(err, db.refusal)
+		return cmp.Or(err, db.refusal)
 	}
 	isCommitted := false
 	err := locks.WithLockAll(ctx, names, func(ctx context.Context, held *holdfast.Held) error {
@@ -91,7 +92,7 @@ func TransactionUnder[Tx any](
 	ctx context.Context, fence Fence, name string, db *Database[Tx], work func(context.Context, Tx) error,
 ) error {
 	if isNested, err := join(ctx, []string{name}, db, work); isNested || db.refusal != nil {
-		return errors.Join(err, db.refusal)
+		return cmp.Or(err, db.refusal)
 	}
 	return transact(ctx, fence, []string{name}, db, work)
 }
@@ -132,8 +133,8 @@ func transactOnce[Tx any](
 	if err := s.run(ctx, func(ctx context.Context) error { return work(ctx, t.tx) }); err != nil {
 		return true, err
 	}
-	if failure := s.failure.Load(); failure != nil {
-		return true, misuse(false, "the transaction was rolled back, because a nested call has failed: %v", *failure)
+	if err := s.requireSuccess(); err != nil {
+		return true, err
 	}
 	// After an error that work has ignored, a commit could report success although the database has rolled back.
 	_, err = execute(ctx, t.handle, title, &statement{text: "RELEASE SAVEPOINT holdfast_transaction"})
@@ -180,6 +181,13 @@ func (s *scope) run(ctx context.Context, work func(context.Context) error) (err 
 	return work(context.WithValue(ctx, scopeKey{}, s))
 }
 
+func (s *scope) requireSuccess() error {
+	if failure := s.failure.Load(); failure != nil {
+		return misuse(false, "the transaction is rolled back, because its work or a nested call has failed: %v", *failure)
+	}
+	return nil
+}
+
 func join[Tx any](
 	ctx context.Context, names []string, db *Database[Tx], work func(context.Context, Tx) error,
 ) (isNested bool, err error) {
@@ -209,6 +217,10 @@ func (s *scope) nest(ctx context.Context, work func(context.Context) error) (boo
 	defer s.turn.Unlock()
 	if s.hasEnded.Load() {
 		return false, nil
+	}
+	// After a deadlock, MariaDB has rolled back, and each statement would commit itself.
+	if err := s.requireSuccess(); err != nil {
+		return true, err
 	}
 	return true, (&scope{pool: s.pool, tx: s.tx, names: s.names, failure: s.failure, outer: s}).run(ctx, work)
 }

@@ -124,3 +124,21 @@ func TestGuardsLetTheNestedCallsOfGoroutinesTakeTurnsAndRollBackAfterAPanic(t *t
 		t.Fatal(n, err)
 	}
 }
+
+func TestGuardsRunNoNestedCallAfterTheFailureOfAnother(t *testing.T) {
+	db, dialect := open(t, "DATABASE_URL")
+	locks := holdfasttest.NewCluster().NewClient()
+	defer locks.Close()
+	locked := func(ctx context.Context, work func(context.Context, *sql.Tx) error) error {
+		return guard.Transaction(ctx, locks, "go/failure", guard.SQL(db, dialect), work)
+	}
+
+	err := locked(t.Context(), func(ctx context.Context, _ *sql.Tx) error {
+		if err := locked(ctx, func(context.Context, *sql.Tx) error { return sql.ErrNoRows }); err != sql.ErrNoRows {
+			t.Errorf("got %#v, want the error of the work itself", err)
+		}
+		return locked(ctx, func(context.Context, *sql.Tx) error { return errors.New("it has run") })
+	})
+
+	expect(t, err, holdfast.ErrInvalid, "a nested call has failed")
+}

@@ -25,6 +25,16 @@ test("nested calls take turns, and the commit waits for one that the work has no
   assert.equal(await count(id), 5);
 });
 
+test("a nested call does not run after the failure of another one, which can have ended the transaction", async () => {
+  const id = await newCounter();
+  // MariaDB does the same after a deadlock. Each later statement then commits itself.
+  const fail = (client: Database) => client.query("ROLLBACK", []).then(() => Promise.reject(new RangeError()));
+  const calls = [fail, (client: Database) => readAndWrite(client, id)];
+  const all = () => Promise.all(calls.map((it) => locks.transaction(id, database, it)));
+  await assert.rejects(locks.transaction(id, database, all), RangeError);
+  assert.equal(await count(id), 0);
+});
+
 test("calls on one connection take turns, so a rollback undoes only its own work", async (context) => {
   const [first, second, client] = [await newCounter(), await newCounter(), new pg.Client(url)];
   await client.connect();

@@ -75,7 +75,16 @@ function join<T>(outer: Scope, names: readonly string[], database: unknown, work
   if (database !== outer.database && database !== outer.transaction.handle) {
     throw new UsageError(`cannot join the transaction of ${own} with another database; call this after its work`);
   }
-  return inTurn(outer, () => runScope({ ...outer, outer, hasEnded: false }, work));
+  return inTurn(outer, () => {
+    requireSuccess(outer); // after a deadlock, MariaDB has rolled back, and each statement would commit itself
+    return runScope({ ...outer, outer, hasEnded: false }, work);
+  });
+}
+
+function requireSuccess({ failures }: Scope): void {
+  if (failures.length === 0) return;
+  const error = new UsageError("the transaction is rolled back, because its work or a nested call has failed");
+  throw Object.assign(error, { cause: failures[0] });
 }
 
 async function runScope<T>(scope: Scope, work: Work<T>): Promise<T> {
@@ -126,10 +135,7 @@ async function inNewTransaction<T>(
         hasBegun = true;
         const scope: Scope = { database, transaction, resources, failures: [] };
         const result = await runScope(scope, work);
-        if (scope.failures.length > 0) {
-          const error = new UsageError("the transaction was rolled back, because a nested call has failed");
-          throw Object.assign(error, { cause: scope.failures[0] });
-        }
+        requireSuccess(scope);
         await release(transaction, "holdfast_transaction");
         fence.check(resources.join(", "));
         return result;
