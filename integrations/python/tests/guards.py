@@ -11,7 +11,7 @@ import os
 import sqlite3
 import unittest
 import uuid
-from contextlib import closing
+from contextlib import closing, suppress
 from urllib.parse import urlsplit
 
 import django.conf
@@ -129,6 +129,34 @@ class SqlAlchemy(WithWallet, unittest.TestCase):
             other.get_transaction().commit()
         self.assertEqual(self.stored(), 40)
 
+    def test_the_own_commit_of_a_block_fails_after_an_ignored_error_a_failed_nested_call_or_a_loss(self):
+        def ignore_error(session):
+            with suppress(sqlalchemy.exc.DataError):
+                session.execute(sqlalchemy.text("SELECT 1 / 0"))
+
+        def ignore_nested_call(session):
+            with suppress(KeyError), self.locks.transaction(self.name, session):
+                raise KeyError
+
+        faults = (ignore_error, UsageError), (ignore_nested_call, UsageError)
+        faults += ((lambda _: self.cluster.expire(self.name), LockLost),)
+        for database, (fault, error) in itertools.product((Sessions, engine), faults):
+            with self.subTest(database=database, fault=fault):
+                with self.assertRaises(error), self.locks.transaction(self.name, database) as it:
+                    it.execute(sqlalchemy.text(self.debit))
+                    fault(it)
+                    it.get_transaction().commit()
+                with self.locks.transaction(self.name, database):  # it would commit what the connection has kept
+                    pass
+                self.assertEqual(self.stored(), 100)
+
+    def test_a_nested_call_does_not_run_after_the_failure_of_another_one(self):
+        with self.assertRaisesRegex(UsageError, "nested call has failed"), self.locks.transaction(self.name, engine):
+            with suppress(KeyError), self.locks.transaction(self.name, engine):
+                raise KeyError
+            with self.locks.transaction(self.name, engine):
+                self.fail()
+
     def test_a_block_that_rolls_back_or_closes_reports_no_success(self):
         ends = lambda it: it.get_transaction().rollback(), lambda it: it.close()
         for database, end in itertools.product((Sessions, engine), ends):
@@ -219,6 +247,30 @@ class Tasks(WithWallet, unittest.IsolatedAsyncioTestCase):
             await locks.lock(self.name, until=session)
             self.assertEqual(await session.scalar(read, row), before - 90)
         await (await locks.lock(self.name, wait=0)).release()
+
+    async def test_a_block_can_commit_itself_unless_a_nested_call_has_failed(self):
+        locks, database = self.cluster.connect_async(), create_async_engine(os.environ["ASYNC_URL"])
+        self.addAsyncCleanup(database.dispose)
+        sessions, row = sessionmaker(database, class_=AsyncSession), {"id": int(os.environ["ACCOUNT"])}
+        read = sqlalchemy.text("SELECT balance FROM accounts WHERE id = :id")
+        debit = sqlalchemy.text("UPDATE accounts SET balance = balance - 30 WHERE id = :id")
+
+        async with locks.transaction(self.name, sessions) as session:
+            before = await session.scalar(read, row)
+            await session.execute(debit, row)
+            await session.commit()
+        with self.assertRaisesRegex(UsageError, "nested call has failed"):
+            async with locks.transaction(self.name, sessions) as session:
+                with suppress(KeyError):
+                    async with locks.transaction(self.name, sessions):
+                        await session.execute(debit, row)
+                        raise KeyError
+                with self.assertRaisesRegex(UsageError, "nested call has failed"):
+                    async with locks.transaction(self.name, sessions):
+                        self.fail()
+                await session.commit()
+        async with sessions() as session:
+            self.assertEqual(await session.scalar(read, row), before - 30)
 
     async def test_the_rollback_waits_for_a_nested_call_of_another_task(self):
         locks, database = self.cluster.connect_async(), create_async_engine(os.environ["ASYNC_URL"])

@@ -11,7 +11,7 @@ from typing import Any, TypeVar, Union, cast
 from .._errors import InvalidArgument, LockLost
 from . import _handles
 from ._drivers import describe, has_transaction, is_async, packages_of
-from ._fence import MARK, MAX_TRIES, Fence, in_autocommit_mode, is_conflict, release_mark
+from ._fence import MARK, MAX_TRIES, Fence, in_autocommit_mode, is_conflict
 from ._handles import is_source, own_handle
 from ._models import not_a_table
 from ._rows import RowGuard, Table
@@ -60,6 +60,9 @@ class _Asyncpg:
     async def reload(self) -> None:
         """Has no objects."""
 
+    def before_own_commit(self, check: Callable[[], Steps[None]]) -> None:
+        """The block must not commit."""
+
     def is_in_transaction(self) -> bool:
         return bool(has_transaction(self.database))
 
@@ -96,6 +99,7 @@ class _SqlAlchemy:
         self._handle = handle = _handles.handle_of(getattr(database, "sync_session", None) or database.sync_connection)
         self.dialect = handle.dialect
         self.is_in_transaction, self.is_in_block = handle.is_in_transaction, handle.is_in_block
+        self.before_own_commit = handle.before_own_commit
 
     async def _call(self, function: Callable[[], _T]) -> _T:
         return cast(_T, await self._database.run_sync(lambda _: function()))
@@ -180,6 +184,7 @@ async def locked(names: list[str], given: Any, take: Callable[[], Awaitable[Any]
         outer.require_joinable(names, database)
         async with outer.turn:
             if outer.is_running:
+                outer.require_success()
                 async with _block(Scope(outer.database, outer.session, outer.resources, asyncio.Lock(), outer)):
                     yield outer.session
                 return
@@ -229,12 +234,12 @@ async def _new(database: Any, fence: Fence, resources: list[str], once: bool) ->
             async with await _begin(handle, fence, resources, once):
                 await handle.reload()
                 scope = Scope(database, session, resources, asyncio.Lock(), None)
+                handle.before_own_commit(lambda: scope.check_commit(fence))
                 async with _block(scope):
                     yield session
                 scope.require_success()
                 if await handle.flush():
-                    await handle.run(release_mark())
-                    fence.check()
+                    await handle.run(scope.check_commit(fence))
 
 
 async def _begin(

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import ExitStack, closing, contextmanager, nullcontext, suppress
 from typing import Any, TypeVar, cast
 
@@ -65,6 +65,9 @@ class Handle:
 
     def expire(self) -> None:
         """Makes the ORM load its objects again."""
+
+    def before_own_commit(self, check: Callable[[], Steps[None]]) -> None:
+        """Runs a check if the program commits inside `transaction`. Only SQLAlchemy allows that."""
 
     def is_in_transaction(self) -> bool:
         if not self.dialect.is_mysql:
@@ -169,8 +172,8 @@ class _Django(Handle):
 
 
 class _SqlAlchemyConnection(Handle):
-    _COMMIT_EVENT = "commit"
     _begun: Any = None
+    _check: Callable[[], Steps[None]] | None = None
     _is_committed = False
 
     def connection(self) -> Any:
@@ -200,7 +203,20 @@ class _SqlAlchemyConnection(Handle):
             raise ended_early()
         return is_open
 
-    def _on_commit(self, _: object) -> None:
+    def before_own_commit(self, check: Callable[[], Steps[None]]) -> None:
+        self._check = check
+
+    def _listeners(self) -> dict[str, Callable[[object], None]]:
+        return {"commit": self._before_commit}
+
+    def _before_commit(self, _: object) -> None:
+        try:
+            if self._check:
+                self.run(self._check())
+        except BaseException:
+            with suppress(Exception):  # after a failed commit, SQLAlchemy sends no rollback
+                self.database.connection.rollback()
+            raise
         self._is_committed = True
 
     def is_in_transaction(self) -> bool:
@@ -215,26 +231,34 @@ class _SqlAlchemyConnection(Handle):
     @contextmanager
     def transaction(self) -> Iterator[None]:
         """SQLAlchemy refuses each statement that follows a commit inside this block."""
-        sqlalchemy, listener = sys.modules["sqlalchemy"], (self.database, self._COMMIT_EVENT, self._on_commit)
+        sqlalchemy = sys.modules["sqlalchemy"]
         with ExitStack() as stack:
             # Version 1.4 has no events for a connection from `engine.execution_options`, so its block cannot commit.
             with suppress(sqlalchemy.exc.InvalidRequestError):
-                sqlalchemy.event.listen(*listener)
-                stack.callback(sqlalchemy.event.remove, *listener)
+                for listener in self._listeners().items():
+                    sqlalchemy.event.listen(self.database, *listener)
+                    stack.callback(sqlalchemy.event.remove, self.database, *listener)
             stack.enter_context(self.database.begin())
             self._begun = self.database.get_transaction()
             self.expire()
             yield
+            self._check = None  # the guard has checked its own commit
 
     def savepoint(self) -> Any:
         return self.database.begin_nested()
 
 
 class _SqlAlchemySession(_SqlAlchemyConnection):
-    _COMMIT_EVENT = "after_commit"
+    def _listeners(self) -> dict[str, Callable[[object], None]]:
+        """A savepoint has the same events."""
+        return {"before_commit": self._before_commit, "after_commit": self._after_commit}
 
-    def _on_commit(self, _: object) -> None:
-        self._is_committed = not self.database.in_nested_transaction()  # a savepoint has the same event
+    def _before_commit(self, _: object) -> None:
+        if self._check and not self.database.in_nested_transaction():
+            self.run(self._check())
+
+    def _after_commit(self, _: object) -> None:
+        self._is_committed = not self.database.in_nested_transaction()
 
     def connection(self) -> Any:
         return self.database.connection()

@@ -10,6 +10,8 @@ from typing import Any, Generic, TypeVar
 
 from .._errors import InvalidArgument, UsageError
 from .._workers import Worker, current_worker
+from ._fence import Fence, release_mark
+from ._sql import Steps
 
 _T = TypeVar("_T")
 
@@ -58,8 +60,15 @@ class Scope:
             _innermost.set(before)
 
     def require_success(self) -> None:
+        """Also precedes each nested call, which would have no transaction after a deadlock in MariaDB."""
         if self.failures:
-            raise UsageError("the transaction was rolled back, because a nested call has failed") from self.failures[0]
+            problem = "the transaction is rolled back, because its block or a nested call has failed"
+            raise UsageError(problem) from self.failures[0]
+
+    def check_commit(self, fence: Fence) -> Steps[None]:
+        self.require_success()
+        yield from release_mark()
+        fence.check()
 
 
 def lock_names(names: str | Iterable[str]) -> list[str]:

@@ -10,7 +10,7 @@ from typing import Any
 from .._errors import LockLost
 from .._held import Held
 from ._drivers import packages_of
-from ._fence import MARK, MAX_TRIES, Fence, in_autocommit_mode, is_conflict, release_mark
+from ._fence import MARK, MAX_TRIES, Fence, in_autocommit_mode, is_conflict
 from ._handles import Handle, handle_of, is_source, lent, own_handle, refuse_async
 from ._scopes import Scope, in_open_transaction, is_own, joins, one_worker
 
@@ -24,6 +24,7 @@ def locked(names: list[str], given: Any, take: Callable[[], Held]) -> Iterator[A
         outer.require_joinable(names, database)
         with outer.turn:
             if outer.is_running:
+                outer.require_success()
                 with _block(Scope(outer.database, outer.session, outer.resources, threading.Lock(), outer)):
                     yield outer.session
                 return
@@ -80,12 +81,12 @@ def _new(
             if release and hasattr(session, "on_commit"):  # the later hooks of Django can need the lock
                 session.on_commit(release)
             scope = Scope(database, session, resources, threading.Lock(), None)
+            handle.before_own_commit(lambda: scope.check_commit(fence))
             with _block(scope):
                 yield session
             scope.require_success()
             if handle.flush():
-                handle.run(release_mark())
-                fence.check()
+                handle.run(scope.check_commit(fence))
 
 
 def _begin(handle: Handle, fence: Fence, resources: list[str], once: bool, tries: int = MAX_TRIES) -> ExitStack:
