@@ -72,13 +72,15 @@ class LauncherCacheIT {
     }
 
     @Test
-    void only_java_25_gets_the_diagnostic_options_for_its_cache() throws Exception {
+    void only_java_25_gets_a_fixed_address_for_its_cache_and_no_version_stores_machine_code() throws Exception {
         assertThat(run("holdfast", "server", Map.of())).contains("-XX:ArchiveRelocationMode=0");
 
         write("runtime/release", "JAVA_VERSION=\"26.0.1\"\n");
         run("holdfast", "up", Map.of("HOLDFAST_WAIT_FOR_ARCHIVES", "true"));
 
-        assertThat(run("holdfast", "server", Map.of())).contains(USES_CACHE).doesNotContain("Diagnostic");
+        assertThat(run("holdfast", "server", Map.of()))
+                .contains(USES_CACHE, "-XX:-AOTAdapterCaching")
+                .doesNotContain("ArchiveRelocationMode");
     }
 
     @Test

@@ -104,14 +104,19 @@ public sealed interface JobCommand {
         StoredFields in = new StoredFields(bytes.latin1());
         LockName name = new LockName(in.text());
         String kind = in.text();
-        return switch (kind) {
-            case "report" -> report(name, in);
-            case "expect" -> new Expect(name, in.text(), in.number());
-            case "pause" -> new Pause(name, in.number(), in.number());
-            case "acknowledge" -> new Acknowledge(name, in.number());
-            case "forget" -> new Forget(name);
-            default -> throw new IllegalArgumentException("unknown command for a job: " + kind);
-        };
+        // A switch over strings would call hashCode, which replicated code must not.
+        if (kind.equals("report")) {
+            return report(name, in);
+        } else if (kind.equals("expect")) {
+            return new Expect(name, in.text(), in.number());
+        } else if (kind.equals("pause")) {
+            return new Pause(name, in.number(), in.number());
+        } else if (kind.equals("acknowledge")) {
+            return new Acknowledge(name, in.number());
+        } else if (kind.equals("forget")) {
+            return new Forget(name);
+        }
+        throw new IllegalArgumentException("unknown command for a job: " + kind);
     }
 
     private static Report report(LockName name, StoredFields in) {

@@ -497,13 +497,14 @@ class CallMemoryTest {
         AcquireAllRequest request = Requests.acquireAll("A")
                 .addAllWants(Collections.nCopies(10_000, Want.getDefaultInstance()))
                 .build();
-        var call = port.channel.newCall(LockServiceGrpc.getAcquireAllMethod(), CallOptions.DEFAULT);
-        call.start(new ClientCall.Listener<>() {}, new Metadata());
+        assertThat(3 * request.getSerializedSize())
+                .as("by its bytes, it has room")
+                .isLessThan(ROOM / 2);
+        assertThatThrownBy(() -> port.locks().acquireAll(request)).hasMessageStartingWith("INVALID_ARGUMENT");
 
-        call.sendMessage(request);
+        nearlyFill();
 
-        assertThat(listOrError()).as("a later call sends the earlier one").isEqualTo("locks: 0");
-        await().atMost(Duration.ofSeconds(60)).until(() -> port.callBytes() > 10_000 * 64);
+        assertThatThrownBy(() -> port.locks().acquireAll(request)).hasMessageContaining("fill the memory");
     }
 
     @Test
