@@ -8,6 +8,8 @@ import io.grpc.ClientInterceptors;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.stub.MetadataUtils;
 import io.holdfast.cli.CommandLineRun;
@@ -19,6 +21,7 @@ import io.holdfast.statemachine.disk.Folders;
 import io.holdfast.statemachine.port.Ports;
 import io.holdfast.v1.AccessServiceGrpc;
 import io.holdfast.v1.GetCallerRequest;
+import io.holdfast.v1.ListPrincipalsRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -217,14 +220,14 @@ class WithdrawnAccessIT {
         Files.writeString(
                 first, Files.readString(first).replace("access:\n", "access:\n  member-certificates: admin\n"));
         start(1);
-        eventually(() -> succeeds(byCertificateOfThird(1, "auth", "list")));
-        assertThat(byCertificateOfThird(2, "list").err()).contains("does not have the permission");
+        eventually(() -> assertThat(listAsThirdHost(1)).isEqualTo(Status.Code.OK));
+        assertThat(listAsThirdHost(2)).isEqualTo(Status.Code.PERMISSION_DENIED);
         Objects.requireNonNull(nodes.remove(3)).close();
 
         succeeds(at(1, ops, "cluster", "remove", "n3"));
 
         eventually(
-                () -> assertThat(byCertificateOfThird(1, "auth", "list").code()).isEqualTo(DENIED));
+                () -> assertThat(listAsThirdHost(1)).isIn(Status.Code.PERMISSION_DENIED, Status.Code.UNAUTHENTICATED));
 
         eventually(() -> assertThatThrownBy(() -> permissionsOfHost(host(3))).hasMessageContaining("present member"));
         Path oldDisk = Files.move(host(3), folder.resolve("old-disk"));
@@ -249,16 +252,7 @@ class WithdrawnAccessIT {
 
     /** {@return what the first node allows a request that the third host forwards with the files in a folder} */
     private String permissionsOfHost(Path files) throws IOException {
-        ManagedChannel channel = Grpc.newChannelBuilder(
-                        NET + "1:" + port,
-                        TlsChannelCredentials.newBuilder()
-                                .trustManager(files.resolve("ca.pem").toFile())
-                                .keyManager(
-                                        files.resolve(NET + "3.pem").toFile(),
-                                        files.resolve(NET + "3.key").toFile())
-                                .build())
-                .proxyDetector(address -> null)
-                .build();
+        ManagedChannel channel = connectAsThirdHost(1, files);
         try {
             Metadata headers = new Metadata();
             headers.put(AccessControl.FORWARDED_BY, "n3");
@@ -274,17 +268,32 @@ class WithdrawnAccessIT {
         }
     }
 
-    private CommandLineRun byCertificateOfThird(int number, String... words) {
-        return run(
-                List.of(words),
-                "--endpoints",
-                NET + number + ":" + port,
-                "--tls-ca",
-                host(3).resolve("ca.pem").toString(),
-                "--tls-certificate",
-                host(3).resolve(NET + "3.pem").toString(),
-                "--tls-key",
-                host(3).resolve(NET + "3.key").toString());
+    /** {@return how one node answers a request for the principals} The command would move on to the leader. */
+    private Status.Code listAsThirdHost(int number) throws IOException {
+        ManagedChannel channel = connectAsThirdHost(number, host(3));
+        try {
+            AccessServiceGrpc.newBlockingStub(channel)
+                    .withDeadlineAfter(1, TimeUnit.MINUTES)
+                    .listPrincipals(ListPrincipalsRequest.getDefaultInstance());
+            return Status.Code.OK;
+        } catch (StatusRuntimeException e) {
+            return e.getStatus().getCode();
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+
+    private ManagedChannel connectAsThirdHost(int number, Path files) throws IOException {
+        return Grpc.newChannelBuilder(
+                        NET + number + ":" + port,
+                        TlsChannelCredentials.newBuilder()
+                                .trustManager(files.resolve("ca.pem").toFile())
+                                .keyManager(
+                                        files.resolve(NET + "3.pem").toFile(),
+                                        files.resolve(NET + "3.key").toFile())
+                                .build())
+                .proxyDetector(address -> null)
+                .build();
     }
 
     private static void eventually(ThrowingRunnable assertion) {
