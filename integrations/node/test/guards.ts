@@ -1,10 +1,12 @@
 // The forms of the guards that only Node.js has. The rules of all languages are in GuardsIT.
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
+import { DatabaseSync } from "node:sqlite";
 import { test } from "node:test";
+import { sql } from "drizzle-orm";
 import { drizzle } from "drizzle-orm/node-postgres";
 import { claim, fencedTransaction, overwrite, present, type Database, type TransactionSource } from "holdfast";
-import { CamelCasePlugin, Kysely, PostgresDialect } from "kysely";
+import { CamelCasePlugin, Kysely, PostgresDialect, sql as kyselySql } from "kysely";
 import pg from "pg";
 import { add, cluster, count, database, inTransaction, increment, locks, newCounter } from "./postgres.js";
 import { url, withKnex } from "./postgres.js";
@@ -99,6 +101,34 @@ test("arrays and objects get the type of their column, and a text stays a text",
     const { data, tags } = await claim(handle, TOKEN, "counters", { where: { id, "n <": 1, "data !=": null } });
     assert.deepEqual([data, tags], [[], ["a'", "?"]]);
   }
+});
+
+test("an expression of SQL is refused instead of being stored as NULL or as JSON", async () => {
+  const id = await newCounter();
+  for (const n of [() => "n + 1", sql`n + 1`, withKnex.raw("n + 1"), kyselySql`n + 1`]) {
+    const write = overwrite(database, TOKEN, "counters", { set: { n }, where: { id } });
+    await assert.rejects(write, /^InvalidArgument.*value of n is a function or an expression/);
+  }
+  assert.equal(await count(id), 0);
+});
+
+test("an interval of pg and an array of bigint keep their values", async () => {
+  await database.query("CREATE TABLE rentals (id int, span interval, ids bigint[], last_fencing_token bigint)");
+  const { span } = (await database.query("SELECT interval '1 hour 30 minutes' AS span")).rows[0];
+  for (const [id, handle] of [database, withKnex, drizzle(database)].entries()) {
+    await database.query("INSERT INTO rentals VALUES ($1)", [id]);
+    await overwrite(handle, TOKEN, "rentals", { set: { span, ids: [2n ** 60n + 1n] }, where: { id } });
+    const { rows } = await database.query("SELECT span::text, ids FROM rentals WHERE id = $1", [id]);
+    assert.deepEqual(rows, [{ span: "01:30:00", ids: [String(2n ** 60n + 1n)] }]);
+  }
+});
+
+test("outside of PostgreSQL too, an object that stands for a text, such as a decimal, gets no quotes", async () => {
+  using sqlite = new DatabaseSync(":memory:");
+  sqlite.exec("CREATE TABLE t (id, price decimal, data, last_fencing_token); INSERT INTO t (id) VALUES (1)");
+  await overwrite(sqlite, TOKEN, "t", { set: { price: { toJSON: () => "12.5" }, data: ["a"] }, where: { id: 1 } });
+  const { price, data } = await claim(sqlite, TOKEN, "t", { where: { id: 1 } });
+  assert.deepEqual([price, data], [12.5, '["a"]']);
 });
 
 test("a fenced transaction is a savepoint in an open one, and the option commit says which is expected", async () => {

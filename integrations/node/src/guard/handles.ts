@@ -113,7 +113,8 @@ function numbered(sql: string, dialect: Dialect): string {
 function inlined(sql: string, values: unknown[], dialect: Dialect): string {
   let next = 0;
   return sql.replaceAll("?", () => {
-    const it = values[next++];
+    const given: Any = values[next++];
+    const it = given?.toPostgres ? given.toPostgres(String) : given; // as pg does, for example with an interval
     if (it === null || typeof it === "boolean" || typeof it === "bigint" || Number.isFinite(it)) return `(${it})`;
     const date = it instanceof Date && it.toISOString();
     const text = date && dialect === "mysql" ? date.replace("T", " ").slice(0, -1) : date || String(it);

@@ -100,6 +100,11 @@ class RowGuard {
     if ([set, add, where].some((it) => Object.values(it).includes(undefined))) {
       throw new InvalidArgument("a value of a fenced update is undefined; write null for NULL");
     }
+    const [name] = [set, add, where].flatMap(Object.entries).find(([, it]) => isExpression(it)) ?? [];
+    if (name !== undefined) {
+      const problem = `the value of ${name} is a function or an expression of SQL`;
+      throw new InvalidArgument(`${problem}; it must be a value. To change a number, use \`add\``);
+    }
     fence.check(title);
     return new RowGuard(adapter, await adapter.dialect(), fence, model, { set, add, where, once, column }, needsClaim);
   }
@@ -222,11 +227,16 @@ class RowGuard {
     if (typeof value === "bigint") return `(${value})`; // as a text, MySQL would convert it to a floating-point number
     // A driver would guess whether an array is JSON, or expand it into several values. PostgreSQL knows the type.
     const isJson = Object(value) === value && !(value instanceof Date) && !ArrayBuffer.isView(value);
-    if (!isJson || this.dialect !== "postgresql") {
-      values.push(isJson ? JSON.stringify(value) : value);
+    if (!isJson || (this.dialect === "postgresql" && hasMethod(value, "toPostgres"))) {
+      values.push(value);
       return "?";
     }
-    values.push(JSON.stringify({ [column]: value }));
+    if (this.dialect !== "postgresql") {
+      const json = toJson(value);
+      values.push(json.startsWith('"') ? JSON.parse(json) : json); // a decimal or a time stands for its text
+      return "?";
+    }
+    values.push(toJson({ [column]: value }));
     return `(jsonb_populate_record(NULL::${this.#target}, CAST(CAST(? AS text) AS jsonb))).${this.#quote(column)}`;
   }
 
@@ -239,6 +249,21 @@ class RowGuard {
     const mark = this.dialect === "postgresql" ? '"' : "`"; // SQLite takes an unknown "name" for a string
     return mark + name.replaceAll(mark, mark + mark) + mark;
   }
+}
+
+function hasMethod(value: unknown, name: string): boolean {
+  return typeof Object(value)[name] === "function";
+}
+
+/** TypeORM takes a function for SQL. The methods are those of the expressions of Drizzle, knex and Kysely. */
+function isExpression(value: unknown): boolean {
+  return typeof value === "function" || ["getSQL", "toQuery", "toOperationNode"].some((it) => hasMethod(value, it));
+}
+
+/** Writes a bigint as a number with all its digits. */
+function toJson(value: unknown): string {
+  const { rawJSON } = JSON as unknown as { rawJSON(text: string): unknown };
+  return JSON.stringify(value, (_, it: unknown) => (typeof it === "bigint" ? rawJSON(String(it)) : it));
 }
 
 function tokenOf(row: Row): bigint {
