@@ -9,6 +9,8 @@ import gc
 import itertools
 import os
 import sqlite3
+import sys
+import tempfile
 import unittest
 import uuid
 from contextlib import closing, suppress
@@ -337,6 +339,29 @@ class Sqlite(unittest.TestCase):
                 claim(database, 11, "t", where={"branch": None}, column="a")
             with self.assertRaisesRegex(UsageError, "make it a bigint"):
                 claim(database, TOKEN, "t", where={"id": 1}, column="b")
+
+    if sys.version_info >= (3, 12):  # the first version with the option autocommit
+
+        def test_a_function_can_open_a_connection_that_is_always_in_a_transaction(self):
+            path = os.path.join(self.enterContext(tempfile.TemporaryDirectory()), "shop.db")
+            locks = InMemoryCluster().connect()
+
+            def connect():
+                return sqlite3.connect(path, autocommit=False)
+
+            with closing(connect()) as own:
+                own.executescript("CREATE TABLE holdfast_fencing (resource PRIMARY KEY, token); CREATE TABLE t (n)")
+                own.commit()
+                with locks.transaction("t", connect) as database:
+                    database.execute("INSERT INTO t VALUES (1)")
+                with self.assertRaises(KeyError), locks.transaction("t", connect) as database:
+                    database.execute("INSERT INTO t VALUES (2)")
+                    raise KeyError
+                self.assertEqual(own.execute("SELECT n FROM t").fetchall(), [(1,)])
+                own.execute("INSERT INTO t VALUES (3)")
+                for given in own, lambda: own:
+                    with self.assertRaisesRegex(UsageError, "function that opens"), locks.transaction("t", given):
+                        self.fail()
 
 
 class Django(WithWallet, unittest.TestCase):

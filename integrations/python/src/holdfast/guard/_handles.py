@@ -325,6 +325,10 @@ def lent(database: Any) -> Iterator[Any]:
     is_pool = hasattr(database, "getconn")
     connection = database.getconn() if is_pool else database() if callable(database) else database.connect()
     try:
+        # With autocommit=False, a new connection of sqlite3 is in a transaction already, which is empty.
+        is_always_open = "sqlite3" in packages_of(connection) and getattr(connection, "autocommit", None) is False
+        if is_always_open and connection.in_transaction and not connection.total_changes:
+            connection.execute("COMMIT")
         yield connection
     finally:
         with suppress(Exception):

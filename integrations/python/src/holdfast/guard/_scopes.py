@@ -81,7 +81,7 @@ def lock_names(names: str | Iterable[str]) -> list[str]:
 def in_open_transaction() -> UsageError:
     return UsageError(
         "nothing was done, because the database is in an open transaction, which can have read old values. Make the"
-        " call outside of it, or pass a sessionmaker or a pool"
+        " call outside of it, or pass a sessionmaker, a pool or a function that opens a connection"
     )
 
 
