@@ -240,10 +240,7 @@ public final class LockedTransactions<S> {
         try {
             Running running = new Running(source, open, resources, hold);
             T result = running.call(work, open.session());
-            if (running.failure != null) {
-                throw new IllegalStateException(
-                        "the transaction was rolled back, because a nested call has failed in it", running.failure);
-            }
+            running.requireSuccess();
             open.run(FencingTable::end);
             hold.check();
             open.commit();
@@ -290,6 +287,7 @@ public final class LockedTransactions<S> {
             throw new IllegalStateException("cannot join the transaction of " + outer.resources + ", because this call"
                     + " uses another database or another transaction. Make it after the outer call");
         }
+        outer.requireSuccess();
         try {
             return work.call((S) outer.open.session());
         } catch (Throwable e) {
@@ -313,6 +311,14 @@ public final class LockedTransactions<S> {
             this.open = open;
             this.resources = resources;
             this.hold = hold;
+        }
+
+        /** Also precedes each nested call, which would report a success for work that cannot be committed. */
+        void requireSuccess() {
+            if (failure != null) {
+                throw new IllegalStateException(
+                        "the transaction is rolled back, because a nested call has failed in it", failure);
+            }
         }
 
         @SuppressWarnings("unchecked") // the work throws nothing else, but ScopedValue knows only one type of exception
