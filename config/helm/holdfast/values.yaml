@@ -128,6 +128,8 @@ recovery:
   # For restore, if a volume is new: accepts the principals and access tokens of the backup, unless an old volume knows
   # that they were removed.
   trustBackupAccess: false
+  # For restore: gives up what an old volume has stored after the backup, including the locks that were granted since.
+  discardNewer: false
 
 serviceMonitor:
   # For the Prometheus Operator.

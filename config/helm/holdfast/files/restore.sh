@@ -2,7 +2,7 @@
 # Restores a backup to the volume of one node. Each epoch works once for each node: a second time, the node would be a
 # member that has forgotten its votes and log entries, and a whole cluster would repeat its fencing tokens.
 #
-# Usage: restore.sh NODE FILE EPOCH [--trust-backup-access]
+# Usage: restore.sh NODE FILE EPOCH [--trust-backup-access] [--discard-newer]
 set -eu
 node=$1 file=$2 epoch=$3
 shift 3
@@ -50,7 +50,8 @@ restore() {
   code=0
   holdfast restore "/backups/$file" --config "/etc/holdfast/config/$node.yaml" --force-new-epoch --epoch "$epoch" "$@" || code=$?
   [ "$code" != 2 ] ||
-    echo "holdfast: if the command asks for --trust-backup-access, the value for it is recovery.trustBackupAccess=true" >&2
+    echo "holdfast: the value for --trust-backup-access is recovery.trustBackupAccess=true, and that for --discard-newer is" \
+      "recovery.discardNewer=true" >&2
 }
 
 if $has_data; then

@@ -61,7 +61,7 @@ spec:
       {{- . | nindent 6 }}
       {{- end }}
       {{- include "holdfast.recoveryPod" (list $ $node) | nindent 6 }}
-          command: [/bin/sh, /recovery/restore.sh, {{ quote $node }}, {{ quote $recovery.file }}, {{ quote $epoch }}{{ if $recovery.trustBackupAccess }}, --trust-backup-access{{ end }}]
+          command: [/bin/sh, /recovery/restore.sh, {{ quote $node }}, {{ quote $recovery.file }}, {{ quote $epoch }}{{ if $recovery.trustBackupAccess }}, --trust-backup-access{{ end }}{{ if $recovery.discardNewer }}, --discard-newer{{ end }}]
 {{- end }}
 {{- end }}
 {{- end }}

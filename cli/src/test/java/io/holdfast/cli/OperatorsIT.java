@@ -317,7 +317,14 @@ final class OperatorsIT {
 
         // This cluster is lost, too, and the same file is restored again.
         String[] tooEarly = {
-            "restore", backup.toString(), "--config", config.toString(), "--force-new-epoch", "--replace", "--epoch=1"
+            "restore",
+            backup.toString(),
+            "--config",
+            config.toString(),
+            "--force-new-epoch",
+            "--replace",
+            "--discard-newer",
+            "--epoch=1"
         };
         assertThat(CommandLineRun.of(tooEarly).err()).contains("nothing was restored");
         assertThat(folder.resolve("new/identity")).exists();
@@ -329,6 +336,7 @@ final class OperatorsIT {
                         config.toString(),
                         "--force-new-epoch",
                         "--replace",
+                        "--discard-newer",
                         "--output=json",
                         "--epoch",
                         epoch))

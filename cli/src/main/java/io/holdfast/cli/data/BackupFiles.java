@@ -8,6 +8,7 @@ import io.holdfast.cli.output.ExitCode;
 import io.holdfast.cli.output.JsonObject;
 import io.holdfast.cli.output.Printer;
 import io.holdfast.cli.output.TextTable;
+import io.holdfast.cli.process.TemporaryFolder;
 import io.holdfast.cli.setup.SystemService;
 import io.holdfast.client.BackupInfo;
 import io.holdfast.protocol.InvisibleCharacters;
@@ -29,6 +30,7 @@ import io.holdfast.server.withdrawal.RestoredAccess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -41,6 +43,7 @@ import java.util.stream.Collectors;
  * leaves out for most commands; so the command classes, which the help always loads, do not contain this code.
  */
 final class BackupFiles {
+    private static final String DISCARD_OPTION = "--discard-newer";
     private static final String TRUST_OPTION = "--trust-backup-access";
 
     private BackupFiles() {}
@@ -150,9 +153,10 @@ final class BackupFiles {
      * @param typed returns the command line of the user with further arguments
      */
     static ExitCode restore(
-            Path backup,
+            Path given,
             Optional<Path> config,
             boolean isConfirmed,
+            boolean discardsNewer,
             boolean isReplacing,
             boolean isBackupTrusted,
             OptionalLong epoch,
@@ -166,18 +170,19 @@ final class BackupFiles {
                             + " or name a configuration with --config");
         }
         Optional<SystemService> service = config.isEmpty() ? SystemService.installed() : Optional.empty();
-        return with(backup, () -> {
-            try {
+        return with(given, () -> {
+            try (TemporaryFolder work = TemporaryFolder.create("restore")) {
                 ServerConfig node = ConfigFile.loadWithoutNode(config.orElseGet(SystemService::configuration));
                 if (!isConfirmed) {
-                    throw notConfirmed(BackupReader.verify(backup));
+                    throw notConfirmed(BackupReader.verify(given));
                 }
                 if (service.isPresent()) {
-                    var unused = BackupReader.verify(backup);
+                    var unused = BackupReader.verify(given);
                     BackupRestorer.requireNoMajority(node);
                     requireDone(service.get().stop(), "nothing was restored, because the service has not stopped");
                     Printer.note("holdfast: the service is stopped, and stays so if the restore is refused");
                 }
+                Path backup = choose(given, node, discardsNewer, work.path(), typed);
                 BackupRestorer.Restored restored = isReplacing
                         ? BackupRestorer.replace(
                                 backup,
@@ -198,7 +203,8 @@ final class BackupFiles {
                         + (service.isPresent() && starting.isEmpty()
                                 ? ". The service was not started; start it with: sudo systemctl enable --now holdfast"
                                 : "");
-                return output.print(json(backup, node, restored, warning), text(backup, node, restored, warning, next));
+                Path source = backup.startsWith(work.path()) ? node.data() : backup;
+                return output.print(json(source, node, restored, warning), text(source, node, restored, warning, next));
             } catch (RestoredAccess.UndecidedException e) {
                 throw new CommandFailure(
                         ExitCode.USAGE,
@@ -213,6 +219,47 @@ final class BackupFiles {
                 throw CommandFailure.usage("config", String.valueOf(e.getMessage()));
             }
         });
+    }
+
+    /** {@return the backup to restore: the given one, or one with a newer state of this host} */
+    private static Path choose(
+            Path given, ServerConfig node, boolean discardsNewer, Path work, Function<List<String>, String> typed)
+            throws IOException {
+        BackupManifest manifest = BackupReader.verify(given);
+        NewerState.Found newer = NewerState.than(manifest, node, work);
+        if (newer.describe().isEmpty()) {
+            return given;
+        }
+        String found = "the backup ends at log index " + manifest.facts().index() + ", but "
+                + String.join("; and ", newer.describe());
+        if (discardsNewer) {
+            Printer.note("holdfast: " + found + ". That state is given up, so other clients can get its locks while"
+                    + " their holders still work");
+            return given;
+        }
+        String advice = "";
+        if (!newer.states().isEmpty()) {
+            NewerState best = newer.states().getFirst();
+            // All members must restore the same file, so one host cannot decide for the others.
+            if (best.isOfCluster(manifest)
+                    && newer.describe().size() == 1
+                    && node.members().size() == 1) {
+                Printer.note("holdfast: " + found + ". That state is restored instead");
+                return best.file();
+            }
+            Path saved = node.data().resolveSibling(node.data().getFileName() + ".newest.zip");
+            Files.copy(best.file(), saved, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.COPY_ATTRIBUTES);
+            advice = " To keep the state of " + best.source()
+                    + (best.isOfCluster(manifest) ? "" : ", which can also be from another cluster") + ", restore "
+                    + saved + " on all hosts; if several hosts have such a file, take the one with the highest index.";
+        }
+        throw new CommandFailure(
+                ExitCode.USAGE,
+                "NEWER_STATE",
+                "discard-newer",
+                "nothing was restored: " + found + "." + advice
+                        + " To give up what is newer, so that other clients can get its locks while their holders"
+                        + " still work: " + typed.apply(List.of(DISCARD_OPTION)));
     }
 
     private static void requireDone(Optional<String> failure, String what) {

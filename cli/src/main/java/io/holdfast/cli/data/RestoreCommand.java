@@ -26,7 +26,7 @@ import picocli.CommandLine.Spec;
         footer = {
             "",
             "Run it with the same FILE on each host, beginning with the member that has the lowest id. Without --config, it stops and starts the service. Otherwise start each node before you restore the next. The cluster begins when all are restored.",
-            "The data folder must be empty, unless you add --replace.",
+            "The data folder must be empty, unless you add --replace. If the old data or an automatic backup is newer than FILE, a single node restores that; one of several saves it as a file for all hosts, and refuses.",
             "If root runs it, the files get the owner of the data folder, or else of the folder above it.",
             "Make sure that no node of the old cluster runs or will run again: both clusters would grant the same locks.",
             "Changes after the backup are lost: locks that were released since then are held until their leases expire. The command lists the holds with the most time left.",
@@ -54,6 +54,9 @@ public final class RestoreCommand implements Callable<ExitCode> {
 
     @Option(names = "--force-new-epoch", description = "Confirm that changes after the backup are lost.")
     private boolean isConfirmed;
+
+    @Option(names = "--discard-newer", description = "Restore FILE although this host has a newer state.")
+    private boolean discardsNewer;
 
     @Option(names = "--replace", description = "Move the old data of the stopped node to <data>.aside-<time> first.")
     private boolean isReplacing;
@@ -88,6 +91,7 @@ public final class RestoreCommand implements Callable<ExitCode> {
                 backup,
                 Optional.ofNullable(config),
                 isConfirmed,
+                discardsNewer,
                 isReplacing,
                 isBackupTrusted,
                 epoch == null ? OptionalLong.empty() : OptionalLong.of(epoch),

@@ -9,6 +9,7 @@ import io.holdfast.cli.process.SecretFiles;
 import io.holdfast.cli.process.TemporaryFolder;
 import io.holdfast.protocol.Pem;
 import io.holdfast.server.access.AccessTokens;
+import io.holdfast.server.backup.EarlierData;
 import io.holdfast.server.config.ConfigException;
 import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.ConfigKeys;
@@ -75,7 +76,9 @@ final class HostSetup {
             check(content, title, before, isOnlyInstalling);
             boolean isChanged = install(content);
             ServerConfig config = StartCheck.configuration(configuration());
-            if (isNewCluster && !config.hasOnlyLoopbackAddresses()) {
+            if (isNewCluster
+                    && !config.hasOnlyLoopbackAddresses()
+                    && objectionToNewCluster(config).isEmpty()) {
                 var unused = DataFolder.allowNewCluster(config);
             }
             Printer.note((isChanged ? "installed the files of " : "unchanged: the files of ") + config.node() + " in "
@@ -281,8 +284,14 @@ final class HostSetup {
         ServerConfig real = withRealData(draft);
         boolean mayBegin = (draft.hasOnlyLoopbackAddresses() || NewClusterMark.isIn(real.data()))
                 && ConfigurationText.hasFirstHosts(Files.readString(draft.file()), draft.members());
-        if (isNewCluster || mayBegin || DataFolder.hasCluster(real) || new RunningMembers(draft).anyServes()) {
+        Optional<String> objection = objectionToNewCluster(real);
+        if ((objection.isEmpty() && (isNewCluster || mayBegin))
+                || DataFolder.hasCluster(real)
+                || new RunningMembers(draft).anyServes()) {
             return;
+        }
+        if (objection.isPresent() && isNewCluster) {
+            throw refusal(objection.get());
         }
         String problem = "this host has no data in " + real.data() + ", and no host in " + title
                 + " serves. A new cluster could be a second, empty cluster";
@@ -292,6 +301,10 @@ final class HostSetup {
                     + " restore, add --no-start. If the cluster has never served, add --new-cluster");
         }
         Printer.note("warning: " + problem + ". Start the node after a restore, or when its cluster serves");
+    }
+
+    private static Optional<String> objectionToNewCluster(ServerConfig config) throws IOException {
+        return EarlierData.of(config).objectionToNewCluster();
     }
 
     private void requireThisHost(ServerConfig config, String title) {

@@ -22,8 +22,8 @@ import picocli.CommandLine.Option;
             "Run it on each host of a cluster that has never served, before or after the start of its node. 'holdfast"
                     + " setup --new-cluster' does the same, and a configuration with only loopback addresses does not need it.",
             "Do not run it after a loss of data, or at each start: a new cluster grants held locks again, with low"
-                    + " fencing tokens. Use 'holdfast restore' then.",
-            "Exit code: 0 the node can begin a cluster or already has one, 2 bad configuration or data folder.",
+                    + " fencing tokens. Use 'holdfast restore' then. A host with automatic backups, or with data that was moved aside, refuses this command.",
+            "Exit code: 0 the node can begin a cluster or already has one, 2 bad configuration or data folder, or data of an earlier cluster.",
             "",
             "Examples:",
             "  sudo holdfast new-cluster --config /etc/holdfast/node.yaml"

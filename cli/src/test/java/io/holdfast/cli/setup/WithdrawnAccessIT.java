@@ -115,8 +115,8 @@ class WithdrawnAccessIT {
         // Only the first host knows of the changes: the second has lost its disk, and the third was down.
         Folders.delete(host(2).resolve("data"));
         String epoch = Long.toString(Instant.now().getEpochSecond() + 1);
-        List<String> restore =
-                List.of("restore", backup, "--replace", "--force-new-epoch", "--epoch", epoch, "--config");
+        List<String> restore = List.of(
+                "restore", backup, "--replace", "--discard-newer", "--force-new-epoch", "--epoch", epoch, "--config");
         succeeds(run(restore, config(1)));
         assertThat(run(restore, config(2)).err()).contains("nothing was restored", "shop", "--trust-backup-access");
         succeeds(run(restore, config(2), "--trust-backup-access"));
@@ -153,8 +153,15 @@ class WithdrawnAccessIT {
         Folders.delete(host(1).resolve("data"));
         Folders.delete(host(2).resolve("data"));
         String epoch = Long.toString(Instant.now().getEpochSecond() + 1);
-        List<String> restore =
-                List.of("restore", backup, "--replace", "--force-new-epoch", "--trust-backup-access", "--epoch", epoch);
+        List<String> restore = List.of(
+                "restore",
+                backup,
+                "--replace",
+                "--discard-newer",
+                "--force-new-epoch",
+                "--trust-backup-access",
+                "--epoch",
+                epoch);
         for (int host = 1; host <= 3; host++) {
             succeeds(run(restore, "--config", config(host)));
         }
@@ -184,8 +191,8 @@ class WithdrawnAccessIT {
         eventually(() -> succeeds(at(3, newer, "auth", "whoami")));
         stopNodes();
         String epoch = Long.toString(Instant.now().getEpochSecond() + 1);
-        List<String> restore =
-                List.of("restore", backup, "--replace", "--force-new-epoch", "--epoch", epoch, "--config");
+        List<String> restore = List.of(
+                "restore", backup, "--replace", "--discard-newer", "--force-new-epoch", "--epoch", epoch, "--config");
 
         // A single survivor cannot know whether it has missed a change.
         Path alone = Files.writeString(

@@ -60,6 +60,15 @@ public final class BackupFolder {
         return list(folder).stream().mapToLong(Stored::index).max().orElse(0);
     }
 
+    /** {@return the backups of all clusters in a folder that end after a log index, beginning with the highest} */
+    static List<Path> filesIn(Path folder, long afterIndex) throws IOException {
+        return list(folder).stream()
+                .filter(it -> it.index() > afterIndex)
+                .sorted(Comparator.comparingLong(Stored::index).reversed())
+                .map(Stored::file)
+                .toList();
+    }
+
     /** {@return when the newest backup of a cluster was made} */
     Optional<Instant> newest(String clusterId) throws IOException {
         return of(clusterId).stream().map(Stored::time).reduce((older, newer) -> newer);

@@ -1,5 +1,6 @@
 package io.holdfast.server.node;
 
+import io.holdfast.core.LockTable;
 import io.holdfast.server.backup.BackupFolder;
 import io.holdfast.server.backup.BackupHolds;
 import io.holdfast.server.backup.BackupManifest;
@@ -174,12 +175,17 @@ public final class BackupRestorer {
      * @throws IOException if a newer version wrote it, or the temporary folder cannot be used
      */
     public static BackupManifest verify(Path backup) throws IOException {
+        return verify(backup, _ -> {});
+    }
+
+    /** {@return the same as {@link #verify(Path)}} The reader gets the state. */
+    public static BackupManifest verify(Path backup, Consumer<LockTable> reader) throws IOException {
         Path work = Files.createTempDirectory("holdfast-verify");
         try {
             Path unpacked = Files.createDirectory(work.resolve(UNPACKED));
             BackupManifest manifest = BackupReader.unpack(backup, unpacked);
             Checkpoint state =
-                    BackupSeed.plant(unpacked, work, manifest.facts().cluster(), NodeKeyspaces.ALL, 0, table -> {});
+                    BackupSeed.plant(unpacked, work, manifest.facts().cluster(), NodeKeyspaces.ALL, 0, reader);
             checkIndex(backup, manifest, state.index());
             return manifest;
         } catch (DamagedDataException e) {

@@ -1,5 +1,6 @@
 package io.holdfast.server.node;
 
+import io.holdfast.server.backup.EarlierData;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.statemachine.disk.Folders;
 import io.holdfast.statemachine.ratis.folder.GroupFolder;
@@ -167,7 +168,7 @@ public final class DataFolder implements AutoCloseable {
      *
      * @param config the node
      * @return false if the node has been part of a cluster, in which case nothing was changed
-     * @throws StartException if the node cannot use the folder
+     * @throws StartException if the node cannot use the folder, or its host has data of an earlier cluster
      */
     public static boolean allowNewCluster(ServerConfig config) throws StartException {
         var unused = inspect(config);
@@ -175,6 +176,10 @@ public final class DataFolder implements AutoCloseable {
             return false;
         }
         try {
+            Optional<String> objection = EarlierData.of(config).objectionToNewCluster();
+            if (objection.isPresent()) {
+                throw new StartException("nothing was changed, because " + objection.get());
+            }
             Optional<FolderOwner> owner = FolderOwner.otherThanRoot(config.data());
             create(config.data());
             makePrivate(config);
@@ -260,7 +265,7 @@ public final class DataFolder implements AutoCloseable {
 
     /** {@return the name that {@link #moveAside} gives to the old data} */
     static Path aside(ServerConfig config, Instant now) {
-        return config.data().resolveSibling(config.data().getFileName() + ".aside-" + ASIDE.format(now));
+        return config.data().resolveSibling(config.data().getFileName() + EarlierData.ASIDE + ASIDE.format(now));
     }
 
     /** Locks the folder, also if it belongs to another node. */

@@ -9,6 +9,7 @@ import io.holdfast.server.withdrawal.RestoredAccess;
 import io.holdfast.statemachine.disk.DamagedDataException;
 import io.holdfast.statemachine.disk.Folders;
 import io.holdfast.statemachine.ratis.folder.ConfigurationFile;
+import io.holdfast.statemachine.ratis.folder.GroupFolder;
 import io.holdfast.statemachine.ratis.folder.LogReplay;
 import io.holdfast.statemachine.ratis.identity.ClusterId;
 import io.holdfast.statemachine.ratis.identity.NodeIdentity;
@@ -58,6 +59,34 @@ public final class FolderBackup {
         }
     }
 
+    /**
+     * Writes a backup with as much of the log as is usable.
+     *
+     * @return false if the folder has no state, or only that of a restore after which its cluster has not served
+     * @throws StartException as for {@link #write}
+     */
+    public static boolean writeOwnChanges(ServerConfig config, Path workParent, OutputStream out)
+            throws StartException, IOException {
+        if (!DataFolder.hasIdentity(config)
+                || GroupFolder.of(RaftConnector.raftConfig(config, PeerTls.none()))
+                        .isEmpty()) {
+            return false;
+        }
+        try {
+            long index = write(config, OptionalLong.of(LogReplay.LAST_USABLE), workParent, out)
+                    .facts()
+                    .index();
+            return clusterId(config)
+                    .filter(it -> it.isRestored() && it.index() == index)
+                    .isEmpty();
+        } catch (UnusableBackupException e) {
+            if (e.getCause() instanceof LogReplay.NoStateException) {
+                return false;
+            }
+            throw e;
+        }
+    }
+
     /** Collects what the data of a stopped node says about access. Missing or damaged parts say nothing. */
     static void readAccess(ServerConfig config, RestoredAccess access) {
         try {
@@ -95,7 +124,9 @@ public final class FolderBackup {
         try {
             return LogReplay.run(RaftConnector.raftConfig(config, PeerTls.none()), upTo.orElse(LogReplay.END), work);
         } catch (LogReplay.IncompleteException | DamagedDataException e) {
-            throw new UnusableBackupException(config.data(), String.valueOf(e.getMessage()));
+            IOException unusable = new UnusableBackupException(config.data(), String.valueOf(e.getMessage()));
+            unusable.initCause(e);
+            throw unusable;
         }
     }
 

@@ -5,6 +5,7 @@ import io.holdfast.core.command.Applied;
 import io.holdfast.core.model.LockName;
 import io.holdfast.server.access.AccessControl;
 import io.holdfast.server.access.AccessKeyspace;
+import io.holdfast.server.backup.EarlierData;
 import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.metrics.NodeMetrics;
@@ -25,6 +26,8 @@ import io.holdfast.statemachine.ratis.RaftStatus;
 import io.holdfast.statemachine.ratis.ReplicaListener;
 import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
 import io.holdfast.statemachine.ratis.config.SnapshotPolicy;
+import io.holdfast.statemachine.ratis.folder.GroupFolder;
+import io.holdfast.statemachine.ratis.folder.NewClusterMark;
 import io.holdfast.statemachine.ratis.identity.ClusterId;
 import io.holdfast.statemachine.ratis.wire.PeerTls;
 import io.holdfast.v1.Member;
@@ -88,12 +91,23 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
 
     /** Starts Raft with the state machine of this node. */
     RaftNode start(ServerConfig config, PeerTls tls) throws IOException {
-        RaftNode started = RaftNode.start(raftConfig(config, tls), stateMachine);
+        // Without a mark, a node joins a running cluster, or else waits.
+        boolean mayBegin = !GroupFolder.of(raftConfig(config, tls)).isEmpty()
+                || EarlierData.of(config).objectionToNewCluster().isEmpty();
+        if (!mayBegin) {
+            NewClusterMark.remove(config.data());
+        }
+        RaftNode started =
+                RaftNode.start(raftConfig(config, tls, !mayBegin || !config.hasOnlyLoopbackAddresses()), stateMachine);
         raft = started;
         return started;
     }
 
     static RaftNodeConfig raftConfig(ServerConfig config, PeerTls tls) {
+        return raftConfig(config, tls, true);
+    }
+
+    private static RaftNodeConfig raftConfig(ServerConfig config, PeerTls tls, boolean needsNewClusterMark) {
         return new RaftNodeConfig(
                 config.cluster(),
                 config.node(),
@@ -114,7 +128,7 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
                 NodeKeyspaces.of(config.protocolPorts()),
                 tls,
                 config.get(ConfigKeys.DEAD_PEER_TIMEOUT),
-                !config.hasOnlyLoopbackAddresses());
+                needsNewClusterMark);
     }
 
     /** From now on, it is normal that Raft stops. */

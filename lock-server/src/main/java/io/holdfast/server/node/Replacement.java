@@ -1,5 +1,6 @@
 package io.holdfast.server.node;
 
+import io.holdfast.server.backup.EarlierData;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.statemachine.disk.Folders;
 import java.io.IOException;
@@ -86,7 +87,7 @@ final class Replacement {
     private Optional<Path> oldData() throws IOException {
         String name = Files.readString(marker);
         return Optional.of(name)
-                .filter(it -> it.startsWith(config.data().getFileName() + ".aside-") && !it.contains("/"))
+                .filter(it -> it.startsWith(config.data().getFileName() + EarlierData.ASIDE) && !it.contains("/"))
                 .map(marker::resolveSibling)
                 .filter(Files::isDirectory);
     }

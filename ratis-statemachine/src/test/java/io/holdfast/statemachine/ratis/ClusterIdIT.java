@@ -166,7 +166,7 @@ class ClusterIdIT {
             for (int start = 0; start < 2; start++) {
                 assertThatThrownBy(() -> replicas.start("n1"))
                         .isInstanceOf(IOException.class)
-                        .hasMessageContainingAll("has lost its log", id, "--rejoin");
+                        .hasMessageContainingAll("has lost its log", id, "new-cluster");
             }
         }
     }

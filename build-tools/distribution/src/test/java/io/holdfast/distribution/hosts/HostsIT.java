@@ -293,7 +293,8 @@ class HostsIT {
 
         List<String> restore = Procedure.RESTORE.blocks(3);
         bed.type(restore.get(1));
-        String output = bed.type(restore.get(2).replace("--replace", "--replace --trust-backup-access"));
+        String output =
+                bed.type(restore.get(2).replace("--replace", "--replace --discard-newer --trust-backup-access"));
         awaitRestoredCluster();
 
         assertThat(output).containsPattern("orders/kept +" + keptToken + " .* http client at 10.0.0.100:");

@@ -14,9 +14,11 @@ import io.holdfast.statemachine.snapshot.SnapshotChanges;
 import io.holdfast.statemachine.snapshot.StateFacts;
 import io.holdfast.statemachine.snapshot.StateStore;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 
 /**
@@ -28,6 +30,9 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 public final class LogReplay {
     /** Stands for the end of the log. */
     public static final long END = Long.MAX_VALUE;
+
+    /** Stands for the end of the log, or for the entry before the first one that is damaged or cannot be applied. */
+    public static final long LAST_USABLE = Long.MAX_VALUE - 1;
 
     private final long upTo;
     private final LoadedTable loaded;
@@ -44,11 +49,27 @@ public final class LogReplay {
     }
 
     /** The log cannot be replayed as far as it was asked. The message says why, and what is possible. */
-    public static final class IncompleteException extends IOException {
+    public static class IncompleteException extends IOException {
         private static final long serialVersionUID = 1L;
 
+        private final transient OptionalLong lastUsable;
+
         IncompleteException(String message) {
+            this(message, OptionalLong.empty());
+        }
+
+        IncompleteException(String message, OptionalLong lastUsable) {
             super(message);
+            this.lastUsable = lastUsable;
+        }
+    }
+
+    /** The folder is intact, but has neither a snapshot nor a log entry with commands. */
+    public static final class NoStateException extends IncompleteException {
+        private static final long serialVersionUID = 1L;
+
+        NoStateException() {
+            super("there is no state: no log entry with commands was found");
         }
     }
 
@@ -56,13 +77,26 @@ public final class LogReplay {
      * Replays the log and saves the result as a checkpoint.
      *
      * @param config the configuration of the node, which must not run
-     * @param upTo the log index of the last entry to apply, or {@link #END}
+     * @param upTo the log index of the last entry to apply, {@link #END} or {@link #LAST_USABLE}
      * @param work an empty folder for the checkpoint, which the caller deletes
      * @return the checkpoint
      * @throws IncompleteException if an entry up to that index is missing, damaged or cannot be applied
      * @throws IOException if the snapshot is damaged, or a file cannot be read or written
      */
     public static PinnedState run(RaftNodeConfig config, long upTo, Path work) throws IOException {
+        if (upTo == LAST_USABLE) {
+            try {
+                return run(config, END, Files.createDirectory(work.resolve("whole")));
+            } catch (IncompleteException e) {
+                // An entry that cannot be applied can have changed the state, so the replay begins again.
+                long last = e.lastUsable.orElseThrow(() -> e);
+                try {
+                    return run(config, last, Files.createDirectory(work.resolve("usable")));
+                } catch (NoStateException _) {
+                    throw e; // the state was behind the damage
+                }
+            }
+        }
         try (StateStore store = new StateStore(work, config.cluster(), Limits.DEFAULT, config.keyspaces())) {
             return replay(config, upTo, store).save(store);
         }
@@ -142,7 +176,8 @@ public final class LogReplay {
 
     private IncompleteException stopsHere(String problem) {
         return new IncompleteException(
-                "log entry " + (index + 1) + " " + problem + "; the last usable log index is " + index);
+                "log entry " + (index + 1) + " " + problem + "; the last usable log index is " + index,
+                OptionalLong.of(index));
     }
 
     private PinnedState save(StateStore store) throws IOException {
@@ -151,8 +186,7 @@ public final class LogReplay {
         if (table.appliedIndex() != loaded.index()) {
             var unused = store.save(new SnapshotChanges(changes, appliedTerm, loaded.generation()));
         }
-        StateStore.Pin pin = store.pinNewest()
-                .orElseThrow(() -> new IncompleteException("there is no state: no log entry with commands was found"));
+        StateStore.Pin pin = store.pinNewest().orElseThrow(NoStateException::new);
         return new PinnedState(pin, StateFacts.of(table, changes.store()));
     }
 }

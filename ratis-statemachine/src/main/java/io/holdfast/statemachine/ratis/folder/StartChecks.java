@@ -101,7 +101,8 @@ public final class StartChecks {
                 throw new IOException("Data folder " + config.folder() + " has lost its log: it belongs to the cluster "
                         + former.get().value() + ", but " + RaftSettings.storage(config) + " contains no data."
                         + " Restore a backup. If the cluster has other nodes, list them in members. To start a new"
-                        + " cluster, which has no locks and starts again with small fencing tokens, run 'holdfast server --config FILE --rejoin --no-start' and"
+                        + " cluster, which has no locks and starts again with small fencing tokens, move the data"
+                        + " folder and its backups to another place, and run"
                         + " 'holdfast new-cluster --config FILE'");
             }
             LOG.warn(

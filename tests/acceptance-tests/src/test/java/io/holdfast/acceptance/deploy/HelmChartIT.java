@@ -349,7 +349,7 @@ class HelmChartIT {
                     local(Files.readString(Programs.ROOT.resolve(CHART + "/files/restore.sh")))
                             .replace("/var/lib/holdfast", folder + "/" + pod)
                             .replace("/backups", folder.toString()));
-            assertThat(Programs.run(inPod, "sh", restore.toString(), pod, "locks-7.zip", epoch)
+            assertThat(Programs.run(inPod, "sh", restore.toString(), pod, "locks-7.zip", epoch, "--discard-newer")
                             .output())
                     .contains(i < 2 ? "stay as this host knew them" : "recovery.trustBackupAccess=true");
         }

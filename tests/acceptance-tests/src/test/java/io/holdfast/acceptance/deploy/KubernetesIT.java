@@ -414,7 +414,8 @@ final class KubernetesIT {
     }
 
     private void restore(String file, boolean hasNewVolumes) throws Exception {
-        String trust = hasNewVolumes ? "--set recovery.trustBackupAccess=true " : "";
+        String trust =
+                "--set recovery.discardNewer=true " + (hasNewVolumes ? "--set recovery.trustBackupAccess=true " : "");
         List<String> steps = blocks(RECOVERY, "Restore").stream()
                 .map(it -> it.replace("FILE", file).replace("--set recovery.file", trust + "--set recovery.file"))
                 .toList();

@@ -124,7 +124,7 @@ class UnattendedClusterIT {
         List<Path> backups = backupsOf(2);
         for (int host : HOSTS) {
             String restore = "holdfast restore - --config host-" + host
-                    + "/node.yaml --replace --force-new-epoch --trust-backup-access < ";
+                    + "/node.yaml --replace --discard-newer --force-new-epoch --trust-backup-access < ";
             if (host == 3) {
                 assertThat(shell("! " + restore + backups.getFirst())).contains("n1 was restored from another backup");
             }

@@ -948,7 +948,7 @@ class ProductionSetupIT {
     private static void restoreAllNodes() throws IOException {
         setup.run(STRANGER, "holdfast down --data cluster\n" + script(Recipes.TOKEN_FILE));
         String restore =
-                "holdfast restore locks.zip --config /etc/holdfast/node.yaml --replace --force-new-epoch --epoch "
+                "holdfast restore locks.zip --config /etc/holdfast/node.yaml --replace --discard-newer --force-new-epoch --epoch "
                         + setup.run(STRANGER, "date +%s").strip();
         for (int node = 1; node <= 3; node++) {
             Path config = folder.resolve("cluster/n" + node + "/config.yaml");

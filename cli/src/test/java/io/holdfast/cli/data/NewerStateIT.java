@@ -1,0 +1,196 @@
+package io.holdfast.cli.data;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.holdfast.cli.CommandLineRun;
+import io.holdfast.server.backup.EarlierData;
+import io.holdfast.server.config.ConfigFile;
+import io.holdfast.server.node.Node;
+import io.holdfast.statemachine.disk.Folders;
+import io.holdfast.statemachine.port.Ports;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A host has a backup, and data in which the lock {@code later} was granted after that backup. */
+class NewerStateIT {
+    @TempDir
+    Path folder;
+
+    private final String endpoint = "127.0.0.1:" + Ports.free();
+    private Path config;
+
+    @BeforeEach
+    void grantALockAfterTheBackup() throws Exception {
+        config = Files.writeString(folder.resolve("node.yaml"), """
+                cluster: test
+                node: n1
+                data: data
+                members:
+                  - {id: n1, client: '%s', raft: '127.0.0.1:%d'}
+                """.formatted(endpoint, Ports.free()));
+        try (Node _ = start()) {
+            assertThat(acquire("earlier").code()).isZero();
+            assertThat(call("backup", path("old.zip")).code()).isZero();
+            assertThat(acquire("later").code()).isZero();
+        }
+    }
+
+    @Test
+    void a_single_node_is_restored_with_the_newest_state_of_its_data() throws Exception {
+        CommandLineRun restore = restore("old.zip", "--replace");
+
+        assertThat(restore.err()).contains(path("data") + " has a newer state", "2 held locks");
+        assertThatLaterIsHeld(restore, true);
+    }
+
+    @Test
+    void data_that_was_moved_aside_counts() throws Exception {
+        Files.move(folder.resolve("data"), folder.resolve("data.aside-20270101T000000Z"));
+
+        assertThatLaterIsHeld(restore("old.zip"), true);
+    }
+
+    @Test
+    void an_automatic_backup_counts_and_prevents_an_empty_cluster() throws Exception {
+        Files.writeString(config, Files.readString(config) + "backup: {folder: beside-data-folder}\n");
+        try (Node _ = start()) {
+            await().atMost(Duration.ofMinutes(1))
+                    .until(() ->
+                            !EarlierData.of(ConfigFile.load(config)).backups().isEmpty());
+        }
+        Folders.delete(folder.resolve("data"));
+
+        CommandLineRun mark = CommandLineRun.of("new-cluster", "--config", config.toString());
+
+        assertThat(mark.code()).isEqualTo(2);
+        assertThat(mark.err()).contains("earlier cluster in " + path("data.backups"));
+        // A node with only loopback addresses needs no mark, and a mark can be older than the backups.
+        Files.createFile(Files.createDirectories(folder.resolve("data")).resolve("new-cluster"));
+        try (Node _ = start()) {
+            await().atMost(Duration.ofMinutes(1))
+                    .pollInSameThread()
+                    .untilAsserted(
+                            () -> assertThat(CommandLineRun.of("doctor", "--endpoints", endpoint, "--timeout", "1s")
+                                            .out())
+                                    .contains("begins no cluster by itself"));
+        }
+        assertThatLaterIsHeld(restore("old.zip", "--replace"), true);
+    }
+
+    @Test
+    void the_older_state_is_restored_only_on_request_and_the_command_says_what_is_given_up() throws Exception {
+        CommandLineRun restore = restore("old.zip", "--replace", "--discard-newer");
+
+        assertThat(restore.err()).contains("given up", "later");
+        assertThatLaterIsHeld(restore, false);
+    }
+
+    @Test
+    void a_member_of_several_refuses_the_older_state_and_saves_the_newer_one_for_all_hosts() throws Exception {
+        Files.writeString(
+                config, Files.readString(config) + "  - {id: n2, client: '127.0.0.1:1', raft: '127.0.0.1:2'}\n");
+
+        CommandLineRun refused = restore("old.zip", "--replace");
+
+        assertThat(refused.code()).isEqualTo(2);
+        assertThat(refused.err()).contains("nothing was restored", "later", path("data.newest.zip"), "--discard-newer");
+        assertThat(restore("data.newest.zip", "--replace").out()).contains("later");
+        // The name for the old data changes only once a second.
+        await().atMost(Duration.ofMinutes(1))
+                .pollInSameThread()
+                .untilAsserted(
+                        () -> assertThat(restore("data.newest.zip", "--replace").code())
+                                .as("data that is only restored is not newer than its backup")
+                                .isZero());
+        assertThat(restore("old.zip", "--replace").err()).contains("nothing was restored", "data.aside-");
+    }
+
+    @Test
+    void the_state_of_another_cluster_is_not_taken_for_a_newer_one() throws Exception {
+        Folders.delete(folder.resolve("data"));
+        try (Node _ = start()) {
+            for (int i = 0; i < 10; i++) {
+                assertThat(acquire("of-an-empty-cluster/" + i).code()).isZero();
+            }
+        }
+
+        CommandLineRun refused = restore("old.zip", "--replace");
+
+        assertThat(refused.code()).isEqualTo(2);
+        assertThat(refused.err()).contains("nothing was restored", "another cluster");
+    }
+
+    @Test
+    void the_newer_state_of_the_same_cluster_is_offered_before_that_of_another_one() throws Exception {
+        Files.move(folder.resolve("data"), folder.resolve("elsewhere"));
+        try (Node _ = start()) {
+            for (int i = 0; i < 10; i++) {
+                assertThat(acquire("of-an-empty-cluster/" + i).code()).isZero();
+            }
+        }
+        Files.move(folder.resolve("elsewhere"), folder.resolve("data.aside-20270101T000000Z"));
+
+        assertThat(restore("old.zip", "--replace").err()).contains("nothing was restored", "later", "of-an-empty");
+        assertThatLaterIsHeld(restore("data.newest.zip", "--replace", "--discard-newer"), true);
+    }
+
+    @Test
+    void data_with_a_damaged_snapshot_is_given_up_only_on_request() throws Exception {
+        try (Node _ = start()) {
+            assertThat(call("snapshot").code()).isZero();
+        }
+        try (Stream<Path> files = Files.walk(folder.resolve("data"))) {
+            for (Path file : files.filter(it -> it.toString().endsWith(".sst")).toList()) {
+                Files.writeString(file, "damaged");
+            }
+        }
+
+        CommandLineRun refused = restore("old.zip", "--replace");
+
+        assertThat(refused.code()).as("%s", refused).isEqualTo(2);
+        assertThat(refused.err()).contains(path("data") + " can have a newer state", "--discard-newer");
+        assertThatLaterIsHeld(restore("old.zip", "--replace", "--discard-newer"), false);
+    }
+
+    private void assertThatLaterIsHeld(CommandLineRun restore, boolean isHeld) throws Exception {
+        assertThat(restore.code()).as("%s", restore).isZero();
+        try (Node _ = start()) {
+            assertThat(acquire("earlier").code()).isOne();
+            assertThat(acquire("later").code()).isEqualTo(isHeld ? 1 : 0);
+        }
+    }
+
+    private Node start() throws Exception {
+        return Node.start(ConfigFile.load(config), _ -> {});
+    }
+
+    private CommandLineRun restore(String file, String... options) {
+        return run(List.of("restore", path(file), "--config", config.toString(), "--force-new-epoch"), options);
+    }
+
+    private CommandLineRun acquire(String name) {
+        return call("acquire", name, "--ttl", "1h");
+    }
+
+    private CommandLineRun call(String... words) {
+        return run(List.of(words), "--endpoints", endpoint, "--timeout", "60s");
+    }
+
+    private static CommandLineRun run(List<String> words, String... more) {
+        List<String> all = new ArrayList<>(words);
+        all.addAll(List.of(more));
+        return CommandLineRun.of(all.toArray(String[]::new));
+    }
+
+    private String path(String name) {
+        return folder.resolve(name).toString();
+    }
+}
