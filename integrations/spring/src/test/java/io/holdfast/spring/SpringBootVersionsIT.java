@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the example of the manual with the versions of gRPC and protobuf that the parent POM of Spring Boot selects. They
- * differ from those with which the client is compiled.
+ * Runs the example of the manual with the versions of gRPC and protobuf that the parent POM of Spring Boot selects.
+ * They differ from those with which the client is compiled.
  */
 @Timeout(300)
 class SpringBootVersionsIT {
@@ -97,9 +97,7 @@ class SpringBootVersionsIT {
             Stream<Path> others = Stream.of(java.classPath().split(File.pathSeparator, -1))
                     .map(Path::of)
                     .filter(isReplaced.negate());
-            classPath = Stream.concat(jars, others)
-                    .map(Path::toString)
-                    .collect(Collectors.joining(File.pathSeparator));
+            classPath = Stream.concat(jars, others).map(Path::toString).collect(Collectors.joining(File.pathSeparator));
         }
         String[] arguments = Stream.concat(
                         Stream.of("-proc:none", "-parameters", "-cp", classPath, "-d", classes.toString()),
