@@ -57,7 +57,7 @@ class NarrowLinkIT {
 
     private static final String SETTINGS = """
         raft: {election-timeout-min: 2s, election-timeout-max: 3s}
-        grpc: {forward-timeout: 3s}
+        requests: {forward-timeout: 3s}
         """;
 
     private final ProxyNetwork network = new ProxyNetwork();
