@@ -396,7 +396,9 @@ class Tasks(WithCluster, unittest.IsolatedAsyncioTestCase):
             inside.append(lock.held.token)
             await asyncio.sleep(0.001)
             self.assertEqual(inside, [lock.held.token])
-            self.assertLess(threading.active_count() - before, 27)
+            # The threads of a race depend on the addresses and on the speed of the nodes, not on the tasks.
+            racing = ("holdfast-search", "holdfast-attempt", "holdfast-lookup")
+            self.assertLess(sum(it.name not in racing for it in threading.enumerate()) - before, 27)
             inside.pop()
 
         await asyncio.gather(*(work() for _ in range(40)))

@@ -165,6 +165,26 @@ class LeaseStreamTest {
     }
 
     @Test
+    void a_lease_without_permission_ends_with_its_ttl_and_the_others_are_renewed() {
+        List<Grant> grants = keep(100, TTL);
+        nodes.onMessage = (request, out) -> {
+            if (request.getLeases().getHoldsList().stream()
+                    .anyMatch(it -> it.getName().equals("lock-37"))) {
+                out.onError(Status.PERMISSION_DENIED.asRuntimeException());
+            } else {
+                nodes.answer(request, out);
+            }
+        };
+        agenda.passMillis(TTL.toMillis() / 2);
+        assertThat(lost).as("the permission can return").isEmpty();
+
+        agenda.passMillis(60_000);
+
+        assertThat(lost).containsExactly("lock-37");
+        assertThat(grants).filteredOn(Grant::isHeld).hasSize(99);
+    }
+
+    @Test
     void only_the_leases_that_have_ended_in_the_cluster_are_lost() {
         List<Grant> grants = keep(10, TTL);
         nodes.onMessage = (request, out) -> {

@@ -85,7 +85,7 @@ public final class AddressList {
     }
 
     /** Lets the next race ask the other addresses first, because a call has failed at this one. */
-    synchronized void moveToBack(String address) {
+    public synchronized void moveToBack(String address) {
         failed.add(address);
         move(address, false);
     }

@@ -166,8 +166,8 @@ public final class LeaseStream implements RenewalSender {
     }
 
     /**
-     * The message is too large, or one of its renewals is invalid. So it is repeated in halves, until only the invalid
-     * renewal is left.
+     * The message is too large, or one of its renewals is invalid or not permitted. So it is repeated in halves, until
+     * only that renewal is left.
      */
     private void refused(RenewalBatch batch, CallFailure failure) {
         if (batch.size() == 1) {
@@ -212,14 +212,21 @@ public final class LeaseStream implements RenewalSender {
         public void failed(String address, StatusRuntimeException why) {
             CallFailure failure = CallFailure.of(why);
             router.search().learn(failure);
-            if (failure.isInvalidRequest()) {
+            if (failure.isDenied()) {
+                // The next node can know newer permissions.
+                router.cluster().addresses().moveToBack(address);
+            }
+            if (failure.isInvalidRequest() || (failure.isDenied() && batch.size() > 1)) {
                 end();
                 refused(batch, failure);
                 planNext();
                 return;
             }
             problems.put(address, failure.message());
-            if (problems.keySet().containsAll(router.cluster().addresses().all())) {
+            if (failure.isDenied()) {
+                lost(); // the other renewals must not wait for this race
+            } else if (problems.keySet()
+                    .containsAll(router.cluster().addresses().all())) {
                 reportDelay();
             }
         }
