@@ -5,13 +5,13 @@ import io.holdfast.v1.GetNodeStatusResponse;
 import io.holdfast.v1.Member;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -25,15 +25,17 @@ public final class AddressList {
     private final List<String> configured;
     private final Endpoints connections;
 
-    // Each call reads it. This object's monitor guards its changes, and all other fields.
+    // Calls read these two without the monitor, because the watchdog must not wait for it behind a crowd of callers.
+    // The monitor guards their changes, and the other fields that are not thread safe.
     private volatile String first;
+    private volatile List<String> announced = List.of();
 
     private final List<String> order = new ArrayList<>();
     private final Map<String, String> announcedById = new LinkedHashMap<>();
 
     // The node that answered last at each address, and the addresses that have failed since then.
     private final Map<String, String> idByAddress = new HashMap<>();
-    private final Set<String> failed = new HashSet<>();
+    private final Set<String> failed = ConcurrentHashMap.newKeySet();
 
     AddressList(List<String> configured, Endpoints connections) {
         this.configured = configured;
@@ -59,9 +61,8 @@ public final class AddressList {
     }
 
     /** {@return all addresses, in an order that does not depend on their answers} */
-    public synchronized List<String> all() {
-        return Stream.concat(
-                        configured.stream(), announcedById.values().stream().filter(connections::mayUse))
+    public List<String> all() {
+        return Stream.concat(configured.stream(), announced.stream().filter(connections::mayUse))
                 .distinct()
                 .flatMap(endpoint -> IntStream.range(0, Math.max(1, connections.addressCount(endpoint)))
                         .mapToObj(slot -> slot == 0 ? endpoint : endpoint + "#" + slot))
@@ -85,9 +86,11 @@ public final class AddressList {
     }
 
     /** Lets the next race ask the other addresses first, because a call has failed at this one. */
-    public synchronized void moveToBack(String address) {
+    public void moveToBack(String address) {
         failed.add(address);
-        move(address, false);
+        if (address.equals(first)) {
+            move(address, false);
+        }
     }
 
     private synchronized void move(String address, boolean isToFront) {
@@ -110,6 +113,7 @@ public final class AddressList {
             announcedById.put(member.getNodeId(), member.getEndpoint());
             connections.prepare(member.getEndpoint());
         }
+        announced = List.copyOf(announcedById.values());
         var _ = inOrder();
     }
 
@@ -139,10 +143,10 @@ public final class AddressList {
     /** {@return the configured endpoints, and an endpoint of each member that has answered at none of them} */
     public synchronized List<String> endpoints() {
         Set<String> endpoints = new LinkedHashSet<>(configured);
-        announcedById.forEach((id, announced) -> {
-            if (id.equals(idByAddress.get(announced))
+        announcedById.forEach((id, endpoint) -> {
+            if (id.equals(idByAddress.get(endpoint))
                     || configured.stream().noneMatch(it -> id.equals(idByAddress.get(it)) && !failed.contains(it))) {
-                endpoints.add(announced);
+                endpoints.add(endpoint);
             }
         });
         return List.copyOf(endpoints);

@@ -98,6 +98,9 @@ public final class KnownAddresses {
         private boolean isAsking;
         private long askedNanos;
 
+        // Each call of a client can read it, so that needs no monitor.
+        private volatile int count;
+
         Host(String name) {
             this.name = name;
         }
@@ -130,8 +133,8 @@ public final class KnownAddresses {
             return isAsking && addresses.isEmpty();
         }
 
-        synchronized int count() {
-            return addresses.size();
+        int count() {
+            return count;
         }
 
         private void ask() {
@@ -159,6 +162,7 @@ public final class KnownAddresses {
             if (!found.isEmpty()) {
                 addresses.retainAll(found);
                 found.stream().filter(it -> !addresses.contains(it)).forEachOrdered(addresses::add);
+                count = addresses.size();
             }
             isAsking = false;
             notifyAll();
