@@ -398,10 +398,12 @@ class Tasks(WithCluster, unittest.IsolatedAsyncioTestCase):
             self.assertEqual(inside, [lock.held.token])
             # The threads of a race depend on the addresses and on the speed of the nodes, not on the tasks.
             racing = ("holdfast-search", "holdfast-attempt", "holdfast-lookup")
-            self.assertLess(sum(it.name not in racing for it in threading.enumerate()) - before, 27)
+            # The pool for calls has at most 40 threads, and 16 calls of one lock wait at the cluster, each with a
+            # thread. How many of these exist at one moment depends on the scheduler.
+            self.assertLess(sum(it.name not in racing for it in threading.enumerate()) - before, 75)
             inside.pop()
 
-        await asyncio.gather(*(work() for _ in range(40)))
+        await asyncio.gather(*(work() for _ in range(160)))
         self.assertTrue(await asyncio.wait_for(lock.acquire(), 60))
         await lock.release()
         self.assert_free()
