@@ -985,6 +985,7 @@
                 <include>io/holdfast/zookeeper/protocol/**/*.class</include>
                 <include>io/holdfast/zookeeper/tree/**/*.class</include>
                 <include>io/holdfast/server/access/AccessKeyspace*.class</include>
+                <include>io/holdfast/server/access/Stored*.class</include>
               </includes>
             </configuration>
           </execution>

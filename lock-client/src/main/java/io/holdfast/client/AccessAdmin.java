@@ -78,7 +78,7 @@ public final class AccessAdmin {
     }
 
     /**
-     * A token in the file {@code access.tokens} of a node, which has all permissions.
+     * The token of an administrator that came from the file {@code access.tokens}.
      *
      * @param token its id and its last use
      * @param isExposed whether a node has had it in clear text, so that the disk of that host can give access
@@ -86,7 +86,7 @@ public final class AccessAdmin {
     public record FileToken(PrincipalInfo.Token token, boolean isExposed) {}
 
     /**
-     * Lists the valid tokens in the files of the nodes.
+     * Lists the valid tokens that came from the file {@code access.tokens}.
      *
      * @return the tokens, sorted by id
      * @throws HoldfastException if no leader answers in time
@@ -226,6 +226,48 @@ public final class AccessAdmin {
                         .setSha256(ByteString.copyFrom(sha256(token)))
                         .setExpiresWallTimeMs(millis)));
         return token;
+    }
+
+    /**
+     * Makes a principal an administrator with one new access token. Its earlier tokens and permissions end, and so does
+     * its suspension.
+     *
+     * @param principal its name; it is created if necessary
+     * @return the token
+     * @throws HoldfastException if no leader answers in time, or the name is not valid
+     * @throws InterruptedException if the thread is interrupted; the earlier tokens may have ended nevertheless
+     */
+    public String recoverAdministrator(String principal) throws InterruptedException {
+        String token = newToken();
+        change(ChangeAccessRequest.newBuilder()
+                .setRecoverAdministrator(ChangeAccessRequest.TokenChange.newBuilder()
+                        .setName(principal)
+                        .setSha256(ByteString.copyFrom(sha256(token)))));
+        return token;
+    }
+
+    /**
+     * Lists the principals that a restore has suspended, because a later revocation can be missing.
+     *
+     * @return their names, sorted
+     * @throws HoldfastException if no leader answers in time
+     * @throws InterruptedException if the thread is interrupted
+     */
+    public List<String> suspended() throws InterruptedException {
+        return read().stream()
+                .filter(Principal::getIsSuspended)
+                .map(Principal::getName)
+                .toList();
+    }
+
+    /**
+     * Accepts all {@linkplain #suspended suspended} principals again, with their access tokens.
+     *
+     * @throws HoldfastException if no leader answers in time
+     * @throws InterruptedException if the thread is interrupted; they may be accepted nevertheless
+     */
+    public void resume() throws InterruptedException {
+        change(ChangeAccessRequest.newBuilder().setResume(true));
     }
 
     private String newToken() {

@@ -126,7 +126,27 @@ public final class ClusterAdmin {
     }
 
     /**
-     * Removes a member. Its node then stops.
+     * Invites a member. The leader adds it when its node runs with an empty data folder, however much later that is.
+     *
+     * @param member the member
+     * @param key the SHA-256 hash of the public key in its certificate, in hexadecimal digits; empty without TLS
+     * @throws HoldfastException.OperationRefused if another member has its id or one of its addresses
+     * @throws HoldfastException if no leader answers in time, or the request is invalid
+     * @throws InterruptedException if the thread is interrupted; the member may be invited nevertheless
+     */
+    public void inviteMember(MemberInfo member, Optional<String> key) throws InterruptedException {
+        AddMemberRequest request = AddMemberRequest.newBuilder()
+                .setNodeId(RequestFields.text("node_id", member.id()))
+                .setEndpoint(RequestFields.text("endpoint", member.endpoint()))
+                .setRaftAddress(RequestFields.text("raft_address", member.raftAddress()))
+                .setIsInvitation(true)
+                .setKey(RequestFields.text("key", key.orElse("")))
+                .build();
+        var _ = change(ClusterServiceGrpc.getAddMemberMethod(), request, CHANGE_TIME);
+    }
+
+    /**
+     * Removes a member or an invited node. Its node then stops. A repetition changes nothing.
      *
      * @param nodeId the member
      * @return the remaining members

@@ -17,6 +17,11 @@ final class DeadlineHeap {
         return members.isEmpty() ? Optional.empty() : Optional.of(members.get(0));
     }
 
+    /** {@return a copy of all members} */
+    List<Expirable> all() {
+        return List.copyOf(members);
+    }
+
     boolean hasDue(long clockNanos) {
         return !members.isEmpty() && members.get(0).isDue(clockNanos);
     }

@@ -566,6 +566,18 @@ public final class LockTable {
     }
 
     /**
+     * Gives each lease its whole TTL again. Only a restore may call this, because no log entry records it. A holder can
+     * have renewed its lease after the backup, so its lock must stay blocked for that long (invariant I3).
+     */
+    public void restartLeases() {
+        for (Expirable timed : state.deadlines.all()) {
+            if (timed instanceof LeaseState lease && lease.keyspace().isEmpty()) {
+                leases.renew(lease);
+            }
+        }
+    }
+
+    /**
      * Visits the oldest hold of each lock, in the order of the names.
      *
      * @param after as in {@link #visitLocks}

@@ -40,6 +40,8 @@ import picocli.CommandLine.Parameters;
             AuthCommand.Delete.class,
             AuthCommand.ListPrincipals.class,
             AuthCommand.WhoAmI.class,
+            RecoveryCommands.Recover.class,
+            RecoveryCommands.Resume.class,
             AuthCommand.Enable.class,
             AuthCommand.Disable.class,
             AuthCommand.Bind.class,
@@ -347,29 +349,41 @@ public final class AuthCommand {
             footer = {
                 "",
                 "The last use of a token counts all nodes. While the token stays in use, it moves every ten seconds.",
-                "The last line, (access.tokens), has the tokens in the files of the nodes.",
-                "With -o json, a line for each principal: name, permissions[], tokens[] (id, added, lastUsed, expires). With --file-tokens, a line for each token in the files: id, added, lastUsed, exposed.",
+                "With -o json, a line for each principal: name, suspended, permissions[], tokens[] (id, added, lastUsed, expires). With --file-tokens, a line for each token that came from access.tokens: id, added, lastUsed, exposed.",
                 "",
                 "Examples:",
                 "  holdfast auth list"
             })
     static final class ListPrincipals extends ClientCommand {
-        @Option(names = "--file-tokens", description = "List only the tokens in the files access.tokens of the nodes.")
+        @Option(
+                names = "--file-tokens",
+                description = "List only the valid tokens that came from the file access.tokens.")
         private boolean isOnlyFiles;
 
         @Override
         protected ExitCode run(HoldfastClient client) throws InterruptedException {
             AccessAdmin access = client.admin().access();
             List<PrincipalInfo> principals = isOnlyFiles ? List.of() : access.principals();
-            List<AccessAdmin.FileToken> inFiles = isJson() && !isOnlyFiles ? List.of() : access.fileTokens();
+            List<String> suspended = isOnlyFiles ? List.of() : access.suspended();
+            // Until the cluster has imported them, these tokens belong to no principal.
+            Set<String> listed = principals.stream()
+                    .flatMap(it -> it.tokens().stream())
+                    .map(PrincipalInfo.Token::id)
+                    .collect(Collectors.toSet());
+            List<AccessAdmin.FileToken> inFiles = isJson() && !isOnlyFiles
+                    ? List.of()
+                    : access.fileTokens().stream()
+                            .filter(it -> !listed.contains(it.token().id()))
+                            .toList();
             if (isJson()) {
-                principals.forEach(it -> Printer.result(json(it).toString()));
+                principals.forEach(it -> Printer.result(
+                        json(it).put("suspended", suspended.contains(it.name())).toString()));
                 inFiles.forEach(it -> Printer.result(
                         json(it.token()).put("exposed", it.isExposed()).toString()));
                 return ExitCode.YES;
             }
-            List<List<String>> rows =
-                    new ArrayList<>(principals.stream().map(ListPrincipals::row).toList());
+            List<List<String>> rows = new ArrayList<>(
+                    principals.stream().map(it -> row(it, suspended)).toList());
             if (!inFiles.isEmpty()) {
                 rows.add(List.of(
                         "(access.tokens)",
@@ -383,9 +397,9 @@ public final class AuthCommand {
             return ExitCode.YES;
         }
 
-        private static List<String> row(PrincipalInfo principal) {
+        private static List<String> row(PrincipalInfo principal, List<String> suspended) {
             return List.of(
-                    principal.name(),
+                    principal.name() + (suspended.contains(principal.name()) ? " (suspended)" : ""),
                     text(principal.permissions()),
                     principal.tokens().stream().map(ListPrincipals::describe).collect(Collectors.joining(" ")));
         }

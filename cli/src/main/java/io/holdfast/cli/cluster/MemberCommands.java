@@ -67,7 +67,7 @@ final class MemberCommands {
             description = "Adds a member and waits until it has caught up.",
             footer = {
                 "",
-                "First start its node, with an empty data folder and a configuration that lists all members and itself. The node then prints this command with its addresses. If the answer is lost, 'cluster members' shows whether it was added.",
+                "First start its node, with an empty data folder and a configuration that lists the members and itself. The other nodes need no new file. With a folder of 'holdfast init', use 'init --add' instead. The node prints this command with its addresses. If the answer is lost, 'cluster members' shows whether it was added.",
                 "Exit code: 0 added, 1 it cannot be added, 3 no leader within --timeout.",
                 "",
                 "Examples:",
@@ -119,7 +119,7 @@ final class MemberCommands {
                 Printer.note("waiting until " + id + " has caught up");
             }
             List<MemberInfo> members = addWhenReady(client);
-            remindOfConfigurations();
+            remindOfApplications();
             return print(json("added", id, members), text("added", id, members));
         }
 
@@ -146,8 +146,8 @@ final class MemberCommands {
             footer = {
                 "",
                 "A majority of the remaining members must run and have caught up.",
-                "The data folder of the node stays. To use the node again, start it with --rejoin and add it.",
-                "Exit code: 0 removed, 1 it cannot be removed, 3 no leader within --timeout.",
+                "The cluster refuses the key of that node from then on. Its data folder stays. To use the node again, start it with --rejoin and add it.",
+                "Exit code: 0 removed, now or earlier, 1 it cannot be removed, 3 no leader within --timeout.",
                 "",
                 "Examples:",
                 "  holdfast cluster remove n4"
@@ -161,8 +161,8 @@ final class MemberCommands {
             // Asked first, because the cluster can be without a leader for a moment after the removal.
             Optional<String> exposed = AccessCheck.exposedTokens(client.admin().access());
             List<MemberInfo> members = client.admin().removeMember(id);
-            exposed.ifPresent(it -> Printer.note("warning: " + it + "; " + AccessCheck.HARDENING));
-            remindOfConfigurations();
+            exposed.ifPresent(it -> Printer.note("warning: " + it + "; " + AccessCheck.REPLACEMENT));
+            remindOfApplications();
             return print(json("removed", id, members), text("removed", id, members));
         }
     }
@@ -216,9 +216,7 @@ final class MemberCommands {
         }
     }
 
-    private static void remindOfConfigurations() {
-        Printer.note("next: list the same members in the configuration file of each node; a node that loses its disk"
-                + " relies on that list");
+    private static void remindOfApplications() {
         Printer.note(
                 System.getenv(ApplicationEndpoints.VARIABLE) == null
                         ? "next: renew the files of applications with 'holdfast auth endpoints FILE…', because they name the old members"

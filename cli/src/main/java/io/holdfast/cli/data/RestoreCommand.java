@@ -8,9 +8,10 @@ import io.holdfast.cli.process.TemporaryFolder;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.Callable;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -22,19 +23,19 @@ import picocli.CommandLine.Spec;
 /** {@code holdfast restore}. */
 @Command(
         name = "restore",
-        description = "Creates the data folder of a new node from a backup.",
+        description = "Begins the cluster again on this host, from the newest state that it has.",
         footer = {
             "",
-            "Run it with the same FILE on each host, beginning with the member that has the lowest id. Without --config, it stops and starts the service. Otherwise start each node before you restore the next. The cluster begins when all are restored.",
-            "The data folder must be empty, unless you add --replace. If the old data or an automatic backup is newer than FILE, a single node restores that; one of several saves it as a file for all hosts, and refuses.",
-            "If root runs it, the files get the owner of the data folder, or else of the folder above it.",
-            "Make sure that no node of the old cluster runs or will run again: both clusters would grant the same locks.",
-            "Changes after the backup are lost: locks that were released since then are held until their leases expire. The command lists the holds with the most time left.",
-            "Principals and access tokens stay as the old data of the hosts knew them last. On a host without such data, or without a majority of the old members, a cluster with principals needs --trust-backup-access.",
-            "Exit code: 0 restored, 1 the backup is damaged or from a newer version, 2 bad configuration, data folder, epoch or confirmation.",
+            "Use it if a majority of the nodes has lost its data. Run it on one host, preferably one that still has data. Its node then serves alone, and adds the other members when they run without data. On a host with old data, run 'holdfast restore --join'.",
+            "It takes the newest of FILE, the data folder and the automatic backups. Later changes are lost, and all clients lose their locks.",
+            "If a later revocation can be missing, all access tokens are suspended until you run 'holdfast auth resume'.",
+            "Without --config, it stops and starts the service. If root runs it, the files get the owner of the data folder, or else of the folder above it.",
+            "Exit code: 0 restored or joining, 1 the backup is damaged or from a newer version, 2 bad configuration, data folder, clock or confirmation.",
             "",
             "Examples:",
-            "  sudo holdfast restore locks.zip --replace --force-new-epoch"
+            "  sudo holdfast restore --replace --force-new-epoch",
+            "  sudo holdfast restore locks.zip --replace --force-new-epoch",
+            "  sudo holdfast restore --join"
         })
 public final class RestoreCommand implements Callable<ExitCode> {
     @Spec
@@ -43,8 +44,8 @@ public final class RestoreCommand implements Callable<ExitCode> {
     @Mixin
     private OutputOptions output = new OutputOptions();
 
-    @Parameters(index = "0", paramLabel = "FILE", description = "The backup, or - for stdin.")
-    private Path file = Path.of("");
+    @Parameters(index = "0", arity = "0..1", paramLabel = "FILE", description = "A backup, or - for stdin.")
+    private @Nullable Path file;
 
     @Option(
             names = "--config",
@@ -52,10 +53,10 @@ public final class RestoreCommand implements Callable<ExitCode> {
             description = "The configuration of the node (default: that of the service).")
     private @Nullable Path config;
 
-    @Option(names = "--force-new-epoch", description = "Confirm that changes after the backup are lost.")
+    @Option(names = "--force-new-epoch", description = "Confirm that later changes and all locks are lost.")
     private boolean isConfirmed;
 
-    @Option(names = "--discard-newer", description = "Restore FILE although this host has a newer state.")
+    @Option(names = "--discard-newer", description = "Go on although a newer state exists, or cannot be read.")
     private boolean discardsNewer;
 
     @Option(names = "--replace", description = "Move the old data of the stopped node to <data>.aside-<time> first.")
@@ -63,39 +64,55 @@ public final class RestoreCommand implements Callable<ExitCode> {
 
     @Option(
             names = "--trust-backup-access",
-            description = "Accept the principals and access tokens of the backup, unless a host knows later changes.")
+            description = "Do not suspend the access tokens. Those that were revoked later work again.")
     private boolean isBackupTrusted;
 
     @Option(
-            names = "--epoch",
-            paramLabel = "SECONDS",
-            description = "For members that restore without contact: the present Unix time, the same on all of them.")
-    private @Nullable Long epoch;
+            names = "--join",
+            description = "Move the old data aside, and join the cluster that another host has restored.")
+    private boolean isJoining;
+
+    /**
+     * The command line.
+     *
+     * @param config empty for the node of the service, which is then stopped and started
+     * @param typed returns the command line of the user with further arguments
+     */
+    record Choices(
+            Optional<Path> file,
+            Optional<Path> config,
+            boolean isConfirmed,
+            boolean discardsNewer,
+            boolean isReplacing,
+            boolean trustsAccess,
+            boolean isJoining,
+            Function<List<String>, String> typed) {}
 
     @Override
     public ExitCode call() throws InterruptedException {
-        if (!file.toString().equals("-")) {
-            return restore(file);
+        if (file == null || !file.toString().equals("-")) {
+            return restore(Optional.ofNullable(file));
         }
         try (TemporaryFolder folder = TemporaryFolder.create("restore")) {
             Path copy = folder.path().resolve("stdin");
             Files.copy(System.in, copy);
-            return restore(copy);
+            return restore(Optional.of(copy));
         } catch (IOException e) {
             throw CommandFailure.usage("FILE", "cannot copy the backup from stdin to the temporary folder: " + e);
         }
     }
 
-    private ExitCode restore(Path backup) throws InterruptedException {
-        return BackupFiles.restore(
-                backup,
-                Optional.ofNullable(config),
-                isConfirmed,
-                discardsNewer,
-                isReplacing,
-                isBackupTrusted,
-                epoch == null ? OptionalLong.empty() : OptionalLong.of(epoch),
-                more -> ShellWords.typed(spec, more),
+    private ExitCode restore(Optional<Path> backup) throws InterruptedException {
+        return HostRestore.run(
+                new Choices(
+                        backup,
+                        Optional.ofNullable(config),
+                        isConfirmed,
+                        discardsNewer,
+                        isReplacing,
+                        isBackupTrusted,
+                        isJoining,
+                        more -> ShellWords.typed(spec, more)),
                 output);
     }
 }

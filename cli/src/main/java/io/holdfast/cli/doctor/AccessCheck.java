@@ -15,8 +15,8 @@ import java.util.Optional;
  */
 public final class AccessCheck {
     /** What to do about {@link #exposedTokens}. */
-    public static final String HARDENING =
-            "set tls.raft to required if it is not, and run 'holdfast init --harden'; see docs/operators/permissions.md#harden-an-existing-cluster";
+    public static final String REPLACEMENT =
+            "make a new token with 'holdfast auth token NAME', and remove that one with 'holdfast auth revoke NAME ID'";
 
     private AccessCheck() {}
 
@@ -48,7 +48,8 @@ public final class AccessCheck {
         List<String> next = new ArrayList<>();
         try {
             AccessAdmin.Caller caller = access.caller();
-            // isRequired ignores the file access.tokens, so only a nameless caller proves that the cluster is open.
+            // isRequired ignores a file access.tokens that is not imported yet, so only a nameless caller proves that
+            // the cluster is open.
             if (caller.name().isEmpty() && !caller.isRequired() && !isLocal) {
                 messages.add(
                         "permissions are off, so a client without credentials can do all that an administrator can");
@@ -66,7 +67,7 @@ public final class AccessCheck {
             if (isAdministrator && !isLocal) {
                 exposedTokens(access).ifPresent(it -> {
                     messages.add(it);
-                    next.add(HARDENING);
+                    next.add(REPLACEMENT);
                 });
             }
             if (isAdministrator && !access.areIdsBound() && !access.principals().isEmpty()) {

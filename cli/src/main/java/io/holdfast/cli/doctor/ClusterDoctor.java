@@ -1,6 +1,7 @@
 package io.holdfast.cli.doctor;
 
 import com.google.common.net.HostAndPort;
+import io.holdfast.cli.cluster.ApplicationEndpoints;
 import io.holdfast.cli.output.ByteSize;
 import io.holdfast.cli.output.Durations;
 import io.holdfast.cli.output.ShellWords;
@@ -22,7 +23,9 @@ final class ClusterDoctor {
             Set.of("DISK_FULL", "DISK_NEARLY_FULL", "DISK_STALLED", "DISK_SLOW", "SNAPSHOT_FAILED");
     private static final Set<String> CERTIFICATE =
             Set.of("CERTIFICATE_EXPIRES", "CERTIFICATE_INVALID", "RAFT_PORT_OPEN");
-    private static final String TOKEN = "TOKEN_EXPIRES";
+    private static final Set<String> TOKENS = Set.of("TOKEN_EXPIRES", "ACCESS_SUSPENDED", "TOKEN_NOT_REVOKED");
+    private static final String MEMBERS = "MEMBERS_DIFFER";
+    private static final String NOT_FETCHED = "BACKUP_NOT_FETCHED";
     private static final String BACKUP = "BACKUP_OLD";
 
     /** The time between two readings of the clocks, which show whether all clocks run at the same rate. */
@@ -76,7 +79,22 @@ final class ClusterDoctor {
         }
         Priorities.check(status).ifPresent(findings::add);
         slowNodes(status).ifPresent(findings::add);
-        tokens(status).ifPresent(findings::add);
+        String program = ShellWords.program();
+        ofAllNodes(
+                        status,
+                        "members",
+                        Set.of(MEMBERS),
+                        program + " cluster remove ID" + options + "  # if its host is gone")
+                .ifPresent(findings::add);
+        SharedNameCheck.check(System.getenv().getOrDefault(ApplicationEndpoints.VARIABLE, ""), status)
+                .ifPresent(findings::add);
+        ofAllNodes(status, "tokens", TOKENS, program + " auth list" + options).ifPresent(findings::add);
+        ofAllNodes(
+                        status,
+                        "copies",
+                        Set.of(NOT_FETCHED),
+                        "run fetch-backup of 'holdfast init', or 'holdfast backup FILE', by cron on another machine")
+                .ifPresent(findings::add);
         backups(status).ifPresent(findings::add);
         AccessCheck.check(client, status, options, isLocal).ifPresent(findings::add);
         SharesCheck.check(client, status, options).ifPresent(findings::add);
@@ -126,9 +144,8 @@ final class ClusterDoctor {
         List<String> next = new ArrayList<>();
         for (Node node : answering) {
             if (has(node, "REQUESTS_FAIL") || has(node, "MEMBER_UNREACHABLE")) {
-                next.add(
-                        "on " + host(node) + ": check that " + node.id() + " reaches the client port of"
-                                + " each member (firewall, DNS, certificates, access.tokens); see docs/operators/troubleshooting.md");
+                next.add("on " + host(node) + ": check that " + node.id() + " reaches the client port of"
+                        + " each member (firewall, DNS, certificates); see docs/operators/troubleshooting.md");
             }
             if (has(node, "LINK_SLOW")) {
                 next.add("on " + host(node) + ": check bandwidth and packet loss to that member;"
@@ -145,8 +162,8 @@ final class ClusterDoctor {
     private static void addTroubles(ClusterStatus status, Node node, List<String> problems) {
         ClusterProblems.troubles(status, node).stream()
                 .filter(trouble -> !DISK.contains(trouble.kind()) && !CERTIFICATE.contains(trouble.kind()))
-                .filter(trouble ->
-                        !trouble.kind().equals(TOKEN) && !trouble.kind().equals(BACKUP))
+                .filter(trouble -> !TOKENS.contains(trouble.kind())
+                        && !Set.of(BACKUP, NOT_FETCHED, MEMBERS).contains(trouble.kind()))
                 .forEach(trouble -> problems.add(node.id() + ": " + trouble.message()));
     }
 
@@ -233,17 +250,15 @@ final class ClusterDoctor {
         return problems.isEmpty() ? Optional.empty() : Optional.of(Finding.of("backups", problems, next, ""));
     }
 
-    /** All nodes report the same tokens. */
-    private Optional<Finding> tokens(ClusterStatus status) {
-        return status.nodes().stream()
+    /** {@return the problems of the whole cluster with some kinds} All nodes report the same. */
+    private static Optional<Finding> ofAllNodes(ClusterStatus status, String check, Set<String> kinds, String next) {
+        List<String> problems = status.nodes().stream()
                 .flatMap(node -> node.health().troubles().stream())
-                .filter(trouble -> trouble.kind().equals(TOKEN))
-                .findFirst()
-                .map(trouble -> Finding.of(
-                        "tokens",
-                        List.of(trouble.message()),
-                        List.of(ShellWords.program() + " auth list" + options),
-                        ""));
+                .filter(trouble -> kinds.contains(trouble.kind()))
+                .map(NodeTrouble::message)
+                .distinct()
+                .toList();
+        return problems.isEmpty() ? Optional.empty() : Optional.of(Finding.of(check, problems, List.of(next), ""));
     }
 
     private static String host(Node node) {

@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
         footer = {
             "",
             "Checks majority, nodes, disks, clocks and certificates, and shows deadlocks and locks that are held long while others"
-                    + " wait. Before an upgrade, it says what the new feature level changes. Changes nothing.",
+                    + " wait. Run the new version before an upgrade: it names the steps that this cluster needs. Changes nothing.",
             "A node that is slow has until --timeout to answer.",
             "With --config, it needs no cluster: it checks whether a node with this configuration can start here, also as the service holdfast of systemd.",
             "Exit code: 0 nothing needs attention, 1 something does, 2 bad configuration, 3 no leader is known.",
@@ -57,7 +57,7 @@ public final class DoctorCommand extends ClientCommand {
                         cluster().certificateExpires())
                 .check(status));
         cluster().authorityFile().flatMap(AuthorityCheck::check).ifPresent(findings::add);
-        UpgradeCheck.check(status).ifPresent(findings::add);
+        UpgradeCheck.check(client, status).ifPresent(findings::add);
         print(
                 json(findings, status.cluster(), status.leader().orElse("")),
                 text(findings, status.cluster().isEmpty() ? "the cluster" : "cluster " + status.cluster()));

@@ -151,6 +151,13 @@ public final class ClientOptions {
         return client.allowUnencryptedToken(isAllowed).build();
     }
 
+    /** {@return a client with other settings for TLS, and without an access token} */
+    public HoldfastClient clientWith(ClientTls tls) {
+        ClientBuilder client = HoldfastClient.builder().endpoints(nodes()).timeout(timeout);
+        read(ClientVariables::clusterIdentity).ifPresent(client::clusterIdentity);
+        return client.tls(tls).build();
+    }
+
     /**
      * Refuses an empty option if a node is on another machine: a script has probably failed to set a variable, and
      * would use the network without protection.

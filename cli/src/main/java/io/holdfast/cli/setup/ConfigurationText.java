@@ -21,7 +21,6 @@ import java.util.zip.CRC32;
 
 /** Writes the configuration of a node, and changes one without losing the other edits of the operator. */
 final class ConfigurationText {
-    static final String TOKENS = "access-tokens";
 
     private static final int USUAL_PORT = 7401;
     private static final int RAFT_OFFSET = 10;
@@ -76,21 +75,13 @@ final class ConfigurationText {
                 "  key: " + files + ".key",
                 "  ca: ca.pem",
                 "  raft: required"));
-        lines.addAll(List.of("access:", "  tokens: " + TOKENS));
+        lines.addAll(List.of("access:", "  tokens: " + FirstAccess.FILE));
         if (options.isDistant()) {
             lines.addAll(List.of("raft:", "  election-timeout-min: 2s"));
         }
+        lines.addAll(List.of("audit:", "  file: " + ConfigKeys.IN_DATA_FOLDER));
+        lines.addAll(List.of("backup:", "  folder: " + ConfigKeys.BESIDE_DATA_FOLDER));
         return String.join("\n", lines) + "\n";
-    }
-
-    /** {@return a configuration with an audit log in its data folder, where the node can always write} */
-    static String withAuditLog(String text) {
-        return ConfigText.withGroup(text, "audit", "file", ConfigKeys.IN_DATA_FOLDER);
-    }
-
-    /** {@return a configuration whose node makes backups, unless it already has keys for them} */
-    static String withBackups(String text) {
-        return ConfigText.withGroup(text, "backup", "folder", ConfigKeys.BESIDE_DATA_FOLDER);
     }
 
     /** {@return whether a configuration still has the hosts that {@code init} first saw; true if it does not say} */

@@ -8,7 +8,6 @@ import io.holdfast.cli.output.ShellWords;
 import io.holdfast.cli.process.SecretFiles;
 import io.holdfast.cli.process.TemporaryFolder;
 import io.holdfast.protocol.Pem;
-import io.holdfast.server.access.AccessTokens;
 import io.holdfast.server.backup.EarlierData;
 import io.holdfast.server.config.ConfigException;
 import io.holdfast.server.config.ConfigFile;
@@ -21,6 +20,7 @@ import io.holdfast.server.node.StartException;
 import io.holdfast.statemachine.disk.Folders;
 import io.holdfast.statemachine.port.Ports;
 import io.holdfast.statemachine.ratis.folder.NewClusterMark;
+import io.holdfast.statemachine.ratis.folder.SavedMembership;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -32,6 +32,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -45,7 +46,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Checks the file of a host, installs it, and starts the node. Nothing changes before all checks have passed. */
+/** Checks the file of a host, installs it, and starts the node. A refused file changes no configuration. */
 final class HostSetup {
     /** A node can start in spite of a problem that these checks find. Other hosts may not run yet. */
     private static final Set<String> ONLY_WARNINGS =
@@ -130,30 +131,22 @@ final class HostSetup {
                     requireSameNode(before.get(), config, title);
                 }
                 requireSameAuthority(config, title);
-                Optional<Path> tokens = replacedBy(config, config.get(ConfigKeys.ACCESS_TOKENS));
-                if (tokens.filter(Files::exists).isPresent()) {
-                    requireCurrentTokens(tokens.get(), config, title);
-                }
                 requireThisHost(config, title);
+                Optional<ServerConfig> former = formerMember(before, config);
+                if (former.isPresent()) {
+                    DataFolder.moveAside(former.get(), Instant.now())
+                            .ifPresent(it -> Printer.note("the data of the removed member is now in " + it));
+                }
                 report(
                         MachineDoctor.check(
                                 withRealData(config), StartCheck.encryptionProblems(config), Optional.empty()),
                         draft.path());
                 requireNoSecondCluster(config, title, isOnlyInstalling);
-                if (tokens.filter(Files::notExists).isPresent() && !getsFirstTokens(before)) {
-                    requireAcceptedTokens(config, title);
-                }
-                before.ifPresent(it -> warnIfOpened(it, config, title));
             } catch (ConfigException | StartException e) {
                 throw refusal(title + " is not valid:\n"
                         + String.valueOf(e.getMessage()).replace(draft.path() + "/", ""));
             }
         }
-    }
-
-    /** No other node can confirm the first tokens of a cluster, so a node without tokens accepts them. */
-    private static boolean getsFirstTokens(Optional<ServerConfig> before) {
-        return before.isPresent() && before.get().get(ConfigKeys.ACCESS_TOKENS).isEmpty();
     }
 
     /** A relative data folder will be beside the installed configuration, not beside its draft. */
@@ -173,7 +166,7 @@ final class HostSetup {
     private void requireSameNode(ServerConfig before, ServerConfig after, String title) throws IOException {
         String remedy = ". Use the right file. To give this host up for the other node, stop its service, and move "
                 + folder + " and " + before.data() + " away first";
-        if (!before.cluster().equals(after.cluster()) || !before.node().equals(after.node())) {
+        if (!before.cluster().equals(after.cluster()) || (!before.node().equals(after.node()) && !isRemoved(before))) {
             throw refusal("this host is " + before.node() + " of cluster " + before.cluster() + ", and " + title
                     + " is for " + after.node() + " of cluster " + after.cluster() + remedy);
         }
@@ -195,34 +188,21 @@ final class HostSetup {
         }
     }
 
+    private static boolean isRemoved(ServerConfig node) throws IOException {
+        return SavedMembership.read(node.data()).equals(Optional.of(SavedMembership.REMOVED));
+    }
+
+    /** {@return the old node, if it was removed, and this host returns as a new member} */
+    private static Optional<ServerConfig> formerMember(Optional<ServerConfig> before, ServerConfig after) {
+        return before.filter(it -> !it.node().equals(after.node()));
+    }
+
     /** The folder can have the authority of a client or of another configuration, also without {@code node.yaml}. */
     private void requireSameAuthority(ServerConfig draft, String title) throws IOException {
         Optional<Path> replaced = replacedBy(draft, draft.get(ConfigKeys.TLS_CA));
         if (isOtherAuthority(replaced, draft)) {
             throw refusal(title + " has another authority than " + replaced.orElseThrow()
                     + ". Use the right file, or move " + folder + " away first");
-        }
-    }
-
-    /** A token that leaves the installed file ends in the whole cluster, so the new file must ask for that. */
-    private static void requireCurrentTokens(Path installed, ServerConfig draft, String title) throws IOException {
-        AccessTokens.Content present = AccessTokens.in(installed).content();
-        AccessTokens.Content offered = AccessTokens.in(
-                        draft.get(ConfigKeys.ACCESS_TOKENS).orElseThrow())
-                .content();
-        String remedy = ". Run 'holdfast init' in the newest copy of its folder, and use the new file. If that is this"
-                + " file, first add a line to access-tokens in that folder: ";
-        for (String hash : present.withdrawn()) {
-            if (!offered.withdrawn().contains(hash)) {
-                throw refusal(title + " is outdated: it does not know that an access token was withdrawn" + remedy
-                        + "'withdrawn " + hash + "'");
-            }
-        }
-        for (String hash : present.hashes()) {
-            if (!offered.hashes().contains(hash) && !offered.withdrawn().contains(hash)) {
-                throw refusal(title + " is outdated: it lacks an access token of " + installed + remedy + "'sha256 "
-                        + hash + "' keeps the token, and 'withdrawn " + hash + "' ends it for good");
-            }
         }
     }
 
@@ -246,32 +226,6 @@ final class HostSetup {
             return Pem.certificates(file.get().toString(), Files.readAllBytes(file.get()));
         } catch (CertificateException e) {
             throw refusal(file.get() + " is damaged, so its cluster is unknown. Correct or remove it");
-        }
-    }
-
-    /** A new machine does not know which tokens were removed, so it asks the other hosts. */
-    private static void requireAcceptedTokens(ServerConfig draft, String title)
-            throws IOException, InterruptedException {
-        List<String> tokens =
-                FolderTokens.tokensIn(draft.get(ConfigKeys.ACCESS_TOKENS).orElseThrow());
-        RunningMembers others = new RunningMembers(draft);
-        for (int i = 0; i < tokens.size() && others.anyListens(); i++) {
-            Optional<String> denying = others.thatDenies(tokens.get(i));
-            if (denying.isPresent()) {
-                throw refusal(
-                        "the node at " + denying.get() + " does not accept access token " + (i + 1) + " of " + title
-                                + ". If that token was removed, remove it from access-tokens in the folder of 'holdfast init', run"
-                                + " that command, and use its new file. If it is new, first run 'holdfast setup' on the other hosts");
-            }
-        }
-    }
-
-    private static void warnIfOpened(ServerConfig before, ServerConfig after, String title) {
-        if (before.get(ConfigKeys.ACCESS_TOKENS).isPresent()
-                && after.get(ConfigKeys.ACCESS_TOKENS).isEmpty()) {
-            Printer.note(
-                    "warning: " + title + " has no access.tokens. After its restart, the node serves clients without"
-                            + " credentials, unless you have run 'holdfast auth enable'");
         }
     }
 
@@ -401,7 +355,7 @@ final class HostSetup {
             return node.report(
                     NodeReport.State.INSTALLED,
                     "Start " + config.node()
-                            + " with this command. Then repeat setup, which checks the node, and adds a new one to a running cluster:\n  "
+                            + " with this command. Then you can repeat setup, which checks the node:\n  "
                             + command);
         }
         if (!isRunning) {

@@ -24,15 +24,16 @@ import picocli.CommandLine.Parameters;
         description = "Makes the files of a secure cluster on your hosts.",
         footer = {
             "",
-            "Run it on your own machine, in a folder that you keep secret. It contacts no host, and prints the next"
-                    + " steps. The cluster has TLS at each port, and requires credentials.",
+            "Run it on your own machine, in a folder that you keep secret. It prints the next steps. The cluster has TLS"
+                    + " at each port, and requires credentials.",
             "You can edit n1.yaml and the others. 'holdfast init' without hosts then packs them into the hosts' files"
-                    + " again. It never replaces the authority.",
+                    + " again.",
+            "--add and --remove also change the running cluster. Only a new host then needs 'holdfast setup'.",
             "",
             "Examples:",
             "  holdfast init lock-1 lock-2 lock-3",
             "  holdfast init --remove lock-3 --add lock-4",
-            "  holdfast init --renew"
+            "  holdfast init --new-authority"
         })
 public final class InitCommand implements Callable<ExitCode> {
     @Parameters(arity = "0..*", paramLabel = "HOST", description = "The names or IP addresses of three or five hosts.")
@@ -81,20 +82,26 @@ public final class InitCommand implements Callable<ExitCode> {
             names = "--add",
             arity = "1..*",
             paramLabel = "HOST",
-            description = "Add hosts to the files of an existing cluster.")
+            description = "Make the files of new hosts, and let the cluster add them when they run.")
     private List<String> added = List.of();
 
-    @Option(names = "--remove", arity = "1..*", paramLabel = "HOST", description = "Remove hosts from those files.")
+    @Option(
+            names = "--remove",
+            arity = "1..*",
+            paramLabel = "HOST",
+            description = "Remove hosts from the cluster and from the files.")
     private List<String> removed = List.of();
 
     @Option(names = "--renew", description = "Make the hosts' certificates last as long as the authority.")
     private boolean isRenewing;
 
     @Option(
-            names = "--harden",
-            description =
-                    "If hosts can have had your tokens, as in a cluster of 0.7.0: withdraw all tokens in access-tokens, make a new one that hosts get only as a hash, and add an audit log and backups. A running node must confirm that the cluster is upgraded, and that each host in the folder is a member.")
-    private boolean isHardening;
+            names = "--new-authority",
+            description = "Make the next of three steps that replace the authority and the keys of all hosts.")
+    private boolean isNewAuthority;
+
+    @Option(names = "--files-only", description = "Neither ask nor change the cluster, as if it has never served.")
+    private boolean isOnlyFiles;
 
     @Mixin
     private OutputOptions output = new OutputOptions();
@@ -111,8 +118,11 @@ public final class InitCommand implements Callable<ExitCode> {
                 Optional.ofNullable(clientPort),
                 Optional.ofNullable(data),
                 Optional.ofNullable(sharedName));
-        OperatorFolder.Result result =
-                new OperatorFolder(folder).update(hosts, options, added, removed, isRenewing, isHardening);
+        OperatorFolder.Result result = new OperatorFolder(folder)
+                .update(
+                        hosts,
+                        options,
+                        new OperatorFolder.Change(added, removed, isRenewing, isNewAuthority, isOnlyFiles));
         return output.print(json(result), text(result));
     }
 
@@ -129,6 +139,9 @@ public final class InitCommand implements Callable<ExitCode> {
                                         .put("file", it.file().toString()))
                                 .toList())
                 .put("removed", result.removedIds())
+                .put(
+                        "authorityStep",
+                        result.authorityStep().map(it -> it.ordinal() + 1).orElse(0))
                 .put("outdated", result.outdated().stream().map(Path::toString).toList());
     }
 
@@ -139,22 +152,31 @@ public final class InitCommand implements Callable<ExitCode> {
         lines.add("The files of cluster " + result.cluster() + " are in "
                 + folder.toAbsolutePath().normalize() + ".");
         lines.add("Keep this folder secret, and keep a copy: later changes need it.");
-        if (!result.removedIds().isEmpty()) {
-            lines.add("\nRemove the old member from the cluster, and stop its service if its host still runs:");
-            lines.add("  " + load);
-            result.removedIds().forEach(id -> lines.add("  " + program + " cluster remove " + id));
+        boolean changesMembers = !added.isEmpty() || !removed.isEmpty();
+        if (changesMembers && isOnlyFiles) {
+            lines.add("\nThe cluster is unchanged. If it has served, repeat this command without --files-only.");
+        } else if (!removed.isEmpty()) {
+            lines.add("\nIf a removed host still runs, disable its service.");
         }
-        lines.add("\nInstall the program on each host, and give the host its file. It is as secret as this folder:");
-        String setup = "sudo holdfast setup" + (result.isNewCluster() ? " --new-cluster" : "");
-        result.hosts()
-                .forEach(it -> lines.add("  ssh " + it.name() + " " + setup + " - < "
-                        + ShellWords.quoted(it.file().toString())));
-        lines.add("Or copy the file to its host, and run '" + setup + " FILE' there.");
+        List<OperatorFolder.Host> toSetUp = changesMembers && !isOnlyFiles ? result.invited() : result.hosts();
+        if (!toSetUp.isEmpty()) {
+            lines.add("\nInstall the program on each of these hosts, and give it its file, which is secret:");
+            String setup = "sudo holdfast setup" + (result.isNewCluster() ? " --new-cluster" : "");
+            toSetUp.forEach(it -> lines.add("  ssh " + it.name() + " " + setup + " - < "
+                    + ShellWords.quoted(it.file().toString())));
+            lines.add("Or copy the file to its host, and run '" + setup + " FILE' there.");
+        }
+        if (result.authorityStep().isPresent()) {
+            lines.add("\n" + result.authorityStep().get().advice());
+            return String.join("\n", lines);
+        }
         if (hosts.isEmpty()) {
             lines.add("\nThen check the cluster:\n  " + load + "\n  " + program + " doctor");
         } else {
             lines.add("\nThen become the administrator, and give an application its access:");
             lines.add("  " + load + "\n  " + program + " auth create shop --allow acquire=orders/ --dir shop");
+            lines.add("\nBackups must leave the hosts. Add this line with 'crontab -e':");
+            lines.add("  17 */6 * * * " + ShellWords.quoted(result.fetchJob().toString()));
         }
         Path monitoring = folder.resolve(MonitoringFolder.NAME);
         if (Files.isDirectory(monitoring)) {

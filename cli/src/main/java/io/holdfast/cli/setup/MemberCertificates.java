@@ -41,8 +41,13 @@ final class MemberCertificates {
     }
 
     /** Requires the authority, and also its key if a certificate is missing or will be renewed. */
-    void requireAuthority(List<ServerConfig> configs, boolean isRenewing) throws IOException {
-        boolean signs = isRenewing || configs.stream().anyMatch(it -> Files.notExists(fileOf(it)));
+    void requireAuthority(List<ServerConfig> configs, Optional<SharedName> shared, boolean isRenewing)
+            throws IOException {
+        boolean signs = isRenewing;
+        for (ServerConfig it : configs) {
+            signs |= Files.notExists(fileOf(it))
+                    || (shared.isPresent() && shared.get().isMissingIn(fileOf(it)));
+        }
         for (String name : signs ? List.of("ca.pem", "ca.key") : List.of("ca.pem")) {
             if (Files.notExists(tls.resolve(name))) {
                 throw CommandFailure.usage(
@@ -88,12 +93,11 @@ final class MemberCertificates {
     }
 
     /** A host that returns under its name gets a new key, so that its old disk stays useless. */
-    void retireKeys(List<ServerConfig> removed, List<ServerConfig> present, FolderTokens tokens) throws IOException {
+    void retireKeys(List<ServerConfig> removed, List<ServerConfig> present) throws IOException {
         for (ServerConfig config : removed) {
             String name = nameOf(config);
             if (Files.exists(fileOf(config))
                     && present.stream().noneMatch(it -> nameOf(it).equals(name))) {
-                tokens.addRemovedHost(config.node(), keyOf(config));
                 Files.deleteIfExists(tls.resolve(name + ".key"));
                 Files.delete(fileOf(config));
             }

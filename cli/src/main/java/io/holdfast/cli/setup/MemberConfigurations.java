@@ -111,10 +111,7 @@ final class MemberConfigurations {
     }
 
     static Map<String, String> ofNewCluster(List<MemberConfig> members, ClusterOptions options) throws IOException {
-        String first = ConfigurationText.withFirstHosts(
-                ConfigurationText.withBackups(
-                        ConfigurationText.withAuditLog(ConfigurationText.create(members, options))),
-                members);
+        String first = ConfigurationText.withFirstHosts(ConfigurationText.create(members, options), members);
         ServerConfig model = checked(Map.of("n1.yaml", first)).getFirst();
         Map<String, String> texts = new LinkedHashMap<>();
         members.forEach(it -> texts.put(it.id() + ".yaml", copyFor(it, first, model, members)));
@@ -147,7 +144,8 @@ final class MemberConfigurations {
         if (hostsOf(gone.stream().map(ServerConfig::self).toList()).stream().anyMatch(added::contains)) {
             throw CommandFailure.usage(
                     "add",
-                    "--add and --remove name the same host. A new machine with the old name needs only 'holdfast setup' with the old file");
+                    "--add and --remove name the same host. A new machine with the old name needs only 'holdfast setup' with the old file."
+                            + " To give it a new key, first remove the host, and then add it");
         }
         List<String> goneIds = gone.stream().map(ServerConfig::node).toList();
         List<ServerConfig> staying =

@@ -1,7 +1,6 @@
 package io.holdfast.cli.setup;
 
 import io.holdfast.cli.cluster.CertificateFiles;
-import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.cli.output.Printer;
 import io.holdfast.cli.process.SecretFiles;
 import io.holdfast.server.config.ConfigKeys;
@@ -33,8 +32,11 @@ final class MonitoringFolder {
         this.tls = tls;
     }
 
-    /** {@return the token of Prometheus; empty if no node has an HTTP port, in which case nothing is written} */
-    Optional<String> update(List<ServerConfig> configs) throws IOException {
+    /**
+     * {@return the file for the token of Prometheus; empty if no node has an HTTP port, in which case nothing is
+     * written}
+     */
+    Optional<Path> update(List<ServerConfig> configs) throws IOException {
         List<String> targets = configs.stream()
                 .flatMap(node -> node.get(ConfigKeys.BIND_HTTP).stream()
                         .map(http -> new HostPort(node.self().client().host(), http.port())))
@@ -75,7 +77,7 @@ final class MonitoringFolder {
                         clientCertificate(configs),
                         String.join(", ", targets),
                         ConfigText.scalar(configs.getFirst().cluster())));
-        return Optional.of(token());
+        return Optional.of(folder.resolve("holdfast-token"));
     }
 
     /** {@return further keys of {@code tls_config}, if the nodes require a client certificate} */
@@ -102,16 +104,5 @@ final class MonitoringFolder {
             }
         }
         return ", cert_file: holdfast-client.pem, key_file: holdfast-client.key";
-    }
-
-    private String token() throws IOException {
-        Path file = folder.resolve("holdfast-token");
-        if (Files.notExists(file)) {
-            SecretFiles.replace(file, FolderTokens.newToken() + "\n");
-        }
-        return FolderTokens.tokensIn(file).stream()
-                .findFirst()
-                .orElseThrow(
-                        () -> CommandFailure.usage("dir", file + " has no token; delete it, and repeat this command"));
     }
 }

@@ -5,9 +5,9 @@ import io.holdfast.client.ClientTls;
 import io.holdfast.client.ClusterStatus;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
-import io.holdfast.client.MemberInfo;
 import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.MemberConfig;
+import io.holdfast.server.config.RaftEncryption;
 import io.holdfast.server.config.ServerConfig;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -71,29 +71,6 @@ final class RunningMembers {
         }
     }
 
-    /** {@return the address of a member that does not accept an access token; empty if none says so} */
-    Optional<String> thatDenies(String token) throws InterruptedException {
-        try (HoldfastClient client = builder().accessToken(token).build()) {
-            return askUntil(client, nodes -> anyDenies(nodes) || isNoneLate(nodes)).stream()
-                    .filter(RunningMembers::deniesAccess)
-                    .map(ClusterStatus.Node::endpoint)
-                    .findFirst();
-        } catch (HoldfastException.Denied e) {
-            return Optional.of("another host");
-        } catch (HoldfastException e) {
-            return Optional.empty();
-        }
-    }
-
-    /** {@return the ids of the members, as the leader knows them} */
-    List<String> idsInCluster() throws IOException, InterruptedException {
-        try (HoldfastClient client = client()) {
-            return client.admin().members().members().stream()
-                    .map(MemberInfo::id)
-                    .toList();
-        }
-    }
-
     /** {@return the first answers of the members that are enough, or the last ones within {@link #MAX_WAIT}} */
     private List<ClusterStatus.Node> askUntil(HoldfastClient client, Predicate<List<ClusterStatus.Node>> areEnough)
             throws InterruptedException {
@@ -114,16 +91,12 @@ final class RunningMembers {
         return nodes.stream().noneMatch(it -> hasTrouble(it, "NO_ANSWER"));
     }
 
-    private static boolean anyDenies(List<ClusterStatus.Node> nodes) {
-        return nodes.stream().anyMatch(RunningMembers::deniesAccess);
-    }
-
-    /** {@return a new client with the certificate of the node, and its first access token if it has one} */
+    /** {@return a new client with the certificate of the node} If that is no proof, it also has its first token. */
     HoldfastClient client() throws IOException {
         ClientBuilder client = builder();
         Optional<Path> tokens = config.get(ConfigKeys.ACCESS_TOKENS);
-        if (tokens.isPresent()) {
-            FolderTokens.tokensIn(tokens.get()).stream().findFirst().ifPresent(client::accessToken);
+        if (tokens.isPresent() && config.get(ConfigKeys.TLS_RAFT) != RaftEncryption.REQUIRED) {
+            FirstAccess.tokensIn(tokens.get()).stream().findFirst().ifPresent(client::accessToken);
         }
         return client.build();
     }

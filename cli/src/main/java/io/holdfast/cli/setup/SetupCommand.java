@@ -21,8 +21,8 @@ import picocli.CommandLine.Parameters;
         footer = {
             "",
             "Run it as root. It checks the file and this machine, installs the configuration in /etc/holdfast, and starts"
-                    + " the service holdfast. Without systemd, it prints the command that starts the node. A new host of a"
-                    + " running cluster is added to it.",
+                    + " the service holdfast. Without systemd, it prints the command that starts the node. The cluster adds a"
+                    + " new host that 'init --add' has invited.",
             "Repeat it to install a changed file. It never restarts a node, and replaces neither data nor the files of"
                     + " another node or cluster.",
             "Exit code: 0 the node serves or waits for other hosts, 1 it does neither, 2 the file or this machine is wrong.",

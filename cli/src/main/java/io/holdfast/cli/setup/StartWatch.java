@@ -3,22 +3,18 @@ package io.holdfast.cli.setup;
 import static io.holdfast.cli.setup.RunningMembers.nodeOf;
 
 import io.holdfast.cli.output.Durations;
-import io.holdfast.cli.output.Printer;
 import io.holdfast.client.ClusterStatus;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
-import io.holdfast.client.MemberInfo;
-import io.holdfast.server.config.MemberConfig;
 import io.holdfast.server.config.ServerConfig;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** Waits until a running node serves or depends on other hosts, and adds a new node to its cluster. */
+/** Waits until a running node serves or depends on other hosts. */
 final class StartWatch {
     private static final Duration PAUSE = Duration.ofMillis(500);
-    private static final Duration CATCH_UP = Duration.ofMinutes(5);
 
     /** A node that has just started needs a moment to find the leader. */
     private static final int CHECKS_BEFORE_WAITING = 4;
@@ -50,7 +46,7 @@ final class StartWatch {
                         nodeOf(status, config.self()).filter(ClusterStatus.Node::isReachable);
                 List<String> silent = silent(status);
                 if (own.filter(it -> it.health().isServing()).isPresent()) {
-                    return serving(silent, unlisted(status));
+                    return serving(silent);
                 }
                 own.ifPresent(it ->
                         lastProblem = it.waiting().isEmpty() ? "it has no leader, or has not caught up" : it.waiting());
@@ -76,10 +72,6 @@ final class StartWatch {
                                     + ". Run 'holdfast setup' there."
                                     + " If you have, check the firewalls, and run 'holdfast doctor'.");
                 }
-                Optional<NodeReport> obstacle = status.leader().isPresent() ? addIfNew(client) : Optional.empty();
-                if (obstacle.isPresent()) {
-                    return obstacle.get();
-                }
             } catch (HoldfastException.Denied e) {
                 return withoutAccess();
             } catch (HoldfastException e) {
@@ -93,12 +85,14 @@ final class StartWatch {
                         + "\nRun 'holdfast doctor' on your own machine.");
     }
 
-    /** The members admit a new host when their file of tokens names its key. */
+    /** The members answer a new host when the cluster has invited its key. */
     private NodeReport withoutAccess() {
         return report(
                 NodeReport.State.WAITING,
                 config.node()
-                        + " runs, but setup has no permission to check or add it. If this host is new, run 'holdfast setup' with the new files on the other hosts, and then again here. Otherwise run 'holdfast doctor' as an administrator.");
+                        + " runs, but setup has no permission to check it. If this host is new, run 'holdfast init --add "
+                        + config.self().client().host()
+                        + "' on your own machine. Otherwise run 'holdfast doctor' as an administrator.");
     }
 
     /** {@return the other hosts that do not answer} */
@@ -121,49 +115,12 @@ final class StartWatch {
                 .findFirst();
     }
 
-    private NodeReport serving(List<String> silent, Optional<ClusterStatus.Node> unlisted) {
+    private NodeReport serving(List<String> silent) {
         String start = config.node() + " serves. ";
-        if (unlisted.isPresent()) {
-            String id = unlisted.get().id();
-            return report(
-                    NodeReport.State.SERVING,
-                    start + "Cluster " + config.cluster() + " has the member " + id
-                            + ", which this file does not list. If you have removed its host, run 'holdfast cluster remove "
-                            + id + "' on your own machine. Otherwise use a newer file.");
-        }
         return report(
                 NodeReport.State.SERVING,
                 silent.isEmpty()
                         ? start + "Cluster " + config.cluster() + " is complete."
                         : start + "Cluster " + config.cluster() + " still lacks " + String.join(", ", silent) + ".");
-    }
-
-    /** {@return why this node must not be added yet; empty if it is a member now} */
-    private Optional<NodeReport> addIfNew(HoldfastClient client) throws InterruptedException {
-        List<String> members =
-                client.admin().members().members().stream().map(MemberInfo::id).toList();
-        if (members.contains(config.node())) {
-            return Optional.empty();
-        }
-        // Beside a dead member, one more would raise the majority. An old file must not bring a removed host back.
-        List<String> unknown = members.stream()
-                .filter(id -> config.members().stream().noneMatch(it -> it.id().equals(id)))
-                .toList();
-        if (!unknown.isEmpty()) {
-            return Optional.of(report(
-                    NodeReport.State.FAILED,
-                    config.node() + " runs, but was not added, because the cluster has the member " + unknown.getFirst()
-                            + ", which this file does not list. If you have removed its host, run 'holdfast cluster remove "
-                            + unknown.getFirst()
-                            + "' on your own machine, and repeat setup. Otherwise use a newer file."));
-        }
-        MemberConfig self = config.self();
-        var unused = client.admin()
-                .addMember(
-                        new MemberInfo(
-                                self.id(), self.client().toString(), self.raft().toString()),
-                        CATCH_UP);
-        Printer.note("added " + self.id() + " to cluster " + config.cluster());
-        return Optional.empty();
     }
 }

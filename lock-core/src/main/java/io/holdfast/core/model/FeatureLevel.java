@@ -14,5 +14,8 @@ public final class FeatureLevel {
     /** From this feature level on, Redis clients have all commands of Redis 7.0 for their five types of values. */
     public static final int ALL_REDIS_COMMANDS = 14;
 
+    /** From this feature level on, the replicated state has the keys of the members, and all access tokens. */
+    public static final int ACCESS_ONLY_IN_STATE = 14;
+
     private FeatureLevel() {}
 }

@@ -31,7 +31,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.naming.InvalidNameException;
 import javax.naming.ldap.LdapName;
@@ -80,7 +79,6 @@ public final class AccessControl {
 
     private volatile LongSupplier wallClock = System::currentTimeMillis;
     private volatile BooleanSupplier isKnown = () -> true;
-    private volatile Supplier<Optional<String>> restoreWait = Optional::empty;
     private volatile Duration maxWait = Duration.ZERO;
 
     // Only for the thread that calls recheckStreams.
@@ -92,7 +90,8 @@ public final class AccessControl {
     /**
      * Creates it for a cluster without principals, until {@link #update} reports some.
      *
-     * @param tokens the content of the file {@code access.tokens}; a client with one of them can do everything
+     * @param tokens the content of the file {@code access.tokens}; a node with that file refuses clients without
+     *     credentials
      * @param audit records refusals and administration
      */
     public AccessControl(Optional<AccessTokens> tokens, AuditLog audit) {
@@ -139,27 +138,8 @@ public final class AccessControl {
         maxWait = wait;
     }
 
-    /**
-     * Refuses clients, but not members, while the state can have access that only a restore has brought back.
-     *
-     * @param reason tells quickly what the node waits for; empty if it does not wait
-     */
-    public void closeToClientsWhile(Supplier<Optional<String>> reason) {
-        restoreWait = reason;
-    }
-
-    /** {@return what this node waits for after a restore; empty if it does not wait, or has not caught up} */
-    public Optional<String> restoreWait() {
-        return restoreWait.get().filter(_ -> hasCurrentState());
-    }
-
     /** {@return whether this node can decide who may do what} */
     public boolean knowsPermissions() {
-        return hasCurrentState() && restoreWait.get().isEmpty();
-    }
-
-    /** {@return whether the state of this node has the permissions of its cluster} */
-    public boolean hasCurrentState() {
         return isKnown.getAsBoolean();
     }
 
@@ -211,9 +191,6 @@ public final class AccessControl {
         if (knowsPermissions()) {
             return true;
         }
-        if (isFromMember(headers, tls, policy)) {
-            return hasCurrentState() && !headers.containsKey(PRINCIPAL);
-        }
         // A node with the file access.tokens refuses clients without credentials, whatever its log says.
         return tokens.isPresent()
                 && Stream.of(AUTHORIZATION, NODE_SECRET, FORWARDED_BY).noneMatch(headers::containsKey)
@@ -242,22 +219,20 @@ public final class AccessControl {
                 : commonName(tls);
     }
 
-    /**
-     * Recognizes a host by its certificate. If the file {@code access.tokens} names its key, it need not be a member
-     * yet. A removed member cannot add itself again, also while the file still names it.
-     */
+    /** Recognizes the holder of the authority's key, and the host of a member or of an invited node. */
     private Optional<Caller> byHostCertificate(ShownCertificate shown, AccessPolicy now) {
-        if (!identifiesMembers || now.withdrawn().contains(shown.key())) {
+        if (shown.isAuthority()) {
+            return Optional.of(Caller.AUTHORITY);
+        }
+        if (!identifiesMembers || now.cluster().withdrawn().contains(shown.key())) {
             return Optional.empty();
         }
-        if (areMembersAdministrators && shown.isOfMember(knownHosts())) {
-            return Optional.of(Caller.MEMBER);
+        if (shown.isOfMember(knownHosts())) {
+            return Optional.of(areMembersAdministrators ? Caller.MEMBER : Caller.HOST);
         }
-        return tokenFile()
-                .map(it -> it.hosts().get(shown.key()))
-                .filter(id -> !now.withdrawn().contains(AccessKeyspace.markOfMember(id)))
-                .map(Caller::host)
-                .or(() -> Optional.of(Caller.host("of a member")).filter(it -> shown.isOfMember(knownHosts())));
+        return Optional.of(Caller.HOST)
+                .filter(_ -> now.cluster().members().values().stream()
+                        .anyMatch(it -> it.getKeysList().contains(shown.key())));
     }
 
     /**
@@ -281,12 +256,29 @@ public final class AccessControl {
         return headers.containsKey(AUTHORIZATION);
     }
 
-    private ApiException notKnown() {
+    private static ApiException notKnown() {
         return ApiException.because(
                 ErrorReason.NO_LEADER,
-                restoreWait()
-                        .orElse("this node has not caught up with a leader, so it does not know the permissions;"
-                                + " try again, or ask another node"));
+                "this node has not caught up with a leader, so it does not know the permissions; try again, or ask"
+                        + " another node");
+    }
+
+    /** {@return the rest of a sentence about a token that is refused} */
+    private String whyRefused(String token, AccessPolicy now) {
+        ByteString hash = hash(token);
+        Optional<Instant> end = now.expiredOn(hash);
+        if (end.isPresent()) {
+            return "expired on " + end.get() + "; 'holdfast auth token' makes a new one";
+        }
+        if (now.ownerOf(hash).isPresent()) {
+            return "is suspended since the cluster was restored, until an operator runs 'holdfast auth resume'";
+        }
+        return tokenFile()
+                        .filter(it -> it.principals().containsKey(AccessTokens.hash(token)))
+                        .isPresent()
+                ? "is not valid: it was revoked, or came into access.tokens after the cluster had imported that file;"
+                        + " 'holdfast auth token' or 'holdfast auth recover' makes a new one"
+                : "is not valid";
     }
 
     /** {@return the record of refusals and administration} */
@@ -333,15 +325,10 @@ public final class AccessControl {
             // A node that forwards a request sends its own token, which is no use by a client.
             return bearer(authorization)
                     .flatMap(token -> byToken(token, now, !headers.containsKey(FORWARDED_BY)))
-                    .orElseThrow(() -> denied(bearer(authorization)
-                            .flatMap(token -> now.expiredOn(hash(token)))
-                            .map(end -> "the access token of the request expired on " + end
-                                    + "; 'holdfast auth token' makes a new one")
-                            .or(() -> bearer(authorization)
-                                    .filter(token -> now.withdrawn().contains(AccessTokens.hash(token)))
-                                    .map(token -> "the access token of the request is not valid: it was removed from"
-                                            + " access.tokens on a node, which withdraws it for good; use a new one"))
-                            .orElse("the access token of the request is not valid")));
+                    .orElseThrow(() -> denied("the access token of the request "
+                            + bearer(authorization)
+                                    .map(it -> whyRefused(it, now))
+                                    .orElse("is not valid")));
         }
         Optional<Caller> certified = principalIn(tls).flatMap(now::byName);
         if (certified.isEmpty() && (tokens.isPresent() || now.isRequired())) {
@@ -374,20 +361,6 @@ public final class AccessControl {
         return expected.isEmpty() ? headers.containsKey(FORWARDED_BY) : secret != null && isEqual(secret, expected);
     }
 
-    /**
-     * {@return the caller, if the file {@code access.tokens} admits the token of a request to the metrics} That caller
-     * has no permission, unless the token also belongs to a principal.
-     */
-    public Optional<Caller> byMetricsToken(Metadata headers) {
-        return Optional.ofNullable(headers.get(AUTHORIZATION))
-                .flatMap(AccessControl::bearer)
-                .filter(token -> tokenFile()
-                        .filter(it -> it.ofMetrics().contains(AccessTokens.hash(token)))
-                        .isPresent())
-                .map(token ->
-                        knowsPermissions() ? byToken(token, policy(), true).orElse(Caller.UNKNOWN) : Caller.UNKNOWN);
-    }
-
     private static Optional<String> bearer(String header) {
         return header.regionMatches(true, 0, SCHEME, 0, SCHEME.length())
                 ? Optional.of(header.substring(SCHEME.length()).strip())
@@ -400,20 +373,35 @@ public final class AccessControl {
 
     private Optional<Caller> byToken(String token, AccessPolicy now, boolean isUse) {
         ByteString hash = hash(token);
-        Optional<Caller> caller = isValidInFile(hash, now) ? Optional.of(Caller.OPERATOR) : now.byTokenHash(hash);
+        Optional<Caller> caller = now.cluster().isImported() ? now.byTokenHash(hash) : beforeImport(hash, now);
         if (isUse && caller.isPresent()) {
             uses.add(hash, System.currentTimeMillis());
         }
         return caller;
     }
 
-    private boolean isValidInFile(ByteString hash, AccessPolicy now) {
-        if (tokens.isEmpty()) {
-            return false;
-        }
-        String digits = HexFormat.of().formatHex(hash.toByteArray());
-        return tokens.get().content().hashes().contains(digits)
-                && !now.withdrawn().contains(digits);
+    private Optional<Caller> beforeImport(ByteString hash, AccessPolicy now) {
+        return now.byTokenHash(hash).or(() -> {
+            String digits = HexFormat.of().formatHex(hash.toByteArray());
+            return tokenFile()
+                    .map(it -> it.principals().get(digits))
+                    .filter(_ -> !now.cluster().withdrawn().contains(digits))
+                    .map(it -> new Caller(Caller.OPERATOR.name(), it.getPermissionsList(), false));
+        });
+    }
+
+    /** {@return the token by which the nodes recognize each other until they have a secret in their state} */
+    private Optional<String> ownToken() {
+        return tokens.filter(_ -> !policy.cluster().isImported()).flatMap(AccessTokens::own);
+    }
+
+    /** {@return how many imported tokens the file of this node has lost, although they are still valid} */
+    public int tokensLeftInState() {
+        ClusterRecords records = policy.cluster();
+        return (int) tokenFile().filter(_ -> records.isImported()).stream()
+                .flatMap(file -> records.fileTokens().stream()
+                        .filter(it -> !file.principals().containsKey(it)))
+                .count();
     }
 
     /**
@@ -432,7 +420,7 @@ public final class AccessControl {
 
     /** {@return whether the cluster has a principal with this name} */
     public boolean isPrincipal(String name) {
-        return policy.byName(name).isPresent();
+        return policy.byName(name).isPresent() || policy.suspended().contains(name);
     }
 
     /** {@return whether no request needs credentials, and nobody has any} */
@@ -500,10 +488,7 @@ public final class AccessControl {
 
     /** {@return a value that is equal for two calls to which {@link #nodeCredentials} adds the same headers} */
     public Object credentialsOf(CallOptions options) {
-        return List.of(
-                Optional.ofNullable(options.getOption(FORWARDING)),
-                tokens.flatMap(AccessTokens::own),
-                policy.nodeSecret());
+        return List.of(Optional.ofNullable(options.getOption(FORWARDING)), ownToken(), policy.nodeSecret());
     }
 
     /** {@return an interceptor that proves to other nodes that a call comes from a node} */
@@ -515,8 +500,8 @@ public final class AccessControl {
                 Forwarding forwarding = options.getOption(FORWARDING);
                 String principal = forwarding == null ? "" : forwarding.caller().principal();
                 // The token of this node would give a principal all rights at a node that does not know the secret.
-                Metadata headers = tokens.filter(it -> principal.isEmpty())
-                        .flatMap(AccessTokens::own)
+                Metadata headers = ownToken()
+                        .filter(_ -> principal.isEmpty())
                         .map(AccessControl::headers)
                         .orElseGet(Metadata::new);
                 if (forwarding != null) {

@@ -1,5 +1,13 @@
 package io.holdfast.server.access;
 
+import static io.holdfast.server.access.StoredTimes.BACKUPS_BEGUN;
+import static io.holdfast.server.access.StoredTimes.BACKUP_FETCHED;
+import static io.holdfast.server.access.StoredTimes.EXPOSED;
+import static io.holdfast.server.access.StoredTimes.FILE_TOKEN;
+import static io.holdfast.server.access.StoredTimes.IMPORTED;
+import static io.holdfast.server.access.StoredTimes.REMOVED_HOST;
+import static io.holdfast.server.access.StoredTimes.USED;
+import static io.holdfast.server.access.StoredTimes.WITHDRAWN;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import com.google.protobuf.ByteString;
@@ -15,10 +23,13 @@ import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.KeyspaceType;
 import io.holdfast.core.keyspace.LeaseRights;
 import io.holdfast.core.model.Bytes;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.internal.v1.AccessReport;
 import io.holdfast.internal.v1.AccessState;
+import io.holdfast.internal.v1.ClusterNote;
+import io.holdfast.internal.v1.MemberRecord;
 import io.holdfast.internal.v1.RestoreProgress;
 import io.holdfast.internal.v1.RestoreReport;
 import io.holdfast.internal.v1.TimedName;
@@ -39,7 +50,9 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The principals as part of the replicated state. A pure function of its commands, like the lock table. */
+/**
+ * The principals and the members as part of the replicated state. A pure function of its commands, like the lock table.
+ */
 public final class AccessKeyspace implements HostedKeyspace {
     /** Creates the keyspace in a lock table. */
     public static final KeyspaceType TYPE = new KeyspaceType() {
@@ -89,25 +102,25 @@ public final class AccessKeyspace implements HostedKeyspace {
     /** The last word of the settings if ids are bound. Older versions have no such word. */
     private static final String BOUND = "bound";
 
-    // Each of these records contains a time, in ms since 1970.
-    private static final String WITHDRAWN = "withdrawn:";
-    private static final String REMOVED_HOST = "removed-host:";
-    private static final String USED = "used:";
-    private static final String FILE_TOKEN = "file-token:";
-    private static final String EXPOSED = "exposed:";
-
-    /** The record with the {@link RestoreProgress}. */
+    /** The record with the {@link RestoreProgress} of 0.8.0. */
     private static final String RESTORE = "restore";
 
     /** The first word of a command with an {@link AccessReport}. Other commands begin with a number. */
     private static final String REPORT = "report ";
+
+    /** The first word of a report with a {@link ClusterNote}. */
+    private static final String NOTE = "note ";
+
+    private static final AccessRule EVERYTHING =
+            AccessRule.newBuilder().setPermission(AccessRule.Permission.ADMIN).build();
 
     private static final String UNKNOWN_CHANGE = "INVALID_FIELD this version does not know the change";
 
     private final KeyspaceLocks locks;
     private final NavigableMap<String, Principal> principals = new TreeMap<>();
     private final TreeSet<String> dirty = new TreeSet<>();
-    private final NavigableMap<String, Long> times = new TreeMap<>();
+    private final StoredTimes times = new StoredTimes(dirty::add);
+    private final StoredMembers members = new StoredMembers(times, dirty::add);
     private RestoreProgress restore = RestoreProgress.getDefaultInstance();
     private long revision;
     private String nodeSecret = "";
@@ -131,8 +144,10 @@ public final class AccessKeyspace implements HostedKeyspace {
             put(id.substring(PRINCIPAL.length()), parse(Principal.parser(), content));
         } else if (id.equals(RESTORE)) {
             restore = parse(RestoreProgress.parser(), content);
-        } else if (Stream.of(WITHDRAWN, REMOVED_HOST, USED, FILE_TOKEN, EXPOSED).anyMatch(id::startsWith)) {
-            times.put(id, Long.parseLong(content));
+        } else if (id.startsWith(StoredMembers.RECORD)) {
+            members.load(parse(MemberRecord.parser(), content));
+        } else if (StoredTimes.isId(id)) {
+            times.load(id, Long.parseLong(content));
         } else {
             throw new IllegalArgumentException("unknown record '" + id + "'");
         }
@@ -165,17 +180,26 @@ public final class AccessKeyspace implements HostedKeyspace {
     /** {@return the command for a report, whose principals must be readable} Otherwise like {@link #encode}. */
     public static Command report(AccessReport report, long wallTimeMillis, String secret) {
         return new Command.OnKeyspace(
-                TYPE.id(), new Bytes(REPORT + wallTimeMillis + " " + secret + " " + text(report.toByteString())));
+                TYPE.id(),
+                new Bytes((report.hasNote() ? NOTE : REPORT) + wallTimeMillis + " " + secret + " "
+                        + text(report.toByteString())));
     }
 
-    /** {@return what {@link AccessPolicy#withdrawn} contains after the removal of a member} */
+    /** {@return what a report withdraws before the removal of a member} */
     public static String markOfMember(String nodeId) {
-        return "member:" + nodeId;
+        return StoredTimes.MEMBER + nodeId;
     }
 
-    /** {@return whether a command changes the permissions} */
+    /** {@return whether a command changes the {@link #policy}} */
     public static boolean isChange(Command command) {
         return command instanceof Command.OnKeyspace it && it.keyspace().equals(TYPE.id());
+    }
+
+    /** {@return whether a command can change what clients may do} */
+    public static boolean concernsClients(Command command) {
+        return command instanceof Command.OnKeyspace it
+                && isChange(it)
+                && !it.command().latin1().startsWith(NOTE);
     }
 
     /** {@return the reason and the message of a refusal; empty if the change was made} */
@@ -203,22 +227,24 @@ public final class AccessKeyspace implements HostedKeyspace {
                         .clearTokens()
                         .addAllTokens(principal.getTokensList().stream()
                                 .map(it -> it.toBuilder()
-                                        .setLastUsedWallTimeMs(times.getOrDefault(USED + hashOf(it), 0L))
+                                        .setLastUsedWallTimeMs(
+                                                times.get(USED + hashOf(it)).orElse(0L))
                                         .build())
                                 .toList())
                         .build())
                 .toList();
     }
 
-    /** {@return the valid tokens in the files of the nodes, sorted by hash} */
+    /** {@return the valid tokens from the files of the nodes, sorted by hash} */
     public List<FileToken> fileTokens() {
-        return timesOf(FILE_TOKEN).stream()
+        return times.of(FILE_TOKEN).entrySet().stream()
                 .map(it -> FileToken.newBuilder()
                         .setToken(PrincipalToken.newBuilder()
-                                .setSha256(ByteString.fromHex(it.getName()))
-                                .setAddedWallTimeMs(it.getWallTimeMs())
-                                .setLastUsedWallTimeMs(times.getOrDefault(USED + it.getName(), 0L)))
-                        .setIsExposed(times.containsKey(EXPOSED + it.getName()))
+                                .setSha256(ByteString.fromHex(it.getKey()))
+                                .setAddedWallTimeMs(it.getValue())
+                                .setLastUsedWallTimeMs(
+                                        times.get(USED + it.getKey()).orElse(0L)))
+                        .setIsExposed(times.has(EXPOSED + it.getKey()))
                         .build())
                 .toList();
     }
@@ -236,6 +262,11 @@ public final class AccessKeyspace implements HostedKeyspace {
                     takeReport(text.substring(REPORT.length()).split(" ", 3), budget)));
         }
         chargeNewPolicy(budget);
+        if (text.startsWith(NOTE)) {
+            String[] parts = text.split(" ", 4);
+            takeNote(parse(AccessReport.parser(), parts[3]).getNote(), Long.parseLong(parts[1]));
+            return new Outcome.KeyspaceReply(new Bytes(""));
+        }
         String[] parts = text.split(" ", 3);
         ChangeAccessRequest change = parse(ChangeAccessRequest.parser(), parts[2]);
         String refusal = switch (change.getChangeCase()) {
@@ -247,6 +278,14 @@ public final class AccessKeyspace implements HostedKeyspace {
             case REMOVE_TOKEN -> removeToken(change.getRemoveToken());
             case IS_REQUIRED -> require(change.getIsRequired());
             case ARE_IDS_BOUND -> bindIds(change.getAreIdsBound());
+            case RESUME -> hasAccessOnlyInState() ? suspendAll(false) : UNKNOWN_CHANGE;
+            case RECOVER_ADMINISTRATOR ->
+                hasAccessOnlyInState()
+                        ? recover(
+                                change.getRecoverAdministrator().getName(),
+                                change.getRecoverAdministrator().getSha256(),
+                                Long.parseLong(parts[0]))
+                        : UNKNOWN_CHANGE;
             case CHANGE_NOT_SET -> UNKNOWN_CHANGE;
         };
         if (refusal.isEmpty()) {
@@ -268,7 +307,7 @@ public final class AccessKeyspace implements HostedKeyspace {
      * the budget, because an administrator must always be able to withdraw a token.
      */
     private void chargeNewPolicy(Budget budget) {
-        long elements = times.size();
+        long elements = times.ids().size() + members.all().size();
         for (Principal principal : principals.values()) {
             elements += 1L + principal.getTokensCount() + principal.getPermissionsCount();
         }
@@ -281,17 +320,20 @@ public final class AccessKeyspace implements HostedKeyspace {
         dirty.add(SETTINGS);
         policy = newPolicy();
         for (String prefix : List.of(FILE_TOKEN, EXPOSED, USED)) {
-            for (TimedName time : timesOf(prefix)) {
-                if (!isValidToken(time.getName())) {
-                    removeTime(prefix + time.getName(), time.getWallTimeMs());
-                }
-            }
+            times.of(prefix).keySet().stream()
+                    .filter(hash -> !isValidToken(hash))
+                    .forEach(hash -> times.remove(prefix + hash));
         }
+        policy = newPolicy();
     }
 
     private boolean isValidToken(String hash) {
-        return policy.byTokenHash(ByteString.fromHex(hash)).isPresent()
-                || (times.containsKey(FILE_TOKEN + hash) && !times.containsKey(WITHDRAWN + hash));
+        return policy.ownerOf(ByteString.fromHex(hash)).isPresent()
+                || (times.has(FILE_TOKEN + hash) && !times.has(WITHDRAWN + hash) && !times.has(IMPORTED));
+    }
+
+    private boolean hasAccessOnlyInState() {
+        return locks.featureLevel() >= FeatureLevel.ACCESS_ONLY_IN_STATE;
     }
 
     // ---- reports of nodes
@@ -307,6 +349,9 @@ public final class AccessKeyspace implements HostedKeyspace {
                 && report.getRestore().hasNewer()
                 && report.getRestore().getBaseRevision() != revision) {
             return "NO_LEADER the permissions have just changed; try again";
+        }
+        if (report.getImportedPrincipalsCount() > 0 && times.has(IMPORTED)) {
+            return "";
         }
         boolean changesAccess = !report.toBuilder()
                 .clearUses()
@@ -324,12 +369,29 @@ public final class AccessKeyspace implements HostedKeyspace {
         report.getExposedTokensList().forEach(it -> addUnlessWithdrawn(EXPOSED, it, now));
         for (TimedName use : report.getUsesList()) {
             if (isValidToken(use.getName())) {
-                raiseTime(USED + use.getName(), use.getWallTimeMs());
+                times.raise(USED + use.getName(), use.getWallTimeMs());
             }
         }
-        report.getWithdrawnList().forEach(it -> raiseTime(WITHDRAWN + it, now));
-        report.getRemovedHostsList().forEach(it -> raiseTime(REMOVED_HOST + it, now));
-        report.getReturnedHostsList().forEach(it -> removeTime(REMOVED_HOST + it.getName(), it.getWallTimeMs()));
+        report.getWithdrawnList().forEach(it -> times.raise(WITHDRAWN + it, now));
+        report.getRemovedHostsList().forEach(it -> times.raise(REMOVED_HOST + it, now));
+        report.getReturnedHostsList().stream()
+                .filter(it -> times.get(REMOVED_HOST + it.getName()).equals(Optional.of(it.getWallTimeMs())))
+                .forEach(it -> times.remove(REMOVED_HOST + it.getName()));
+        if (report.hasRecovery()) {
+            String refusal = recover(
+                    report.getRecovery().getName(),
+                    ByteString.fromHex(report.getRecovery().getToken()),
+                    now);
+            if (!refusal.isEmpty()) {
+                return refusal;
+            }
+        }
+        if (report.getImportedPrincipalsCount() > 0) {
+            importTokens(report.getImportedPrincipalsList(), now);
+        }
+        if (report.getSuspends()) {
+            var _ = suspendAll(true);
+        }
         if (changesAccess) {
             if (revision == 0) {
                 var unused = bindIds(true);
@@ -343,39 +405,81 @@ public final class AccessKeyspace implements HostedKeyspace {
     }
 
     private void addUnlessWithdrawn(String prefix, String hash, long millis) {
-        if (!times.containsKey(WITHDRAWN + hash) && !times.containsKey(prefix + hash)) {
-            raiseTime(prefix + hash, millis);
+        if (!times.has(WITHDRAWN + hash) && !times.has(prefix + hash)) {
+            times.raise(prefix + hash, millis);
         }
     }
 
-    private void raiseTime(String id, long millis) {
-        times.merge(id, millis, Math::max);
-        dirty.add(id);
-    }
-
-    private void removeTime(String id, long millis) {
-        if (times.remove(id, millis)) {
-            dirty.add(id);
+    private void takeNote(ClusterNote note, long now) {
+        members.apply(note, now);
+        if (note.getHasBackups() && !times.has(BACKUPS_BEGUN)) {
+            times.raise(BACKUPS_BEGUN, now);
         }
+        if (note.getIsBackupFetched()) {
+            times.raise(BACKUP_FETCHED, now);
+        }
+        policy = newPolicy();
     }
 
-    private List<TimedName> timesOf(String prefix) {
-        return times.subMap(prefix, prefix + Character.MAX_VALUE).entrySet().stream()
-                .map(it -> TimedName.newBuilder()
-                        .setName(it.getKey().substring(prefix.length()))
-                        .setWallTimeMs(it.getValue())
-                        .build())
-                .toList();
+    /** Each principal has one token. One that the state knows stays as it is, and no name is taken over. */
+    private void importTokens(List<ByteString> encoded, long now) {
+        for (ByteString it : encoded) {
+            Principal.Builder principal = parse(Principal.parser(), text(it)).toBuilder();
+            PrincipalToken token =
+                    principal.getTokensBuilder(0).setAddedWallTimeMs(now).build();
+            if (times.has(WITHDRAWN + hashOf(token))
+                    || policy.ownerOf(token.getSha256()).isPresent()) {
+                continue;
+            }
+            if (principals.containsKey(principal.getName())) {
+                principal.setName("imported-" + hashOf(token).substring(0, 12));
+            }
+            store(principal.getName(), principal.build());
+            if (principal.getPermissionsList().contains(EVERYTHING)) {
+                addUnlessWithdrawn(FILE_TOKEN, hashOf(token), now);
+            }
+        }
+        times.raise(IMPORTED, now);
+        var _ = require(true);
     }
 
-    /** The newest state of a host replaces that of the backup. What any host knows as removed stays removed. */
+    private String suspendAll(boolean isSuspended) {
+        for (Principal principal : List.copyOf(principals.values())) {
+            if (principal.getIsSuspended() != isSuspended) {
+                store(
+                        principal.getName(),
+                        principal.toBuilder().setIsSuspended(isSuspended).build());
+            }
+        }
+        return "";
+    }
+
+    /** No limit applies, because this is the way back for an operator who is locked out. */
+    private String recover(String name, ByteString sha256, long now) {
+        if (!policy.ownerOf(sha256).orElse(name).equals(name)) {
+            return "INVALID_FIELD the access token belongs to another principal";
+        }
+        store(
+                name,
+                Principal.newBuilder()
+                        .setName(name)
+                        .addPermissions(EVERYTHING)
+                        .addTokens(PrincipalToken.newBuilder().setSha256(sha256).setAddedWallTimeMs(now))
+                        .build());
+        return "";
+    }
+
+    /**
+     * Replays a restore of 0.8.0. The newest state of a host replaces that of the backup. What any host knows as
+     * removed stays removed.
+     */
     private void takeRestore(RestoreReport report, long now) {
         if (restore.getIndex() < report.getIndex()) {
             restore = RestoreProgress.newBuilder().setIndex(report.getIndex()).build();
         }
         AccessState newer = report.getNewer();
-        newer.getWithdrawnList().forEach(it -> raiseTime(WITHDRAWN + it, now));
-        newer.getRemovedHostsList().forEach(it -> raiseTime(REMOVED_HOST + it.getName(), now));
+        newer.getWithdrawnList().forEach(it -> times.raise(WITHDRAWN + it, now));
+        newer.getRemovedHostsList().forEach(it -> times.raise(REMOVED_HOST + it.getName(), now));
         if (newer.getRevision() > restore.getKnownRevision()) {
             report.getDeletedPrincipalsList().forEach(name -> store(name, null));
             for (ByteString encoded : newer.getPrincipalsList()) {
@@ -462,7 +566,7 @@ public final class AccessKeyspace implements HostedKeyspace {
         if (principal.getTokensCount() >= MAX_TOKENS) {
             return "LIMIT_REACHED limit reached: a principal can have at most " + MAX_TOKENS + " access tokens";
         }
-        if (policy.byTokenHash(sha256).isPresent()) {
+        if (policy.ownerOf(sha256).isPresent()) {
             return "INVALID_FIELD the access token belongs to another principal";
         }
         return replace(principal.toBuilder()
@@ -542,7 +646,9 @@ public final class AccessKeyspace implements HostedKeyspace {
 
     @Override
     public long bytes() {
-        return bytes + (long) PART_BYTES * times.size();
+        return bytes
+                + (long) PART_BYTES * times.ids().size()
+                + (long) PRINCIPAL_BYTES * members.all().size();
     }
 
     private String lastAdministrator() {
@@ -572,17 +678,8 @@ public final class AccessKeyspace implements HostedKeyspace {
     private AccessPolicy newPolicy() {
         return new AccessPolicy(
                 principals.values(),
-                AccessState.newBuilder()
-                        .setRevision(revision)
-                        .setNodeSecret(nodeSecret)
-                        .setIsRequired(isRequired)
-                        .setAreIdsBound(areIdsBound)
-                        .addAllWithdrawn(timesOf(WITHDRAWN).stream()
-                                .map(TimedName::getName)
-                                .toList())
-                        .addAllRemovedHosts(timesOf(REMOVED_HOST))
-                        .build(),
-                restore);
+                new AccessPolicy.Settings(revision, nodeSecret, isRequired, areIdsBound),
+                ClusterRecords.of(members.all(), times));
     }
 
     /** Does nothing, because principals are no locks. */
@@ -605,10 +702,11 @@ public final class AccessKeyspace implements HostedKeyspace {
     @Override
     public Iterable<Map.Entry<String, String>> records() {
         return () -> Stream.of(
+                        members.all().keySet().stream().map(id -> StoredMembers.RECORD + id),
                         principals.keySet().stream().map(name -> PRINCIPAL + name),
                         Stream.of(RESTORE).filter(id -> restore.getIndex() != 0),
                         Stream.of(SETTINGS).filter(id -> revision > 0),
-                        times.keySet().stream())
+                        times.ids().stream())
                 .flatMap(ids -> ids)
                 .map(id -> Map.entry(id, record(id).orElseThrow()))
                 .iterator();
@@ -618,8 +716,12 @@ public final class AccessKeyspace implements HostedKeyspace {
         if (id.equals(RESTORE)) {
             return Optional.of(text(restore.toByteString()));
         }
-        if (!id.equals(SETTINGS) && !id.startsWith(PRINCIPAL)) {
-            return Optional.ofNullable(times.get(id)).map(String::valueOf);
+        if (id.startsWith(StoredMembers.RECORD)) {
+            return Optional.ofNullable(members.all().get(id.substring(StoredMembers.RECORD.length())))
+                    .map(it -> text(it.toByteString()));
+        }
+        if (StoredTimes.isId(id)) {
+            return times.get(id).map(String::valueOf);
         }
         return id.equals(SETTINGS)
                 ? Optional.of(revision + " " + nodeSecret + " " + isRequired + (areIdsBound ? " " + BOUND : ""))
@@ -629,7 +731,7 @@ public final class AccessKeyspace implements HostedKeyspace {
 
     @Override
     public long digest() {
-        if (revision == 0 && times.isEmpty()) {
+        if (revision == 0 && times.ids().isEmpty() && members.all().isEmpty()) {
             return 0;
         }
         Digest digest = new Digest();

@@ -2,9 +2,6 @@ package io.holdfast.server.access;
 
 import com.google.protobuf.ByteString;
 import io.holdfast.core.keyspace.LeaseRights;
-import io.holdfast.internal.v1.AccessState;
-import io.holdfast.internal.v1.RestoreProgress;
-import io.holdfast.internal.v1.TimedName;
 import io.holdfast.v1.AccessRule;
 import io.holdfast.v1.Principal;
 import io.holdfast.v1.PrincipalToken;
@@ -12,6 +9,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +17,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 public final class AccessPolicy {
     /** A cluster without principals. */
     public static final AccessPolicy NONE =
-            new AccessPolicy(List.of(), AccessState.getDefaultInstance(), RestoreProgress.getDefaultInstance());
+            new AccessPolicy(List.of(), new Settings(0, "", false, false), ClusterRecords.NONE);
 
     /** The warning begins this long before a token expires, but not before the last third of its life. */
     private static final long NOTICE_MILLIS = Duration.ofDays(30).toMillis();
@@ -39,13 +38,12 @@ public final class AccessPolicy {
     private final NavigableMap<Long, List<PrincipalToken>> byEnd;
 
     private final Map<String, LeaseRights> rights = new ConcurrentHashMap<>();
-    private final List<Principal> principals;
+    /** The names of the suspended principals by the hashes of their tokens. The other maps lack them. */
+    private final Map<ByteString, String> suspendedTokens;
 
-    /** Without the principals. */
-    private final AccessState settings;
-
-    private final Set<String> withdrawn;
-    private final RestoreProgress restore;
+    private final Set<String> suspended;
+    private final Settings settings;
+    private final ClusterRecords cluster;
 
     /** Tokens that end at this time or earlier are refused. Always 0 in the replicated state, which has no clock. */
     private final long expiredUpTo;
@@ -55,11 +53,20 @@ public final class AccessPolicy {
 
     private record Credential(Caller caller, long endMillis) {}
 
-    AccessPolicy(Collection<Principal> principals, AccessState settings, RestoreProgress restore) {
+    record Settings(long revision, String nodeSecret, boolean isRequired, boolean areIdsBound) {}
+
+    AccessPolicy(Collection<Principal> principals, Settings settings, ClusterRecords cluster) {
+        suspendedTokens = new HashMap<>();
+        suspended = new TreeSet<>();
         byName = new HashMap<>();
         byTokenHash = new HashMap<>();
         byEnd = new TreeMap<>();
         for (Principal principal : principals) {
+            if (principal.getIsSuspended()) {
+                suspended.add(principal.getName());
+                principal.getTokensList().forEach(it -> suspendedTokens.put(it.getSha256(), principal.getName()));
+                continue;
+            }
             Caller caller = new Caller(principal.getName(), principal.getPermissionsList(), false);
             byName.put(principal.getName(), caller);
             for (PrincipalToken token : principal.getTokensList()) {
@@ -70,10 +77,8 @@ public final class AccessPolicy {
                 }
             }
         }
-        this.principals = List.copyOf(principals);
         this.settings = settings;
-        this.withdrawn = Set.copyOf(settings.getWithdrawnList());
-        this.restore = restore;
+        this.cluster = cluster;
         this.expiredUpTo = 0;
     }
 
@@ -81,10 +86,10 @@ public final class AccessPolicy {
         this.byName = stored.byName;
         this.byTokenHash = stored.byTokenHash;
         this.byEnd = stored.byEnd;
-        this.principals = stored.principals;
+        this.suspendedTokens = stored.suspendedTokens;
+        this.suspended = stored.suspended;
         this.settings = stored.settings;
-        this.withdrawn = stored.withdrawn;
-        this.restore = stored.restore;
+        this.cluster = stored.cluster;
         this.expiredUpTo = expiredUpTo;
     }
 
@@ -135,19 +140,31 @@ public final class AccessPolicy {
         return found != null && found.endMillis > expiredUpTo ? Optional.of(found.caller) : Optional.empty();
     }
 
+    /** {@return the name of the principal that has a token, also if that has expired or is suspended} */
+    Optional<String> ownerOf(ByteString sha256) {
+        return Optional.ofNullable(byTokenHash.get(sha256))
+                .map(it -> it.caller.name())
+                .or(() -> Optional.ofNullable(suspendedTokens.get(sha256)));
+    }
+
+    /** {@return the names of the principals that a restore has suspended} */
+    public Set<String> suspended() {
+        return Collections.unmodifiableSet(suspended);
+    }
+
     /** {@return whether there are no principals} */
     public boolean isEmpty() {
-        return byName.isEmpty();
+        return byName.isEmpty() && suspended.isEmpty();
     }
 
     /** {@return whether requests without credentials are refused} */
     public boolean isRequired() {
-        return settings.getIsRequired();
+        return settings.isRequired();
     }
 
     /** {@return whether a principal may not use the sessions and holds of other principals} */
     public boolean areIdsBound() {
-        return settings.getAreIdsBound();
+        return settings.areIdsBound();
     }
 
     /** {@return the sessions and holds that a principal may use}. Computed on first use, to keep changes quick. */
@@ -160,34 +177,16 @@ public final class AccessPolicy {
 
     /** {@return the number of changes that have led to these permissions} */
     public long revision() {
-        return settings.getRevision();
+        return settings.revision();
     }
 
     /** {@return a secret that the nodes and the backups contain; empty if access has never changed} */
     public String nodeSecret() {
-        return settings.getNodeSecret();
+        return settings.nodeSecret();
     }
 
-    /** {@return the hashes of the file tokens and keys that are refused for good, and the marks of removed members} */
-    public Set<String> withdrawn() {
-        return withdrawn;
-    }
-
-    /** {@return the hosts of removed members, with the time of the removal} */
-    public List<TimedName> removedHosts() {
-        return settings.getRemovedHostsList();
-    }
-
-    /** {@return which hosts have reported what they knew before the last restore} */
-    public RestoreProgress restore() {
-        return restore;
-    }
-
-    /** {@return these permissions in the form that a node remembers} */
-    public AccessState state() {
-        return settings.toBuilder()
-                .addAllPrincipals(
-                        principals.stream().map(Principal::toByteString).toList())
-                .build();
+    /** {@return the rest of the replicated state that concerns access} */
+    public ClusterRecords cluster() {
+        return cluster;
     }
 }

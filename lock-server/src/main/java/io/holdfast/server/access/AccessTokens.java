@@ -3,9 +3,14 @@ package io.holdfast.server.access;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.hash.Hashing;
+import com.google.protobuf.ByteString;
+import io.holdfast.internal.v1.AccessReport;
 import io.holdfast.protocol.AccessTokenLines;
 import io.holdfast.protocol.InvisibleCharacters;
-import io.holdfast.statemachine.ratis.identity.FormerMembers;
+import io.holdfast.server.config.Names;
+import io.holdfast.v1.AccessRule;
+import io.holdfast.v1.Principal;
+import io.holdfast.v1.PrincipalToken;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,41 +18,39 @@ import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file {@code access.tokens}. Reads it again when it has changed. Thread safe.
+ * The file {@code access.tokens}, which a cluster imports once as its first principals. Until then, its tokens are
+ * valid at this node. Reads the file again when it has changed. Thread safe.
  *
- * <p>A line has a token, or {@code sha256 HASH} for a token that the host cannot use itself. {@code holdfast init} adds
- * {@code withdrawn HASH} for each former token, {@code host ID KEY} for each member, and {@code removed ID KEY} for
- * each former one. A token with a line {@code metrics HASH} can only read {@code /metrics}. See
- * {@link FormerMembers#keyOf}.
+ * <p>A line has the token of an administrator, or {@code sha256 HASH} for a token that the host cannot use itself.
+ * {@code principal NAME PERMISSION HASH} also names the principal, and its permission: {@code admin} or {@code none}.
+ * Files of 0.8.0 also have the lines {@code metrics HASH}, {@code withdrawn HASH}, {@code host ID KEY} and
+ * {@code removed ID KEY}.
  */
 public final class AccessTokens {
-    /** In a file of {@code holdfast init}, the token below this line is the only one that hosts get written out. */
-    public static final String NODES = "# the nodes";
-
-    /** With this line, {@code holdfast init} records that no host has had a token of the operator. */
-    public static final String UNEXPOSED =
-            "# Keep this line for 'holdfast init'. Hosts have only had hashes of the operator's tokens.";
-
     private static final Logger LOG = LoggerFactory.getLogger(AccessTokens.class);
     private static final Pattern FORM = Pattern.compile("[!-~]{16,256}");
     private static final Pattern HASH = Pattern.compile("(sha256|withdrawn|metrics) +([0-9a-f]{64})");
     private static final Pattern HOST = Pattern.compile("(host|removed) +([!-~]{1,64}) +([0-9a-f]{64})");
+    private static final Pattern PRINCIPAL = Pattern.compile("principal +(\\S+) +(admin|none) +([0-9a-f]{64})");
+    private static final int MAX_TOKENS = 1_000;
+    private static final int ID_DIGITS = 12;
     private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final Path file;
-    private final boolean isOfNode;
 
     // Both are written with this object's lock held.
     private volatile Content accepted;
@@ -57,25 +60,37 @@ public final class AccessTokens {
      * The content of the file.
      *
      * @param tokens the tokens that are written out
-     * @param hashes the hashes of all valid tokens
+     * @param principals a principal for each valid token, by the hash of that token
      * @param withdrawn the hashes of tokens that must never work again
-     * @param ofMetrics the hashes of tokens that can only read the metrics
-     * @param hosts the ids of members by their keys
-     * @param removedHosts the same for former members
+     * @param removedHosts the ids of former members by their keys
      */
     public record Content(
             FileTime changed,
             List<String> tokens,
-            Set<String> hashes,
+            Map<String, Principal> principals,
             Set<String> withdrawn,
-            Set<String> ofMetrics,
-            Map<String, String> hosts,
-            Map<String, String> removedHosts) {}
+            Map<String, String> removedHosts) {
+        /**
+         * {@return the report that imports this content}
+         *
+         * @param isMember tells by its id whether a node is still a member, whose key must then stay valid
+         */
+        public AccessReport toImport(Predicate<String> isMember) {
+            AccessReport.Builder report = AccessReport.newBuilder().addAllWithdrawn(withdrawn);
+            principals.values().forEach(it -> report.addImportedPrincipals(it.toByteString()));
+            tokens.forEach(it -> report.addExposedTokens(hash(it)));
+            removedHosts.forEach((key, id) -> {
+                if (!isMember.test(id)) {
+                    report.addWithdrawn(key);
+                }
+            });
+            return report.build();
+        }
+    }
 
-    private AccessTokens(Path file, boolean isOfNode) throws IOException {
+    private AccessTokens(Path file) throws IOException {
         this.file = file;
-        this.isOfNode = isOfNode;
-        this.accepted = read(file, isOfNode);
+        this.accepted = read(file);
     }
 
     /**
@@ -84,28 +99,10 @@ public final class AccessTokens {
      * @throws IOException if the file cannot be read, contains no token, or contains an invalid one
      */
     public static AccessTokens in(Path file) throws IOException {
-        return new AccessTokens(file, false);
+        return new AccessTokens(file);
     }
 
-    /** Reads a file like {@link #in}, but refuses the one that must stay in the folder of {@code holdfast init}. */
-    static AccessTokens ofNode(Path file) throws IOException {
-        return new AccessTokens(file, true);
-    }
-
-    /** {@return the token below the line {@link #NODES}} */
-    public static Optional<String> tokenOfNodes(List<String> lines) {
-        int title = lines.indexOf(NODES);
-        return title < 0
-                ? Optional.empty()
-                : lines.stream()
-                        .skip(title + 1L)
-                        .limit(1)
-                        .map(String::strip)
-                        .filter(it -> it.matches("[!-~&&[^#]][!-~]+"))
-                        .findFirst();
-    }
-
-    /** {@return the first token that is written out, which this node sends to the others} */
+    /** {@return the first token that is written out, which this node sends to the others before the import} */
     Optional<String> own() {
         return content().tokens().stream().findFirst();
     }
@@ -124,25 +121,19 @@ public final class AccessTokens {
             checkedAtNanos = System.nanoTime();
             try {
                 if (!Files.getLastModifiedTime(file).equals(accepted.changed())) {
-                    accepted = read(file, isOfNode);
-                    LOG.info(
-                            "{} has {} access tokens now",
-                            file,
-                            accepted.hashes().size());
+                    accepted = read(file);
                 }
             } catch (IOException e) {
-                LOG.error("Cannot read the changed access tokens; the previous ones stay valid: {}", e.getMessage());
+                LOG.error("Cannot read the changed access tokens; the previous ones are used: {}", e.getMessage());
             }
         }
     }
 
-    private static Content read(Path file, boolean isOfNode) throws IOException {
+    private static Content read(Path file) throws IOException {
         FileTime changed = Files.getLastModifiedTime(file);
         List<String> tokens = new ArrayList<>();
-        Set<String> hashes = new TreeSet<>();
+        Map<String, Principal> principals = new TreeMap<>();
         Set<String> withdrawn = new TreeSet<>();
-        Set<String> ofMetrics = new TreeSet<>();
-        Map<String, String> hosts = new TreeMap<>();
         Map<String, String> removedHosts = new TreeMap<>();
         List<String> lines = AccessTokenLines.read(file);
         for (int i = 0; i < lines.size(); i++) {
@@ -150,19 +141,25 @@ public final class AccessTokens {
             if (line.isEmpty()) {
                 continue;
             }
+            Matcher named = PRINCIPAL.matcher(line);
+            if (named.matches() && Names.isName(named.group(1))) {
+                principals.put(named.group(3), principal(named.group(1), named.group(2), named.group(3)));
+                continue;
+            }
             Matcher hash = HASH.matcher(line);
             if (hash.matches()) {
-                Set<String> kind = switch (hash.group(1)) {
-                    case "sha256" -> hashes;
-                    case "metrics" -> ofMetrics;
-                    default -> withdrawn;
-                };
-                kind.add(hash.group(2));
+                switch (hash.group(1)) {
+                    case "sha256" -> principals.put(hash.group(2), unnamed("admin", "admin", hash.group(2)));
+                    case "metrics" -> principals.putIfAbsent(hash.group(2), unnamed("metrics", "none", hash.group(2)));
+                    default -> withdrawn.add(hash.group(2));
+                }
                 continue;
             }
             Matcher host = HOST.matcher(line);
             if (host.matches()) {
-                (host.group(1).equals("host") ? hosts : removedHosts).put(host.group(3), host.group(2));
+                if (host.group(1).equals("removed")) {
+                    removedHosts.put(host.group(3), host.group(2));
+                }
                 continue;
             }
             if (!FORM.matcher(line).matches()) {
@@ -173,28 +170,35 @@ public final class AccessTokens {
                                 .orElse(""));
             }
             tokens.add(line);
-            hashes.add(hash(line));
+            principals.put(hash(line), unnamed("admin", "admin", hash(line)));
         }
-        hashes.removeAll(withdrawn);
-        ofMetrics.removeAll(withdrawn);
+        principals.keySet().removeAll(withdrawn);
         tokens.removeIf(it -> withdrawn.contains(hash(it)));
-        if (hashes.isEmpty()) {
+        if (principals.isEmpty()) {
             throw new IOException(file + " contains no access token; write one on each line");
         }
-        if (isOfNode) {
-            requireNoTokenOfOperator(file, tokens);
+        if (principals.size() > MAX_TOKENS) {
+            throw new IOException(
+                    file + " contains " + principals.size() + " access tokens; the limit is " + MAX_TOKENS);
         }
-        return new Content(changed, List.copyOf(tokens), hashes, withdrawn, ofMetrics, hosts, removedHosts);
+        return new Content(changed, List.copyOf(tokens), principals, withdrawn, removedHosts);
     }
 
-    /** {@code holdfast init} would later remove this host without replacing the tokens that it has. */
-    private static void requireNoTokenOfOperator(Path file, List<String> tokens) throws IOException {
-        List<String> lines = AccessTokenLines.withComments(file);
-        if (lines.contains(UNEXPOSED) && !tokenOfNodes(lines).stream().toList().containsAll(tokens)) {
-            throw new IOException(file + " is from 'holdfast init' and has a token of the operator in clear text, which"
-                    + " would give a removed host all permissions. Install access-tokens.hosts from the folder of init"
-                    + " under this name. When the cluster runs, replace the tokens with 'holdfast init --harden'");
+    /** A client certificate names a principal, so a name that the file does not state is one that nobody can expect. */
+    private static Principal unnamed(String kind, String permission, String hash) {
+        return principal(kind + "-" + hash.substring(0, ID_DIGITS), permission, hash);
+    }
+
+    private static Principal principal(String name, String permission, String hash) {
+        Principal.Builder principal = Principal.newBuilder()
+                .setName(name)
+                .addTokens(PrincipalToken.newBuilder().setSha256(ByteString.fromHex(hash)));
+        if (!permission.equals("none")) {
+            principal
+                    .addPermissionsBuilder()
+                    .setPermission(AccessRule.Permission.valueOf(permission.toUpperCase(Locale.ROOT)));
         }
+        return principal.build();
     }
 
     /** {@return the SHA-256 hash of a token, in hexadecimal digits} */

@@ -25,7 +25,13 @@ public record Caller(String name, List<AccessRule> rules, boolean isForwarded) {
     /** A request that was refused because of its credentials. */
     public static final Caller UNKNOWN = new Caller("", List.of(), false);
 
-    /** A request with a token from the file {@code access.tokens}. */
+    /** A request that proves with its TLS handshake that its sender has the key of {@code tls.ca}. */
+    static final Caller AUTHORITY = new Caller("(authority)", EVERYTHING, false);
+
+    /** {@code holdfast setup} on the host of a member or of an invited node. It can only see the state of the nodes. */
+    static final Caller HOST = new Caller("(host)", List.of(), false);
+
+    /** A request with an administrator's token from the file {@code access.tokens}, before its import. */
     public static final Caller OPERATOR = new Caller("(access.tokens)", EVERYTHING, false);
 
     /** A request with the certificate of a member, with {@code access.member-certificates: admin}. */
@@ -34,13 +40,6 @@ public record Caller(String name, List<AccessRule> rules, boolean isForwarded) {
     /** Copies the list. */
     public Caller {
         rules = List.copyOf(rules);
-    }
-
-    /**
-     * {@return {@code holdfast setup} on the host of a member} It can see the state of the nodes, and add that member.
-     */
-    static Caller host(String nodeId) {
-        return new Caller("(host " + nodeId + ")", List.of(), false);
     }
 
     /** {@return the name of the principal; empty if the caller is none} */

@@ -13,7 +13,6 @@ import io.holdfast.server.error.ApiException;
 import io.holdfast.v1.AccessRule.Permission;
 import io.holdfast.v1.AccessServiceGrpc;
 import io.holdfast.v1.AcquireRequest;
-import io.holdfast.v1.AddMemberRequest;
 import io.holdfast.v1.CallServiceGrpc;
 import io.holdfast.v1.ClusterServiceGrpc;
 import io.holdfast.v1.ErrorReason;
@@ -218,9 +217,6 @@ public final class MethodPermissions {
          */
         void require(Caller caller, Object request) {
             if (permission == Permission.PERMISSION_UNSPECIFIED || caller.isAdministrator()) {
-                return;
-            }
-            if (request instanceof AddMemberRequest add && caller.equals(Caller.host(add.getNodeId()))) {
                 return;
             }
             Collection<String> needed = prefixes.apply(request);

@@ -66,7 +66,7 @@ public final class PortSecurity {
 
     private static AccessTokens tokens(Path file) throws IOException {
         try {
-            return AccessTokens.ofNode(file);
+            return AccessTokens.in(file);
         } catch (IOException e) {
             throw new IOException("access.tokens: " + e.getMessage(), e);
         }

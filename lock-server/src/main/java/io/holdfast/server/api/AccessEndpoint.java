@@ -13,6 +13,7 @@ import io.holdfast.server.api.convert.RequestValidator;
 import io.holdfast.server.api.convert.ResponseMapper;
 import io.holdfast.server.config.Names;
 import io.holdfast.server.error.ApiException;
+import io.holdfast.server.membership.AccessReports;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import io.holdfast.server.routing.LeaderRouter;
@@ -28,15 +29,12 @@ import io.holdfast.v1.GetCallerRequest;
 import io.holdfast.v1.GetCallerResponse;
 import io.holdfast.v1.ListPrincipalsRequest;
 import io.holdfast.v1.ListPrincipalsResponse;
-import java.security.SecureRandom;
 import java.time.Instant;
-import java.util.HexFormat;
 import java.util.List;
 
 /** Implements the gRPC service for principals and their permissions. */
 final class AccessEndpoint extends AccessServiceGrpc.AccessServiceImplBase {
     private static final int HASH_BYTES = 32;
-    private static final int SECRET_BYTES = 32;
     private static final int MAX_RULES = 100;
     private static final int MAX_HELD_LOCKS = 1_000;
     private static final Instant LATEST_END = Instant.parse("+10000-01-01T00:00:00Z");
@@ -45,7 +43,6 @@ final class AccessEndpoint extends AccessServiceGrpc.AccessServiceImplBase {
     private final LeaderRouter router;
     private final LocalReads reads;
     private final ResponseMapper responses;
-    private final SecureRandom random = new SecureRandom();
 
     AccessEndpoint(ReplicatedStore store, LeaderRouter router, LocalReads reads, ResponseMapper responses) {
         this.store = store;
@@ -102,16 +99,15 @@ final class AccessEndpoint extends AccessServiceGrpc.AccessServiceImplBase {
             case ADD_TOKEN -> check(fields, "add_token", request.getAddToken());
             case ADD_EXPIRING_TOKEN -> check(fields, request.getAddExpiringToken());
             case REMOVE_TOKEN -> check(fields, "remove_token", request.getRemoveToken());
+            case RECOVER_ADMINISTRATOR -> check(fields, "recover_administrator", request.getRecoverAdministrator());
+            case RESUME -> fields.require(request.getResume(), "resume", "false", "true");
             case IS_REQUIRED, ARE_IDS_BOUND -> {}
             case CHANGE_NOT_SET -> fields.require(false, "change", "missing", "one of the fields of the request");
         }
         fields.done();
-        byte[] secret = new byte[SECRET_BYTES];
-        random.nextBytes(secret);
         return new Command.OnKeyspace(
                 AccessKeyspace.TYPE.id(),
-                AccessKeyspace.encode(
-                        request, System.currentTimeMillis(), HexFormat.of().formatHex(secret)));
+                AccessKeyspace.encode(request, System.currentTimeMillis(), AccessReports.newSecret()));
     }
 
     private static void check(RequestValidator fields, SetPermissions request) {

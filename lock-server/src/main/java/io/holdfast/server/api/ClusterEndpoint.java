@@ -15,6 +15,8 @@ import io.holdfast.server.backup.RestoreEpoch;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.error.StatusMapper;
 import io.holdfast.server.health.Health;
+import io.holdfast.server.membership.AccessReports;
+import io.holdfast.server.membership.MemberChanges;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import io.holdfast.server.routing.CallAnswers;
@@ -25,7 +27,6 @@ import io.holdfast.server.routing.LeaderRouter.Operation;
 import io.holdfast.server.routing.LocalReads;
 import io.holdfast.server.routing.PeerForwarder;
 import io.holdfast.server.routing.Retries.Repetition;
-import io.holdfast.server.withdrawal.AccessReports;
 import io.holdfast.v1.AddMemberRequest;
 import io.holdfast.v1.AddMemberResponse;
 import io.holdfast.v1.BackupRequest;
@@ -78,7 +79,7 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
     private final CommandMapper commands;
     private final ResponseMapper responses;
     private final StateDigests digests;
-    private final AccessReports accessReports;
+    private final MemberChanges changes;
 
     ClusterEndpoint(
             Identity identity,
@@ -101,7 +102,7 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
         this.backups = backups;
         this.commands = commands;
         this.responses = responses;
-        this.accessReports = new AccessReports(cluster, store, router);
+        this.changes = new MemberChanges(cluster, store, operations, new AccessReports(cluster, store, router));
         this.digests = new StateDigests(
                 query -> reads.readHere(() -> store.readStale(query)), ClusterEndpoint::after, System::nanoTime);
     }
@@ -258,6 +259,12 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
             if (request.getCatchUpMs() != 0) {
                 fields.inRange("catch_up_ms", request.getCatchUpMs(), MIN_CATCH_UP_MILLIS, MAX_CATCH_UP_MILLIS, " ms");
             }
+            fields.require(
+                    request.getKey().isEmpty()
+                            || (request.getIsInvitation() && request.getKey().matches("[0-9a-f]{64}")),
+                    "key",
+                    "'" + request.getKey() + "'",
+                    "empty, or with is_invitation 64 digits 0-9 and a-f");
             fields.done();
             Cluster.Member member =
                     new Cluster.Member(request.getNodeId(), request.getEndpoint(), request.getRaftAddress());
@@ -266,8 +273,11 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
             return new Operation<>(
                     Repetition.WITHOUT_EFFECT,
                     catchUp,
-                    limit -> operations
-                            .addMember(member, limit)
+                    limit -> (request.getIsInvitation()
+                                    ? changes.invite(
+                                            member,
+                                            Optional.of(request.getKey()).filter(it -> !it.isEmpty()))
+                                    : changes.add(member, limit))
                             .thenApply(it -> AddMemberResponse.newBuilder()
                                     .addAllMembers(members(it))
                                     .build()));
@@ -280,9 +290,7 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
             RequestValidator fields = new RequestValidator();
             fields.nodeId("node_id", request.getNodeId());
             fields.done();
-            return Operation.write(() -> accessReports
-                    .beforeRemovalOf(request.getNodeId())
-                    .thenCompose(recorded -> operations.removeMember(request.getNodeId()))
+            return Operation.write(() -> changes.remove(request.getNodeId())
                     .thenApply(it -> RemoveMemberResponse.newBuilder()
                             .addAllMembers(members(it))
                             .build()));

@@ -4,12 +4,10 @@ import io.holdfast.server.backup.BackupManifest;
 import io.holdfast.server.error.OperationRefusedException;
 import io.holdfast.server.health.Health;
 import io.holdfast.server.leadership.PriorityStatus;
+import io.holdfast.server.membership.RaftMembers;
 import io.holdfast.server.proposer.NoAnswerException;
-import io.holdfast.server.routing.Cluster;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
@@ -19,7 +17,7 @@ import java.util.concurrent.CompletionStage;
  * <p>A failed operation ends with an {@link OperationRefusedException}, which had no effect, or with a
  * {@link NoAnswerException}, which says whether it may have had one.
  */
-public interface Operations {
+public interface Operations extends RaftMembers {
     /** {@return the health of this node} */
     Health health();
 
@@ -45,24 +43,6 @@ public interface Operations {
      * @param nanos sum of the times to commit and apply them
      */
     record Commits(long count, long nanos) {}
-
-    /**
-     * Adds a member after it has caught up. This node must be the leader.
-     *
-     * @param member the new member, whose node must already run
-     * @param catchUp how long the member can take to catch up
-     * @return all members, including the new one
-     */
-    CompletionStage<List<Cluster.Member>> addMember(Cluster.Member member, Duration catchUp);
-
-    /**
-     * Removes a member. This node must be the leader. If it is to remove itself, it transfers leadership and fails with
-     * {@link NoAnswerException.Why#NOT_LEADER}, so that the new leader does it.
-     *
-     * @param nodeId the member
-     * @return the remaining members
-     */
-    CompletionStage<List<Cluster.Member>> removeMember(String nodeId);
 
     /**
      * Transfers leadership. This node must be the leader.

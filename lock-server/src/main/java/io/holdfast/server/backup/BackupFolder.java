@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -26,9 +27,8 @@ import java.util.stream.Stream;
 /**
  * The folder in which a node keeps its own backups. Only one thread may add to it.
  *
- * <p>The name of a file has its time, the beginning of the cluster id, and the log index. A backup replaces only those
- * of its own cluster, and the log index decides which are older, so neither a new cluster nor a wrong clock deletes the
- * last good one.
+ * <p>The name of a file has its time, the beginning of the cluster id, and the log index. The log index decides which
+ * are older, so neither an empty cluster that was begun by mistake nor a wrong clock deletes the last good one.
  */
 public final class BackupFolder {
     private static final int ID_DIGITS = 12;
@@ -36,6 +36,9 @@ public final class BackupFolder {
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
     private static final String DRAFT = ".unfinished";
+
+    /** An operator can find out only days later that a restore has used the wrong state. */
+    private static final Duration KEEP_EARLIER_EPOCHS = Duration.ofDays(30);
 
     private final Path folder;
     private final int keep;
@@ -99,8 +102,25 @@ public final class BackupFolder {
         } finally {
             Files.deleteIfExists(draft);
         }
+        if (earlier.size() + 1 >= keep) {
+            deleteEarlierEpochs(clusterId, manifest);
+        }
         while (earlier.size() >= keep) {
             Files.deleteIfExists(earlier.removeFirst().file());
+        }
+    }
+
+    /** The log index of a restored cluster shows the time of its restore. An empty cluster has a lower index. */
+    private void deleteEarlierEpochs(String clusterId, BackupManifest newest) throws IOException {
+        long index = newest.facts().index();
+        Instant restored = Instant.ofEpochSecond(RestoreEpoch.ofCluster(index));
+        if (RestoreEpoch.isOfRestore(index, newest.createdAt())
+                && restored.plus(KEEP_EARLIER_EPOCHS).isBefore(newest.createdAt())) {
+            for (Stored it : list(folder)) {
+                if (!clusterId.startsWith(it.cluster()) && it.index() < index) {
+                    Files.deleteIfExists(it.file());
+                }
+            }
         }
     }
 

@@ -1,9 +1,6 @@
 package io.holdfast.server.backup;
 
-import java.time.Duration;
 import java.time.Instant;
-import java.util.Optional;
-import java.util.OptionalLong;
 
 /**
  * Decides at which log index a restored cluster starts, so that its fencing tokens are greater than all earlier ones
@@ -11,8 +8,7 @@ import java.util.OptionalLong;
  *
  * <p>A backup does not show whether it was restored before. Therefore the index follows from the <em>epoch</em>, the
  * time of the restore: each second since 1970 counts as 16,384 log entries, which is more than a cluster can commit.
- * Tokens stay positive until the year 2242. All members must start at the same index, so in a cluster of several nodes
- * they use the time of one of them (see {@link EpochAgreement}), or a time from the operator.
+ * Tokens stay positive until the year 2242.
  *
  * @param seconds the epoch, as a Unix time
  * @param indexesAhead by how many log indexes the state of the backup moves up
@@ -23,63 +19,50 @@ public record RestoreEpoch(long seconds, long indexesAhead) {
 
     private static final long INDEXES_PER_SECOND = 1L << 14;
 
-    /** An epoch in the future would be greater than that of a later restore. This allows for clocks that differ. */
-    private static final Duration MAX_AHEAD = Duration.ofMinutes(1);
-
-    /** An older epoch was probably copied from the command line of an earlier restore. */
-    private static final Duration MAX_USUAL_AGE = Duration.ofMinutes(10);
-
-    /** The epoch cannot be used, or cannot be learned. */
+    /** The clock of this host would repeat fencing tokens. */
     public static final class BadEpochException extends Exception {
         private static final long serialVersionUID = 1L;
 
-        private final String problem;
-
-        BadEpochException(String problem, String remedy) {
-            super(problem + remedy);
-            this.problem = problem;
-        }
-
         private BadEpochException(String problem, Instant now) {
-            this(problem, advice(now));
+            super(problem + ". The clock of this host shows " + now
+                    + "; correct it, or wait until that time has passed");
         }
+    }
 
-        /** {@return the same problem with another remedy} */
-        public BadEpochException withRemedy(String remedy) {
-            return new BadEpochException(problem, remedy);
-        }
+    /**
+     * {@return the first second from now on that belongs to a member} Two hosts that are restored at the same time thus
+     * get different epochs, and the lower one stops when they meet.
+     *
+     * @param position the place of the member among all members, from 0
+     */
+    public static Instant nextSecondOf(int position, int members, Instant now) {
+        long second = now.getEpochSecond() + 1;
+        return Instant.ofEpochSecond(second + Math.floorMod(position - second, members));
     }
 
     /**
      * Chooses the epoch.
      *
-     * @param given the epoch of all members; empty for a single node that uses its clock
      * @param backupIndex log index of the backup
      * @param createdAt when the backup was made
      * @param now the wall clock
-     * @throws BadEpochException if tokens could be repeated; the message names the value to use
+     * @throws BadEpochException if tokens could be repeated
      */
-    public static RestoreEpoch choose(OptionalLong given, long backupIndex, Instant createdAt, Instant now)
-            throws BadEpochException {
-        long created = createdAt.getEpochSecond();
+    public static RestoreEpoch choose(long backupIndex, Instant createdAt, Instant now) throws BadEpochException {
         // The index of such a backup follows the clock. A fixed distance would overtake the epoch of a later restore.
-        boolean hasEpoch = backupIndex > created * INDEXES_PER_SECOND / 2;
-        long epoch = given.orElse(now.getEpochSecond());
-        if (epoch > now.plus(MAX_AHEAD).getEpochSecond()) {
-            throw new BadEpochException("the epoch " + epoch + " is in the future: ", now);
+        boolean hasEpoch = isOfRestore(backupIndex, createdAt);
+        long epoch = now.getEpochSecond();
+        if (epoch < createdAt.getEpochSecond()) {
+            throw new BadEpochException("the backup was made at " + createdAt, now);
         }
-        if (epoch < created && (given.isPresent() || hasEpoch)) {
-            throw new BadEpochException(
-                    "the epoch " + epoch + " is earlier than the backup, which was made at " + created + " ("
-                            + createdAt + "): check the clock of this host, and ",
-                    now);
-        }
-        long index = (epoch + 1) * INDEXES_PER_SECOND + aheadOfClock(backupIndex, createdAt);
+        long aheadOfClock = Math.max(0, backupIndex - createdAt.getEpochSecond() * INDEXES_PER_SECOND);
+        long index = (epoch + 1) * INDEXES_PER_SECOND + aheadOfClock;
         return new RestoreEpoch(epoch, hasEpoch ? index - backupIndex : Math.max(FIXED_DISTANCE, index - backupIndex));
     }
 
-    private static long aheadOfClock(long backupIndex, Instant createdAt) {
-        return Math.max(0, backupIndex - createdAt.getEpochSecond() * INDEXES_PER_SECOND);
+    /** {@return whether a cluster that has a log index at a time was restored} No other can have written so much. */
+    static boolean isOfRestore(long index, Instant time) {
+        return index > time.getEpochSecond() * INDEXES_PER_SECOND / 2;
     }
 
     /**
@@ -89,11 +72,6 @@ public record RestoreEpoch(long seconds, long indexesAhead) {
      */
     public static long ofCluster(long restoredIndex) {
         return Math.max(0, restoredIndex / INDEXES_PER_SECOND - 1);
-    }
-
-    /** {@return the epoch with which the restore of a backup starts at a log index} */
-    static long secondsOf(long startIndex, long backupIndex, Instant createdAt) {
-        return (startIndex - aheadOfClock(backupIndex, createdAt)) / INDEXES_PER_SECOND - 1;
     }
 
     /**
@@ -107,23 +85,10 @@ public record RestoreEpoch(long seconds, long indexesAhead) {
     public void requireAfter(long earlierIndex, long backupIndex, Instant now) throws BadEpochException {
         if (backupIndex + indexesAhead < earlierIndex + INDEXES_PER_SECOND) {
             throw new BadEpochException(
-                    "this host has data or a backup from a restore with the epoch " + seconds
-                            + " or a later one, whose fencing tokens would be repeated: ",
+                    "this host or a running node has data of a restore at "
+                            + Instant.ofEpochSecond(ofCluster(earlierIndex))
+                            + ", whose fencing tokens would be repeated",
                     now);
         }
-    }
-
-    /** {@return when a restore with this epoch repeats tokens, and the remedy; empty if the epoch is recent} */
-    public static Optional<String> warning(long epoch, Instant now, String remedy) {
-        Instant time = Instant.ofEpochSecond(epoch);
-        return time.isBefore(now.minus(MAX_USUAL_AGE))
-                ? Optional.of("the epoch is " + time + ". If an earlier restore had this epoch or a later one, fencing"
-                        + " tokens will be repeated. In that case, or if you are not sure, " + remedy)
-                : Optional.empty();
-    }
-
-    /** {@return which epoch the operator should give, as a clause} */
-    public static String advice(Instant now) {
-        return "add --epoch " + now.getEpochSecond() + " (the present Unix time), with the same number on all members";
     }
 }

@@ -152,7 +152,12 @@ public final class ConfigKeys {
             Time between two backups."""));
 
     public static final ConfigKey<Integer> BACKUP_KEEP = add(count("backup.keep", "8", 1, 1_000, """
-            Number of backups to keep. Those of another cluster, as from before a restore, stay until you delete them."""));
+            Number of backups to keep. Those from before a restore are deleted after 30 days, if there are this many newer ones."""));
+
+    public static final ConfigKey<Duration> BACKUP_FETCH_WITHIN =
+            add(duration("backup.fetch-within", "2d", "0s", "400d", """
+            If no client has fetched a backup for this time, the node reports that the backups exist only on the hosts.
+            Write 0s if you copy backup.folder to another machine yourself."""));
 
     public static final ConfigKey<Integer> MAX_FEATURE_LEVEL = add(count(
             "upgrade.max-feature-level",

@@ -43,6 +43,10 @@ public record Trouble(Kind kind, String message) {
         CERTIFICATE_EXPIRES,
         /** Clients or other nodes refuse the certificate of the node. */
         CERTIFICATE_INVALID,
+        /** A restore has suspended principals, until an administrator resumes them. */
+        ACCESS_SUSPENDED,
+        /** A token has left the file {@code access.tokens}, but stays valid until a command revokes it. */
+        TOKEN_NOT_REVOKED,
         /** An access token expires soon. */
         TOKEN_EXPIRES,
         /** Every program that reaches the Raft port can change the cluster. */
@@ -53,12 +57,14 @@ public record Trouble(Kind kind, String message) {
         MEMBER_UNREACHABLE,
         /** The link from the leader to a member is so slow that the member stays behind. */
         LINK_SLOW,
-        /** The members in the configuration file are not those of the cluster. */
+        /** The cluster expects a member that has not joined yet. */
         MEMBERS_DIFFER,
         /** A port for another protocol has failed to execute a command or to notify its clients. */
         DOOR_FAILED,
         /** A backup is due, and the node cannot make it. */
         BACKUP_OLD,
+        /** No backup has left the hosts of the cluster for too long. */
+        BACKUP_NOT_FETCHED,
         /** The audit log cannot be written. */
         AUDIT_FAILED,
         /** The program that receives the log of the node does not read it. */

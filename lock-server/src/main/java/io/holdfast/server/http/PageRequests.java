@@ -33,12 +33,7 @@ record PageRequests(HttpSite site, ClientChecks checks, HttpConnection connectio
         if (refusal.isPresent()) {
             connection.respond(refusal.get());
         } else {
-            Optional<Caller> caller = needsToken
-                    ? site.security()
-                            .access()
-                            .byMetricsToken(ClientChecks.headers(request.headers()))
-                            .or(() -> checks.identify(request))
-                    : Optional.of(Caller.UNKNOWN);
+            Optional<Caller> caller = needsToken ? checks.identify(request) : Optional.of(Caller.UNKNOWN);
             boolean withMessages =
                     !checks.lacksCertificate() && checks.checkHost(request).isEmpty();
             site.workers().execute(() -> {

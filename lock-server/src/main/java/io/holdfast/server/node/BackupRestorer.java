@@ -2,49 +2,38 @@ package io.holdfast.server.node;
 
 import io.holdfast.core.LockTable;
 import io.holdfast.server.backup.BackupFolder;
-import io.holdfast.server.backup.BackupHolds;
 import io.holdfast.server.backup.BackupManifest;
 import io.holdfast.server.backup.BackupReader;
-import io.holdfast.server.backup.EpochAgreement;
 import io.holdfast.server.backup.RestoreEpoch;
 import io.holdfast.server.backup.RestoreEpoch.BadEpochException;
 import io.holdfast.server.backup.UnusableBackupException;
 import io.holdfast.server.config.ConfigKeys;
-import io.holdfast.server.config.MemberConfig;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.ports.NodeKeyspaces;
-import io.holdfast.server.tls.NodeCertificates;
-import io.holdfast.server.withdrawal.RestoredAccess;
-import io.holdfast.server.withdrawal.RestoredAccess.UndecidedException;
 import io.holdfast.statemachine.disk.DamagedDataException;
 import io.holdfast.statemachine.disk.Folders;
-import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
 import io.holdfast.statemachine.ratis.folder.RaftSeed;
 import io.holdfast.statemachine.ratis.identity.ClusterId;
 import io.holdfast.statemachine.ratis.identity.NodeIdentity;
-import io.holdfast.statemachine.ratis.members.PeerProbe;
-import io.holdfast.statemachine.ratis.members.RestoreGate;
+import io.holdfast.statemachine.ratis.members.OtherNode;
 import io.holdfast.statemachine.ratis.wire.PeerTls;
 import io.holdfast.statemachine.snapshot.BackupSeed;
-import io.holdfast.statemachine.snapshot.Checkpoint;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
-import java.util.UUID;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 
 /**
- * Restores a backup into the data folder of a node before its first start. All members of the new cluster must restore
- * the same backup.
+ * Restores a backup into the data folder of a node. That node is then the only member of a new cluster, which adds the
+ * other members when they run without data.
  */
 public final class BackupRestorer {
     /** Inside of the data folder, and therefore on the same file system. */
@@ -52,20 +41,10 @@ public final class BackupRestorer {
 
     private final Path backup;
     private final ServerConfig config;
-
-    private final OptionalLong givenEpoch;
-    private @Nullable RestoreEpoch chosenEpoch;
-
-    /** The log index of the last restore on this host that may have granted tokens; 0 if there is none. */
-    private long earlierIndex;
-
-    private BackupHolds holds = BackupHolds.NONE;
-
-    private BackupRestorer(Path backup, ServerConfig config, OptionalLong givenEpoch) {
-        this.givenEpoch = givenEpoch;
-        this.backup = backup;
-        this.config = config;
-    }
+    private final RestoredState state;
+    private final BackupManifest manifest;
+    private final Optional<ClusterId> earlierId;
+    private final RestoreEpoch epoch;
 
     /**
      * The result of a restore.
@@ -73,47 +52,64 @@ public final class BackupRestorer {
      * @param backup the description of the backup
      * @param index the log index after which the new cluster continues
      * @param epoch the epoch, as a Unix time
-     * @param clusterId the id of the new cluster, which must be the same on all members
-     * @param identity its identity, which is that of the backup unless that has none or another cluster name
-     * @param holds the holds that the operator may have to revoke
-     * @param isAccessKnown whether the old data has shown who had access after the backup
+     * @param clusterId the id of the new cluster
+     * @param identity its identity
+     * @param isIdentityNew whether neither the backup nor the old data had that identity
      */
     public record Restored(
-            BackupManifest backup,
-            long index,
-            long epoch,
-            String clusterId,
-            String identity,
-            BackupHolds holds,
-            boolean isAccessKnown) {}
+            BackupManifest backup, long index, long epoch, String clusterId, String identity, boolean isIdentityNew) {}
 
     /**
-     * Restores a backup in place of the data of a stopped node, which is renamed. If this fails, the node has its old
-     * data again, because a node without data could start a new cluster. If it is killed, it can be repeated.
+     * Checks a backup and the clock, and changes nothing.
      *
      * @param backup the backup file
      * @param config the configuration of the node
-     * @param epoch as for {@link #run}; it must be later than that of an earlier restore in the old data
-     * @param isBackupTrusted see {@link RestoredAccess}
+     * @param state what changes in the state of the backup
+     * @param others the other members that run
+     * @param now the time of the restore, which gives its {@link RestoreEpoch}
+     * @throws BadEpochException if that time would repeat fencing tokens
+     * @throws IOException if the backup is damaged or cannot be read
+     */
+    public BackupRestorer(Path backup, ServerConfig config, RestoredState state, List<OtherNode> others, Instant now)
+            throws BadEpochException, IOException, StartException {
+        this.backup = backup;
+        this.config = config;
+        this.state = state;
+        this.manifest = BackupReader.verify(backup);
+        new Replacement(config).end(); // of an attempt that was killed
+        this.earlierId = earlierId(config);
+        long index = manifest.facts().index();
+        this.epoch = RestoreEpoch.choose(index, manifest.createdAt(), now);
+        // The backups of this host outlast its data, and also show an earlier restore whose clock was ahead.
+        Optional<Path> backups = config.get(ConfigKeys.BACKUP_FOLDER);
+        long earlierIndex = Stream.concat(earlierId.stream(), others.stream().flatMap(it -> it.clusterId().stream()))
+                .map(ClusterId::index)
+                .reduce(backups.isPresent() ? BackupFolder.highestIndexIn(backups.get()) : 0, Math::max);
+        epoch.requireAfter(earlierIndex, index, now);
+    }
+
+    static Optional<ClusterId> earlierId(ServerConfig config) {
+        try {
+            return NodeIdentity.read(config.node(), config.data()).clusterId();
+        } catch (IOException _) {
+            return Optional.empty(); // damaged data must not prevent its replacement
+        }
+    }
+
+    /**
+     * Restores the backup in place of the data of a stopped node, which is renamed. If this fails, the node has its old
+     * data again, because a node without data could start a new cluster. If it is killed, it can be repeated.
+     *
      * @param onReplaced receives the new name of the old folder, if there was any data
      * @return the state from which the node will start
      * @throws StartException if the node runs, the folder is not that of this node, or it cannot be written
-     * @throws BadEpochException if the epoch cannot be learned or used
-     * @throws IOException if the backup is damaged or cannot be read
+     * @throws UnusableBackupException if the backup is damaged or has an unknown format
      */
-    public static Restored replace(
-            Path backup, ServerConfig config, OptionalLong epoch, boolean isBackupTrusted, Consumer<Path> onReplaced)
-            throws StartException, UndecidedException, BadEpochException, IOException {
-        BackupManifest manifest = BackupReader.verify(backup);
+    public Restored replace(Consumer<Path> onReplaced) throws StartException, UnusableBackupException {
         Replacement replacement = new Replacement(config);
-        replacement.end(); // of an attempt that was killed
-        BackupRestorer restorer = new BackupRestorer(backup, config, epoch);
-        var unused = restorer.epoch(manifest); // while the old data is in its place
-        RestoredAccess access = new RestoredAccess(isBackupTrusted);
-        FolderBackup.readAccess(config, access);
         try {
             Optional<Path> aside = replacement.begin(Instant.now());
-            Restored restored = restorer.run(access);
+            Restored restored = run();
             aside.ifPresent(onReplaced);
             return restored;
         } finally {
@@ -121,39 +117,20 @@ public final class BackupRestorer {
         }
     }
 
-    private static Optional<ClusterId> earlierRestore(ServerConfig config) {
-        try {
-            return NodeIdentity.read(config.node(), config.data()).clusterId().filter(ClusterId::isRestored);
-        } catch (IOException e) {
-            return Optional.empty(); // damaged data must not prevent its replacement
-        }
-    }
-
     /**
-     * Restores a backup. If this fails, the data folder is empty again.
+     * Restores the backup into an empty data folder. If this fails, the folder is empty again.
      *
-     * @param backup the backup file
-     * @param config the configuration of a member of the new cluster
-     * @param epoch see {@link RestoreEpoch}; empty if the operator gave none
-     * @param isBackupTrusted see {@link RestoredAccess}
      * @return the state from which the node will start
      * @throws UnusableBackupException if the backup is damaged or has an unknown format
      * @throws StartException if the data folder is not empty or cannot be used
-     * @throws BadEpochException if the epoch cannot be learned or used
      */
-    public static Restored run(Path backup, ServerConfig config, OptionalLong epoch, boolean isBackupTrusted)
-            throws StartException, UnusableBackupException, BadEpochException, UndecidedException {
-        return new BackupRestorer(backup, config, epoch).run(new RestoredAccess(isBackupTrusted));
-    }
-
-    private Restored run(RestoredAccess access)
-            throws StartException, UnusableBackupException, BadEpochException, UndecidedException {
+    public Restored run() throws StartException, UnusableBackupException {
         try {
             DataFolder folder = DataFolder.take(config);
             try {
                 requireEmpty();
                 DataFolder.makePrivate(config);
-                return restore(access);
+                return restore();
             } finally {
                 folder.close();
             }
@@ -184,9 +161,9 @@ public final class BackupRestorer {
         try {
             Path unpacked = Files.createDirectory(work.resolve(UNPACKED));
             BackupManifest manifest = BackupReader.unpack(backup, unpacked);
-            Checkpoint state =
-                    BackupSeed.plant(unpacked, work, manifest.facts().cluster(), NodeKeyspaces.ALL, 0, reader);
-            checkIndex(backup, manifest, state.index());
+            LockTable table = BackupSeed.load(unpacked, work, NodeKeyspaces.ALL);
+            checkIndex(backup, manifest, table.appliedIndex());
+            reader.accept(table);
             return manifest;
         } catch (DamagedDataException e) {
             throw noSnapshot(backup, e);
@@ -209,30 +186,28 @@ public final class BackupRestorer {
         }
     }
 
-    private Restored restore(RestoredAccess access)
-            throws IOException, StartException, UndecidedException, BadEpochException {
+    private Restored restore() throws IOException {
         boolean isDone = false;
         try {
             Path unpacked = config.data().resolve(UNPACKED);
             Folders.delete(unpacked);
             Files.createDirectory(unpacked);
-            BackupManifest manifest = BackupReader.unpack(backup, unpacked);
-            RestoreEpoch epoch = epoch(manifest);
-            ClusterId id = plant(manifest, unpacked, epoch.indexesAhead(), access);
+            var _ = BackupReader.unpack(backup, unpacked);
+            Optional<String> identity = keptIdentity();
+            ClusterId id = RaftSeed.plant(
+                    RaftConnector.raftConfig(config, PeerTls.none()),
+                    unpacked,
+                    epoch.indexesAhead(),
+                    identity.orElseGet(() -> HexFormat.of().toHexDigits(new SecureRandom().nextLong())),
+                    state::prepare);
+            checkIndex(backup, manifest, id.index() - epoch.indexesAhead());
             Folders.delete(unpacked);
-            access.save(
-                    config.data(),
-                    id.index(),
-                    ids(config),
-                    config.get(ConfigKeys.ACCESS_TOKENS).isPresent());
-            if (isAgreeing()) {
-                RestoreGate.close(config.data(), earlierIndex);
-            }
             // Last, because a node can start from the folder after this.
             DataFolder.claim(config);
             isDone = true;
-            return new Restored(
-                    manifest, id.index(), epoch.seconds(), id.value(), id.identity(), holds, access.isKnown());
+            return new Restored(manifest, id.index(), epoch.seconds(), id.value(), id.identity(), identity.isEmpty());
+        } catch (DamagedDataException e) {
+            throw noSnapshot(backup, e);
         } finally {
             if (!isDone) {
                 DataFolder.clear(config.data());
@@ -240,102 +215,14 @@ public final class BackupRestorer {
         }
     }
 
-    private boolean isAgreeing() {
-        return givenEpoch.isEmpty() && config.members().size() > 1;
-    }
-
-    private RestoreEpoch epoch(BackupManifest manifest) throws BadEpochException, StartException, IOException {
-        if (chosenEpoch == null) {
-            OptionalLong seconds = isAgreeing()
-                    ? OptionalLong.of(askOthers(config).epoch(manifest, seed(manifest), Instant.now()))
-                    : givenEpoch;
-            try {
-                chosenEpoch = checked(seconds, manifest);
-            } catch (BadEpochException e) {
-                throw isAgreeing() ? e.withRemedy(EpochAgreement.remedy(ids(config))) : e;
-            }
-        }
-        return chosenEpoch;
-    }
-
-    /** The backups of this host outlast its data, and also show an earlier restore whose clock was ahead. */
-    private RestoreEpoch checked(OptionalLong seconds, BackupManifest manifest) throws BadEpochException, IOException {
-        Instant now = Instant.now();
-        long index = manifest.facts().index();
-        RestoreEpoch epoch = RestoreEpoch.choose(seconds, index, manifest.createdAt(), now);
-        earlierIndex = earlierRestore(config).map(ClusterId::index).orElse(0L);
-        boolean isFirst = config.node().equals(RestoreGate.first(ids(config)));
-        if (isAgreeing() && (isFirst || earlierIndex == index + epoch.indexesAhead())) {
-            // While the first member waits at its gate, that restore has granted nothing.
-            earlierIndex = RestoreGate.earlierIndex(config.data()).orElse(earlierIndex);
-        }
-        epoch.requireAfter(earlierIndex, index, now);
-        Optional<Path> backups = config.get(ConfigKeys.BACKUP_FOLDER);
-        if (backups.isPresent()) {
-            epoch.requireAfter(BackupFolder.highestIndexIn(backups.get()), index, now);
-        }
-        return epoch;
-    }
-
     /**
-     * Checks that a node can be stopped for a restore.
-     *
-     * @param config the configuration of the node
-     * @throws BadEpochException if a majority of its cluster runs
-     * @throws StartException if its folder or certificates cannot be used
+     * {@return the identity that the new cluster keeps} A copy under another name is another cluster, to which the
+     * clients of the original must never change. A backup of 0.8.0 has no identity, but the data that it replaces has.
      */
-    public static void requireNoMajority(ServerConfig config) throws BadEpochException, StartException, IOException {
-        boolean isRunning =
-                DataFolder.isInUse(config) && DataFolder.hasCluster(config) && !RestoreGate.isClosed(config.data());
-        askOthers(config).requireNoMajority(isRunning);
-    }
-
-    private static EpochAgreement askOthers(ServerConfig config) throws StartException {
-        PeerTls tls = StartCheck.security(config)
-                .certificates()
-                .map(NodeCertificates::raft)
-                .orElseGet(PeerTls::none);
-        RaftNodeConfig raft = RaftConnector.raftConfig(config, tls);
-        raft.members().forEach(it -> tls.addMembers(List.of(it.raftAddress())));
-        return new EpochAgreement(config.node(), ids(config), PeerProbe.clustersOfOthers(raft));
-    }
-
-    private static List<String> ids(ServerConfig config) {
-        return config.members().stream().map(MemberConfig::id).toList();
-    }
-
-    private ClusterId plant(BackupManifest manifest, Path unpacked, long indexesAhead, RestoredAccess access)
-            throws IOException {
-        ClusterId id;
-        try {
-            id = RaftSeed.plant(
-                    RaftConnector.raftConfig(config, PeerTls.none()),
-                    unpacked,
-                    indexesAhead,
-                    seed(manifest),
-                    identity(manifest),
-                    table -> {
-                        holds = BackupHolds.of(table);
-                        access.readBackup(table);
-                    });
-        } catch (DamagedDataException e) {
-            throw noSnapshot(backup, e);
-        }
-        checkIndex(backup, manifest, id.index() - indexesAhead);
-        return id;
-    }
-
-    /**
-     * {@return the identity of the new cluster} A copy under another name is another cluster, to which the clients of
-     * the original must never change. A new identity is the same on all members, and when the restore is repeated.
-     */
-    private String identity(BackupManifest manifest) {
-        String origin = manifest.identity()
-                .orElse(manifest.createdAt() + " " + manifest.facts().digest());
-        byte[] seed = (config.cluster() + "\n" + origin).getBytes(StandardCharsets.UTF_8);
+    private Optional<String> keptIdentity() {
         return manifest.identity()
-                .filter(_ -> manifest.facts().cluster().equals(config.cluster()))
-                .orElseGet(() -> ClusterId.ofRestore(0, seed).identity());
+                .or(() -> earlierId.map(ClusterId::identity))
+                .filter(_ -> manifest.facts().cluster().equals(config.cluster()));
     }
 
     private static UnusableBackupException noSnapshot(Path backup, DamagedDataException cause) {
@@ -349,21 +236,5 @@ public final class BackupRestorer {
                     backup,
                     "its manifest has log index " + manifest.facts().index() + ", but its files have " + backupIndex);
         }
-    }
-
-    /**
-     * Returns what the id of the new cluster is made from, besides its first log index. It is the same on all members
-     * that restore the same backup.
-     */
-    private byte[] seed(BackupManifest manifest) {
-        String seed = config.members().size() == 1
-                ? UUID.randomUUID().toString()
-                : String.join(
-                        "\n",
-                        config.cluster(),
-                        config.members().stream().map(MemberConfig::id).sorted().collect(Collectors.joining(",")),
-                        manifest.createdAt().toString(),
-                        manifest.facts().digest());
-        return seed.getBytes(StandardCharsets.UTF_8);
     }
 }

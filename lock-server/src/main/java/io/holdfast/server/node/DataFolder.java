@@ -2,6 +2,7 @@ package io.holdfast.server.node;
 
 import io.holdfast.server.backup.EarlierData;
 import io.holdfast.server.config.ServerConfig;
+import io.holdfast.server.membership.RecoveryRequest;
 import io.holdfast.statemachine.disk.Folders;
 import io.holdfast.statemachine.ratis.folder.GroupFolder;
 import io.holdfast.statemachine.ratis.folder.NewClusterMark;
@@ -149,7 +150,8 @@ public final class DataFolder implements AutoCloseable {
         }
     }
 
-    static boolean isInUse(ServerConfig config) throws IOException {
+    /** {@return whether a node runs in the folder} */
+    public static boolean isInUse(ServerConfig config) throws IOException {
         Path lockFile = config.data().resolve(LOCK);
         if (Files.notExists(lockFile)) {
             return false;
@@ -188,6 +190,23 @@ public final class DataFolder implements AutoCloseable {
                 owner.get().receive(config.data());
             }
             return true;
+        } catch (IOException e) {
+            throw unusable(config, "cannot be used: ", e);
+        }
+    }
+
+    /**
+     * Asks the running node for an administrator; see {@link RecoveryRequest}.
+     *
+     * @throws StartException if the node does not run, or its folder cannot be written
+     */
+    public static void requestAdministrator(ServerConfig config, String name, String token) throws StartException {
+        if (!inspect(config)) {
+            throw refused(config, "is not in use; start the node first");
+        }
+        try {
+            RecoveryRequest.write(config.data(), name, token);
+            Files.setOwner(RecoveryRequest.fileIn(config.data()), Files.getOwner(config.data()));
         } catch (IOException e) {
             throw unusable(config, "cannot be used: ", e);
         }
@@ -233,7 +252,7 @@ public final class DataFolder implements AutoCloseable {
      * @throws StartException if another process uses the folder, it belongs to another node or cluster, or it cannot be
      *     renamed
      */
-    static Optional<Path> moveAside(ServerConfig config, Instant now) throws StartException {
+    public static Optional<Path> moveAside(ServerConfig config, Instant now) throws StartException {
         Path folder = config.data();
         try {
             if (Files.notExists(folder) || otherFile(folder, HARMLESS).isEmpty()) {
@@ -265,7 +284,8 @@ public final class DataFolder implements AutoCloseable {
 
     /** {@return the name that {@link #moveAside} gives to the old data} */
     static Path aside(ServerConfig config, Instant now) {
-        return config.data().resolveSibling(config.data().getFileName() + EarlierData.ASIDE + ASIDE.format(now));
+        Path aside = config.data().resolveSibling(config.data().getFileName() + EarlierData.ASIDE + ASIDE.format(now));
+        return Files.exists(aside) ? aside(config, now.plusSeconds(1)) : aside;
     }
 
     /** Locks the folder, also if it belongs to another node. */

@@ -4,13 +4,13 @@ import io.holdfast.server.backup.BackupManifest;
 import io.holdfast.server.backup.BackupWriter;
 import io.holdfast.server.backup.UnusableBackupException;
 import io.holdfast.server.config.ServerConfig;
-import io.holdfast.server.withdrawal.AccessMemory;
-import io.holdfast.server.withdrawal.RestoredAccess;
 import io.holdfast.statemachine.disk.DamagedDataException;
 import io.holdfast.statemachine.disk.Folders;
+import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
 import io.holdfast.statemachine.ratis.folder.ConfigurationFile;
 import io.holdfast.statemachine.ratis.folder.GroupFolder;
 import io.holdfast.statemachine.ratis.folder.LogReplay;
+import io.holdfast.statemachine.ratis.folder.SavedMembership;
 import io.holdfast.statemachine.ratis.identity.ClusterId;
 import io.holdfast.statemachine.ratis.identity.NodeIdentity;
 import io.holdfast.statemachine.ratis.wire.PeerTls;
@@ -21,12 +21,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.OptionalLong;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Reads the state in the data folder of a stopped node. It needs neither a majority nor a node that can start. */
 public final class FolderBackup {
-    private static final Logger LOG = LoggerFactory.getLogger(FolderBackup.class);
 
     private FolderBackup() {}
 
@@ -59,64 +56,44 @@ public final class FolderBackup {
         }
     }
 
+    /** How much of the history of its cluster a data folder has. */
+    public enum Extent {
+        /** The folder has no state. */
+        NOTHING,
+        /** Other members or a damaged part of the log can have later changes. */
+        PART,
+        /** The node was the only member, and its whole log is usable. */
+        ALL
+    }
+
     /**
      * Writes a backup with as much of the log as is usable.
      *
-     * @return false if the folder has no state, or only that of a restore after which its cluster has not served
+     * @param file an existing file, which is replaced
      * @throws StartException as for {@link #write}
      */
-    public static boolean writeOwnChanges(ServerConfig config, Path workParent, OutputStream out)
+    public static Extent writeUsablePart(ServerConfig config, Path workParent, Path file)
             throws StartException, IOException {
-        if (!DataFolder.hasIdentity(config)
-                || GroupFolder.of(RaftConnector.raftConfig(config, PeerTls.none()))
-                        .isEmpty()) {
-            return false;
+        RaftNodeConfig raft = RaftConnector.raftConfig(config, PeerTls.none());
+        if (!DataFolder.hasIdentity(config) || GroupFolder.of(raft).isEmpty()) {
+            return Extent.NOTHING;
         }
-        try {
-            long index = write(config, OptionalLong.of(LogReplay.LAST_USABLE), workParent, out)
-                    .facts()
-                    .index();
-            return clusterId(config)
-                    .filter(it -> it.isRestored() && it.index() == index)
-                    .isEmpty();
-        } catch (UnusableBackupException e) {
+        try (OutputStream out = Files.newOutputStream(file)) {
+            var _ = write(config, OptionalLong.empty(), workParent, out);
+            return RestoredState.knownMembers(config).size() == 1
+                            && ConfigurationFile.members(raft).size() <= 1
+                            && SavedMembership.read(config.data()).orElse(SavedMembership.MEMBER)
+                                    == SavedMembership.MEMBER
+                    ? Extent.ALL
+                    : Extent.PART;
+        } catch (UnusableBackupException | DamagedDataException e) {
             if (e.getCause() instanceof LogReplay.NoStateException) {
-                return false;
+                return Extent.NOTHING;
             }
-            throw e;
         }
-    }
-
-    /** Collects what the data of a stopped node says about access. Missing or damaged parts say nothing. */
-    static void readAccess(ServerConfig config, RestoredAccess access) {
-        try {
-            access.readMemory(AccessMemory.read(config.data()));
-        } catch (IOException e) {
-            LOG.debug("The file with the remembered access is damaged", e);
-        }
-        try {
-            access.readMembers(ConfigurationFile.members(RaftConnector.raftConfig(config, PeerTls.none())));
-        } catch (IOException e) {
-            LOG.debug("The list of members cannot be read", e);
-        }
-        try {
-            DataFolder folder = DataFolder.openExisting(config);
-            try {
-                readLog(config, access);
-            } finally {
-                folder.close();
-            }
-        } catch (IOException | StartException e) {
-            LOG.debug("The log cannot be read to its end", e);
-        }
-    }
-
-    private static void readLog(ServerConfig config, RestoredAccess access) throws IOException {
-        Path work = Files.createTempDirectory("holdfast-restore");
-        try {
-            access.readLog(LogReplay.lastState(RaftConnector.raftConfig(config, PeerTls.none()), work));
-        } finally {
-            Folders.delete(work);
+        try (OutputStream out = Files.newOutputStream(file)) {
+            var _ = write(config, OptionalLong.of(LogReplay.LAST_USABLE), workParent, out);
+            return Extent.PART;
         }
     }
 

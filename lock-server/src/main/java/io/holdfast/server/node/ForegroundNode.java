@@ -3,8 +3,6 @@ package io.holdfast.server.node;
 import io.holdfast.server.config.ConfigException;
 import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.ServerConfig;
-import io.holdfast.server.withdrawal.AccessMemory;
-import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.security.Security;
@@ -212,26 +210,9 @@ public final class ForegroundNode {
     }
 
     private static void moveAside(ServerConfig config, PrintStream err) throws StartException {
-        requireNoUnreportedAccess(config);
         Optional<Path> aside = DataFolder.moveAside(config, Instant.now());
         err.println(aside.map(it -> "holdfast: the old data is now in " + it + "; nothing of it was deleted")
                 .orElse("holdfast: there is no old data in " + config.data() + " to move aside"));
-    }
-
-    private static void requireNoUnreportedAccess(ServerConfig config) throws StartException {
-        AccessMemory memory;
-        try {
-            memory = AccessMemory.read(config.data());
-        } catch (IOException e) {
-            return; // damaged data must not prevent its replacement
-        }
-        if (memory.hasUnreportedChanges()) {
-            throw DataFolder.refused(
-                    config,
-                    "was not moved aside: it knows changes of access after the backup that the restored cluster may"
-                            + " lack, so removed tokens could work again. Repeat the restore on all hosts, with --replace"
-                            + " and a new epoch. To give up that knowledge instead, delete " + memory.file());
-        }
     }
 
     private int end(Node node, Ending ending) throws InterruptedException {
@@ -271,8 +252,7 @@ public final class ForegroundNode {
 
     private void signalled(String name) {
         if (name.equals("HUP")) {
-            LOG.info(
-                    "Received SIGHUP, which changes nothing: the node reads changed certificates and access tokens by itself");
+            LOG.info("Received SIGHUP, which changes nothing: the node reads changed certificates by itself");
             return;
         }
         if (signals.incrementAndGet() > 1) {

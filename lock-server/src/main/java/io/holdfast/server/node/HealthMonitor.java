@@ -1,13 +1,16 @@
 package io.holdfast.server.node;
 
+import io.holdfast.server.access.AccessPolicy;
 import io.holdfast.server.access.PortSecurity;
 import io.holdfast.server.backup.BackupSchedule;
+import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.health.Health;
 import io.holdfast.server.health.MemberPorts;
 import io.holdfast.server.health.RequestProbe;
 import io.holdfast.server.health.StalledPorts;
 import io.holdfast.server.health.Trouble;
+import io.holdfast.server.membership.MemberRecords;
 import io.holdfast.server.ports.PortListener;
 import io.holdfast.server.routing.Cluster;
 import io.holdfast.server.routing.NodeRequests;
@@ -42,6 +45,7 @@ final class HealthMonitor {
     private final PortSecurity security;
     private final List<PortListener> otherPorts;
     private final FeatureLevelRaiser levels;
+    private final BooleanSupplier isImportPending;
     private final Optional<BackupSchedule> backups;
     private final BooleanSupplier isStopping;
     private final BooleanSupplier isLeaving;
@@ -56,6 +60,7 @@ final class HealthMonitor {
     private boolean wasHeapTooSmall;
     private boolean wasMemberUnreachable;
     private Optional<Trouble> lastTokenWarning = Optional.empty();
+    private Optional<Trouble> lastTokenFileWarning = Optional.empty();
     private Optional<Trouble.Kind> loggedCause = Optional.empty();
 
     /**
@@ -72,6 +77,7 @@ final class HealthMonitor {
             List<PortListener> otherPorts,
             NodeRequests path,
             FeatureLevelRaiser levels,
+            BooleanSupplier isImportPending,
             Optional<BackupSchedule> backups,
             BooleanSupplier isStopping,
             BooleanSupplier isLeaving) {
@@ -81,6 +87,7 @@ final class HealthMonitor {
         this.security = security;
         this.otherPorts = otherPorts;
         this.levels = levels;
+        this.isImportPending = isImportPending;
         this.backups = backups;
         this.isStopping = isStopping;
         this.isLeaving = isLeaving;
@@ -102,12 +109,13 @@ final class HealthMonitor {
 
         stalledPorts.poll();
         probe.poll(
-                cluster.view().leader().isPresent() && isOpenToClients() && !isStopping.getAsBoolean(), isUpToDate());
+                cluster.view().leader().isPresent() && levels.isServed() && !isStopping.getAsBoolean(), isUpToDate());
         memberPorts.poll(answeringFollowers());
         security.access().audit().poll();
         ProcessOutput.installed().ifPresent(ProcessOutput::poll);
         warnOfHeap();
         warnOfTokens();
+        warnOfTokenFile();
         warnOfMembers();
         Health health = health();
         logReadiness(health);
@@ -145,7 +153,8 @@ final class HealthMonitor {
                                         encryptionProblems().stream(),
                                         expiringTokens().stream(),
                                         cluster.keyspaceFailures().troubles().stream(),
-                                        peerTroubles.list(raft.wrongPeers(), view).stream(),
+                                        peerTroubles.list(raft.wrongPeers(), invited(view)).stream(),
+                                        recordTroubles(now),
                                         otherPorts.stream().flatMap(it -> it.notifier().trouble().stream()),
                                         backups.flatMap(BackupSchedule::trouble).stream(),
                                         security.access().audit().trouble().stream(),
@@ -155,15 +164,26 @@ final class HealthMonitor {
                         now));
     }
 
-    private Optional<Trouble> waiting() {
-        return security.access()
-                .restoreWait()
-                .map(it -> new Trouble(Trouble.Kind.WAITING, it))
-                .or(levels::trouble);
+    /** A node that has not caught up can have outdated records and members. */
+    private List<Cluster.Member> invited(Cluster.View view) {
+        return isUpToDate() ? MemberRecords.invited(security.access().stored().cluster(), view.members()) : List.of();
     }
 
-    private boolean isOpenToClients() {
-        return levels.isServed() && security.access().restoreWait().isEmpty();
+    private Stream<Trouble> recordTroubles(Instant now) {
+        AccessPolicy policy = security.access().stored();
+        Duration fetchLimit = backups.isPresent() ? config.get(ConfigKeys.BACKUP_FETCH_WITHIN) : Duration.ZERO;
+        return Stream.of(
+                        RecordTroubles.suspended(policy.suspended().size()),
+                        RecordTroubles.notRevoked(security.access().tokensLeftInState()),
+                        RecordTroubles.notFetched(policy.cluster(), fetchLimit, now))
+                .flatMap(Optional::stream)
+                .filter(_ -> isUpToDate());
+    }
+
+    private Optional<Trouble> waiting() {
+        return isImportPending.getAsBoolean()
+                ? Optional.of(new Trouble(Trouble.Kind.CATCHING_UP, "the cluster is importing access.tokens"))
+                : levels.trouble();
     }
 
     /** {@return whether this node has lately caught up with the cluster} */
@@ -182,7 +202,7 @@ final class HealthMonitor {
      * an answer, so it turns false only if their commands really fail.
      */
     boolean canServePorts() {
-        return !isStopping.getAsBoolean() && isUpToDate() && isOpenToClients() && !probe.isFailing();
+        return !isStopping.getAsBoolean() && isUpToDate() && levels.isServed() && !probe.isFailing();
     }
 
     List<Trouble> encryptionProblems() {
@@ -237,6 +257,15 @@ final class HealthMonitor {
                     warning.get().message());
         }
         lastTokenWarning = warning;
+    }
+
+    private void warnOfTokenFile() {
+        Optional<Trouble> left =
+                RecordTroubles.notRevoked(isUpToDate() ? security.access().tokensLeftInState() : 0);
+        if (left.isPresent() && !left.equals(lastTokenFileWarning)) {
+            LOG.warn("Check the access tokens: {}", left.get().message());
+        }
+        lastTokenFileWarning = left;
     }
 
     private Set<String> answeringFollowers() {

@@ -2,6 +2,7 @@ package io.holdfast.server.node;
 
 import com.google.common.base.Throwables;
 import io.grpc.BindableService;
+import io.holdfast.internal.v1.RememberedMembers;
 import io.holdfast.port.UnlessStopped;
 import io.holdfast.server.access.PortSecurity;
 import io.holdfast.server.api.ApiServices;
@@ -19,6 +20,11 @@ import io.holdfast.server.health.Health;
 import io.holdfast.server.http.HttpPort;
 import io.holdfast.server.leadership.LeaderReturn;
 import io.holdfast.server.leadership.Successors;
+import io.holdfast.server.membership.AccessReporter;
+import io.holdfast.server.membership.AccessReports;
+import io.holdfast.server.membership.MemberChanges;
+import io.holdfast.server.membership.MemberKeeper;
+import io.holdfast.server.membership.MemberMemory;
 import io.holdfast.server.metrics.MetricsPort;
 import io.holdfast.server.metrics.NodeMetrics;
 import io.holdfast.server.metrics.StatusPages;
@@ -37,9 +43,6 @@ import io.holdfast.server.routing.SuccessorQuestions;
 import io.holdfast.server.tls.NodeCertificates;
 import io.holdfast.server.watch.WatchConfig;
 import io.holdfast.server.watch.WatchHub;
-import io.holdfast.server.withdrawal.AccessMemory;
-import io.holdfast.server.withdrawal.AccessReporter;
-import io.holdfast.server.withdrawal.AccessReports;
 import io.holdfast.statemachine.ratis.FatalListener;
 import io.holdfast.statemachine.ratis.RaftNode;
 import io.holdfast.statemachine.ratis.members.RemovedException;
@@ -48,6 +51,7 @@ import io.holdfast.statemachine.ratis.wire.PeerTls;
 import io.micrometer.core.instrument.binder.grpc.MetricCollectingServerInterceptor;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -87,6 +91,9 @@ public final class Node implements AutoCloseable {
     private static final Duration HTTP_REQUEST_TIMEOUT = Duration.ofSeconds(10);
     private static final long MAINTENANCE_MILLIS = 250;
 
+    /** The state in a data folder with this file can lack revocations that the host knew before. */
+    private static final String UNFINISHED_RESTORE = "awaits-restored-members";
+
     private final ServerConfig config;
     private final DataFolder folder;
     private final PortSecurity security;
@@ -119,6 +126,7 @@ public final class Node implements AutoCloseable {
     private final GrpcPort grpc;
     private final FeatureLevelRaiser levels;
     private final AccessReporter accessReporter;
+    private final MemberKeeper memberKeeper;
     private final Optional<BackupSchedule> backups;
     private final ExecutorService backupThread =
             Executors.newSingleThreadExecutor(new DefaultThreadFactory("holdfast-own-backup", true));
@@ -140,7 +148,7 @@ public final class Node implements AutoCloseable {
             ServerConfig config,
             DataFolder folder,
             PortSecurity security,
-            AccessMemory remembered,
+            RememberedMembers remembered,
             FatalListener fatal) {
         this.config = config;
         this.folder = folder;
@@ -153,7 +161,13 @@ public final class Node implements AutoCloseable {
                         config.get(ConfigKeys.WATCH_BUFFER_EVENTS)),
                 new WatchEncoder(),
                 System::nanoTime);
-        cluster = new RaftConnector(config, metrics, watchers, otherPorts, security.access(), fatal);
+        cluster = new RaftConnector(
+                MemberMemory.merge(config, remembered.getMembersList()),
+                metrics,
+                watchers,
+                otherPorts,
+                security.access(),
+                fatal);
         proposer = new Proposer(
                 new ProposerConfig(
                         config.get(ConfigKeys.TICK_MAX_INTERVAL),
@@ -211,7 +225,13 @@ public final class Node implements AutoCloseable {
         questions = new SuccessorQuestions(
                 config.node(), cluster, path, () -> operations.health().isServing(), operations::tryRaftPorts);
         AccessReports accessReports = new AccessReports(cluster, proposer, path.router());
-        accessReporter = new AccessReporter(config.node(), remembered, security.access(), cluster, accessReports);
+        accessReporter =
+                new AccessReporter(config, remembered, security, cluster, accessReports, operations::lastBackup);
+        memberKeeper = new MemberKeeper(
+                cluster,
+                security.access(),
+                new MemberChanges(cluster, proposer, operations, accessReports),
+                operations::isWaiting);
         services = new GuardedServices(
                 api.definitions(),
                 Stream.<BindableService>concat(portEndpoints.stream(), Stream.of(portMembers, questions, accessReports))
@@ -257,9 +277,13 @@ public final class Node implements AutoCloseable {
                     config.file() + ": " + String.join("\n" + config.file() + ": ", problems),
                     missing.containsAll(problems));
         }
-        AccessMemory remembered;
+        RememberedMembers remembered;
         try {
-            remembered = AccessMemory.read(config.data());
+            if (Files.exists(config.data().resolve(UNFINISHED_RESTORE))) {
+                throw new IOException("version 0.8.0 has not finished the restore of " + config.data()
+                        + "; finish it with that version, or repeat it with 'holdfast restore --replace'");
+            }
+            remembered = MemberMemory.read(config);
             security.access().audit().open();
         } catch (IOException e) {
             release(folder);
@@ -271,13 +295,14 @@ public final class Node implements AutoCloseable {
     }
 
     private void open() throws StartException {
+        security.access().closeUntil(() -> false, Duration.ZERO);
         updateKnownHosts(); // before the Raft port opens
         RaftNode started = startRaft();
         raft = started;
         PermissionKnowledge permissions =
                 new PermissionKnowledge(started, cluster, security.access(), levels::isServed);
         security.access().closeUntil(permissions, config.get(ConfigKeys.LEADER_WAIT));
-        security.access().closeToClientsWhile(accessReporter::restoreWait);
+        operations.useHostsRefresh(this::updateKnownHosts);
         NodeRequests requests = new NodeRequests(
                 path.router(), cluster, () -> operations.commits().count());
         HealthMonitor health = new HealthMonitor(
@@ -288,6 +313,7 @@ public final class Node implements AutoCloseable {
                 otherPorts,
                 requests,
                 levels,
+                accessReporter::isImportPending,
                 backups,
                 isStopping::get,
                 () -> isLeaving);
@@ -312,6 +338,7 @@ public final class Node implements AutoCloseable {
         proposer.start();
         watchers.start();
         accessReporter.start();
+        memberKeeper.start();
         try {
             grpc.open();
         } catch (IOException e) {
@@ -508,6 +535,7 @@ public final class Node implements AutoCloseable {
         LOG.info("Node {} is stopping", config.node());
         cluster.expectStop();
         accessReporter.close();
+        memberKeeper.close();
         backupThread.shutdownNow();
         grpc.setServing(false);
         otherPorts.forEach(port -> port.drain(PORT_TIMEOUT));

@@ -113,6 +113,11 @@ final class NodeMeters {
     }
 
     void watchSecurity(PortSecurity security) {
+        metrics.gauge(
+                "holdfast.backup.last.fetch.timestamp.seconds",
+                "When a client last fetched a backup from any node, in seconds since 1970; 0 if none is recorded",
+                security.access(),
+                it -> it.stored().cluster().backupFetched().orElse(0L) / 1_000.0);
         metrics.counter(
                 "holdfast.audit.lines.lost",
                 "Lines that could not be written to the audit log",

@@ -63,6 +63,7 @@ final class NodeOperations implements Operations, AutoCloseable {
     private volatile @Nullable Supplier<Health> health;
     private volatile @Nullable LeaderReturn leaderReturn;
     private volatile ToIntFunction<String> httpPorts = _ -> 0;
+    private volatile Runnable hostsRefresh = () -> {};
     private volatile Instant lastBackup = Instant.EPOCH;
 
     /**
@@ -80,6 +81,28 @@ final class NodeOperations implements Operations, AutoCloseable {
     /** Sets the source of {@link #httpPortOf}. */
     void useHttpPorts(ToIntFunction<String> source) {
         httpPorts = source;
+    }
+
+    /** Sets what {@link #refreshKnownHosts} does. */
+    void useHostsRefresh(Runnable refresh) {
+        hostsRefresh = refresh;
+    }
+
+    @Override
+    public void refreshKnownHosts() {
+        hostsRefresh.run();
+    }
+
+    @Override
+    public CompletionStage<Optional<String>> keyAt(String raftAddress) {
+        return CompletableFuture.supplyAsync(
+                () -> leading().keyAt(raftAddress),
+                task -> Thread.ofVirtual().name("holdfast-probe").start(task));
+    }
+
+    /** {@return whether a node runs, and waits to be added} Can take seconds. */
+    boolean isWaiting(Cluster.Member member) {
+        return leading().isWaiting(new RaftNodeConfig.Member(member.id(), member.raftAddress(), member.endpoint()));
     }
 
     @Override

@@ -13,19 +13,16 @@ import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Lists the problems that can make a node work with the wrong nodes. Thread safe. */
+/** Lists the problems of a node with the other nodes, and knows their priorities. Thread safe. */
 final class PeerTroubles {
     private static final Logger LOG = LoggerFactory.getLogger(PeerTroubles.class);
 
     private final Path file;
-    private final String nodeId;
 
-    /** The configuration file, whose members the node will use at its next start. */
+    /** The configuration file, as it is now. */
     private volatile ServerConfig configured;
 
     // Only for the thread that calls reloadIfChanged().
@@ -33,16 +30,7 @@ final class PeerTroubles {
 
     PeerTroubles(ServerConfig config) {
         this.file = config.file();
-        this.nodeId = config.node();
         this.configured = config;
-    }
-
-    /** {@return the members in a configuration} */
-    static List<Cluster.Member> members(ServerConfig config) {
-        return config.members().stream()
-                .map(it -> new Cluster.Member(
-                        it.id(), it.client().toString(), it.raft().toString()))
-                .toList();
     }
 
     /** {@return the priority that the file gives to a member; 0 if the file lacks that member} */
@@ -54,7 +42,7 @@ final class PeerTroubles {
                 .orElse(0);
     }
 
-    /** Reads the members again if the file has changed, so that a correction needs no restart. */
+    /** Reads the priorities again if the file has changed, so that a change needs no restart. */
     void reloadIfChanged() {
         try {
             Optional<FileTime> now = Optional.of(Files.getLastModifiedTime(file));
@@ -71,32 +59,20 @@ final class PeerTroubles {
      * Lists the problems.
      *
      * @param refusals why the node has refused messages of other nodes recently
-     * @param view the state of the cluster
+     * @param invited the nodes that the cluster expects, but that are no members yet
      */
-    List<Trouble> list(List<String> refusals, Cluster.View view) {
-        Set<String> inFile = describe(members(configured));
+    List<Trouble> list(List<String> refusals, List<Cluster.Member> invited) {
         List<Trouble> troubles = new ArrayList<>();
         if (!refusals.isEmpty()) {
             troubles.add(new Trouble(
                     Trouble.Kind.WRONG_PEER, "messages between nodes are refused: " + String.join("; ", refusals)));
         }
-        // Without a leader, the members that this node knows can be out of date.
-        if (view.leaderId().isPresent() && !inFile.equals(describe(view.members()))) {
+        for (Cluster.Member it : invited) {
             troubles.add(new Trouble(
                     Trouble.Kind.MEMBERS_DIFFER,
-                    "the members in " + file + " are " + String.join(", ", inFile)
-                            + ", but those of the cluster are " + String.join(", ", describe(view.members()))
-                            + ": correct the file, which the node needs if it loses its disk. A file alone"
-                            + " changes no address; see docs/operators/addresses.md"));
+                    it.id() + " at " + it.endpoint() + " has not joined yet: start its node without data, or run"
+                            + " 'holdfast restore --join' there. If it is gone, remove it"));
         }
         return troubles;
-    }
-
-    /** The node needs only the addresses of the others to find its cluster. A single node can change its own. */
-    private Set<String> describe(List<Cluster.Member> members) {
-        Set<String> texts = new TreeSet<>();
-        members.forEach(
-                member -> texts.add(member.id().equals(nodeId) ? nodeId : member.id() + " at " + member.raftAddress()));
-        return texts;
     }
 }

@@ -80,7 +80,7 @@ final class PermissionKnowledge implements BooleanSupplier {
 
     private void search(long last) {
         try {
-            if (!raft.logSearch().hasUnapplied(AccessKeyspace::isChange)) {
+            if (!raft.logSearch().hasUnapplied(AccessKeyspace::concernsClients)) {
                 freeOfPermissionsUpTo = last;
             }
         } catch (IOException | RuntimeException e) {

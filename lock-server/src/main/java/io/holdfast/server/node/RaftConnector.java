@@ -8,6 +8,7 @@ import io.holdfast.server.access.AccessKeyspace;
 import io.holdfast.server.backup.EarlierData;
 import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.ServerConfig;
+import io.holdfast.server.membership.MemberMemory;
 import io.holdfast.server.metrics.NodeMetrics;
 import io.holdfast.server.ports.KeyspaceFailures;
 import io.holdfast.server.ports.NodeKeyspaces;
@@ -25,6 +26,7 @@ import io.holdfast.statemachine.ratis.RaftNode;
 import io.holdfast.statemachine.ratis.RaftStatus;
 import io.holdfast.statemachine.ratis.ReplicaListener;
 import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
+import io.holdfast.statemachine.ratis.config.RaftNodeConfig.NewCluster;
 import io.holdfast.statemachine.ratis.config.SnapshotPolicy;
 import io.holdfast.statemachine.ratis.folder.GroupFolder;
 import io.holdfast.statemachine.ratis.folder.NewClusterMark;
@@ -49,7 +51,7 @@ import org.slf4j.LoggerFactory;
 final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener, FatalListener {
     private static final Logger LOG = LoggerFactory.getLogger(RaftConnector.class);
 
-    private final List<Member> configuredMembers;
+    private final List<Member> knownMembers;
     private final NodeMetrics metrics;
     private final WatchHub watchers;
     private final List<PortListener> protocolPorts;
@@ -66,18 +68,18 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
     /**
      * Creates a connector.
      *
-     * @param config names the members until Raft knows them
+     * @param knownMembers the configured and the remembered members, which count until Raft knows them
      * @param protocolPorts the open ports; the node adds them later
      * @param fatal is told if the node stops for good without being asked to
      */
     RaftConnector(
-            ServerConfig config,
+            List<Member> knownMembers,
             NodeMetrics metrics,
             WatchHub watchers,
             List<PortListener> protocolPorts,
             AccessControl access,
             FatalListener fatal) {
-        this.configuredMembers = PeerTroubles.members(config);
+        this.knownMembers = knownMembers;
         this.metrics = metrics;
         this.watchers = watchers;
         this.protocolPorts = protocolPorts;
@@ -97,23 +99,23 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
         if (!mayBegin) {
             NewClusterMark.remove(config.data());
         }
-        RaftNode started =
-                RaftNode.start(raftConfig(config, tls, !mayBegin || !config.hasOnlyLoopbackAddresses()), stateMachine);
+        NewCluster usual = config.hasOnlyLoopbackAddresses() ? NewCluster.ALWAYS : NewCluster.IF_MARKED;
+        RaftNode started = RaftNode.start(
+                raftConfig(config, knownMembers, tls, mayBegin ? usual : NewCluster.NEVER), stateMachine);
         raft = started;
         return started;
     }
 
     static RaftNodeConfig raftConfig(ServerConfig config, PeerTls tls) {
-        return raftConfig(config, tls, true);
+        return raftConfig(config, MemberMemory.merge(config, List.of()), tls, NewCluster.IF_MARKED);
     }
 
-    private static RaftNodeConfig raftConfig(ServerConfig config, PeerTls tls, boolean needsNewClusterMark) {
+    static RaftNodeConfig raftConfig(ServerConfig config, List<Member> members, PeerTls tls, NewCluster newCluster) {
         return new RaftNodeConfig(
                 config.cluster(),
                 config.node(),
-                config.members().stream()
-                        .map(it -> new RaftNodeConfig.Member(
-                                it.id(), it.raft().toString(), it.client().toString()))
+                members.stream()
+                        .map(it -> new RaftNodeConfig.Member(it.id(), it.raftAddress(), it.endpoint()))
                         .toList(),
                 config.get(ConfigKeys.BIND_RAFT).toString(),
                 config.data(),
@@ -128,7 +130,7 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
                 NodeKeyspaces.of(config.protocolPorts()),
                 tls,
                 config.get(ConfigKeys.DEAD_PEER_TIMEOUT),
-                needsNewClusterMark);
+                newCluster);
     }
 
     /** From now on, it is normal that Raft stops. */
@@ -240,7 +242,7 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
                 LOG.debug("Raft is stopping", e);
             }
         }
-        return new View(Role.CANDIDATE, 0, Optional.empty(), false, configuredMembers, waiting);
+        return new View(Role.CANDIDATE, 0, Optional.empty(), false, knownMembers, waiting);
     }
 
     @Override

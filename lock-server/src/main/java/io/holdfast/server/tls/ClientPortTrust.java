@@ -8,6 +8,7 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 
@@ -16,7 +17,8 @@ import javax.net.ssl.X509ExtendedTrustManager;
  * certificate of a removed member. Thread safe.
  *
  * <p>Members forward their requests to the gRPC port. It accepts them as the Raft port does: by {@code tls.ca}, and
- * only with the host of a member. That authority may have signed many other certificates, which must stay out.
+ * only with the host of a member. That authority may have signed many other certificates, which must stay out. It also
+ * accepts the certificate of that authority itself, with which an operator who is locked out proves to have its key.
  */
 final class ClientPortTrust extends X509ExtendedTrustManager {
     private final Optional<X509ExtendedTrustManager> clients;
@@ -54,7 +56,9 @@ final class ClientPortTrust extends X509ExtendedTrustManager {
         try {
             clients.get().checkClientTrusted(chain, authType, engine);
         } catch (CertificateException notClient) {
-            if (!admitsMembers || shown.filter(it -> it.isOfMember(known.get())).isEmpty()) {
+            if (!admitsMembers
+                    || shown.filter(it -> it.isAuthority() || it.isOfMember(known.get()))
+                            .isEmpty()) {
                 throw notClient;
             }
             engine.getHandshakeSession().putValue(NodeCertificates.OF_MEMBER, true);
@@ -64,16 +68,23 @@ final class ClientPortTrust extends X509ExtendedTrustManager {
     private Optional<ShownCertificate> signedForNodes(X509Certificate[] chain, String authType, SSLEngine engine) {
         try {
             nodes.checkClientTrusted(chain, authType, engine);
-            return Optional.of(new ShownCertificate(PeerTls.hosts(chain[0]), FormerMembers.keyOf(chain[0])));
+            boolean isAuthority = Stream.of(nodes.getAcceptedIssuers())
+                    .anyMatch(it ->
+                            it.getBasicConstraints() >= 0 && it.getPublicKey().equals(chain[0].getPublicKey()));
+            return Optional.of(
+                    new ShownCertificate(PeerTls.hosts(chain[0]), FormerMembers.keyOf(chain[0]), isAuthority));
         } catch (CertificateException | IOException e) {
             return Optional.empty();
         }
     }
 
-    /** Nodes show their certificate whichever authorities the port names. */
+    /** A client shows only a certificate of an authority that the port names. */
     @Override
     public X509Certificate[] getAcceptedIssuers() {
-        return clients.orElse(nodes).getAcceptedIssuers();
+        return Stream.concat(clients.stream(), Stream.of(nodes))
+                .flatMap(it -> Stream.of(it.getAcceptedIssuers()))
+                .distinct()
+                .toArray(X509Certificate[]::new);
     }
 
     @Override

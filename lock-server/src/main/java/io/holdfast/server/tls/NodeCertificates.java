@@ -91,7 +91,7 @@ public final class NodeCertificates {
         SslContextBuilder grpcServer = server(ClientAuth.REQUIRE);
         if (requiresClientCertificates()) {
             grpcServer.trustManager(new ClientPortTrust(Optional.of(clients), raftNodes, true, this::knownHosts));
-        } else if (identifiesMembers()) {
+        } else if (config.get(ConfigKeys.TLS_CA).isPresent()) {
             grpcServer
                     .trustManager(new ClientPortTrust(Optional.empty(), raftNodes, true, this::knownHosts))
                     .clientAuth(ClientAuth.OPTIONAL);
@@ -223,7 +223,7 @@ public final class NodeCertificates {
     }
 
     /** {@return the certificate that this node shows on new connections} */
-    X509Certificate own() {
+    public X509Certificate own() {
         return key.current().chain().getFirst();
     }
 

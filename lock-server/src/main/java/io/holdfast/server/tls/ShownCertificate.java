@@ -12,8 +12,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param names its host names and IP addresses
  * @param key see {@link FormerMembers#keyOf}
+ * @param isAuthority whether it has the key of that authority itself
  */
-public record ShownCertificate(Set<String> names, String key) {
+public record ShownCertificate(Set<String> names, String key, boolean isAuthority) {
     static final String SESSION_VALUE = "holdfast-certificate";
 
     /** {@return the certificate of a connection; empty if there is none that {@code tls.ca} has signed} */

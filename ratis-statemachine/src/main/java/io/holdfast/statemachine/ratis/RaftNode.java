@@ -10,6 +10,7 @@ import io.holdfast.statemachine.ratis.config.RaftSettings;
 import io.holdfast.statemachine.ratis.flow.FollowerReport;
 import io.holdfast.statemachine.ratis.flow.FollowerReports;
 import io.holdfast.statemachine.ratis.flow.HeartbeatRounds;
+import io.holdfast.statemachine.ratis.folder.ConfigurationFile;
 import io.holdfast.statemachine.ratis.folder.GroupFolder;
 import io.holdfast.statemachine.ratis.folder.GroupFolderSync;
 import io.holdfast.statemachine.ratis.folder.NewClusterMark;
@@ -17,6 +18,7 @@ import io.holdfast.statemachine.ratis.folder.PendingData;
 import io.holdfast.statemachine.ratis.folder.SavedMembership;
 import io.holdfast.statemachine.ratis.folder.StartChecks;
 import io.holdfast.statemachine.ratis.identity.ClusterId;
+import io.holdfast.statemachine.ratis.identity.FormerMembers;
 import io.holdfast.statemachine.ratis.identity.LogCopy;
 import io.holdfast.statemachine.ratis.identity.NodeIdentity;
 import io.holdfast.statemachine.ratis.members.AddressCheck;
@@ -25,14 +27,15 @@ import io.holdfast.statemachine.ratis.members.CurrentFollowers;
 import io.holdfast.statemachine.ratis.members.LeaderTransfers;
 import io.holdfast.statemachine.ratis.members.MembershipChanges;
 import io.holdfast.statemachine.ratis.members.MembershipResult;
+import io.holdfast.statemachine.ratis.members.OtherNode;
 import io.holdfast.statemachine.ratis.members.PeerProbe;
 import io.holdfast.statemachine.ratis.members.RemovalCheck;
 import io.holdfast.statemachine.ratis.members.RemovedException;
-import io.holdfast.statemachine.ratis.members.RestoreGate;
 import io.holdfast.statemachine.ratis.members.SuccessorCheck;
 import io.holdfast.statemachine.ratis.members.TransferResult;
 import io.holdfast.statemachine.ratis.snapshot.SnapshotTaken;
 import io.holdfast.statemachine.ratis.wire.PeerCheck;
+import io.holdfast.statemachine.ratis.wire.PeerConnection;
 import io.holdfast.statemachine.ratis.wire.PeerRpc;
 import io.holdfast.statemachine.ratis.wire.RaftPortCounts;
 import io.holdfast.statemachine.ratis.wire.WrongPeers;
@@ -148,18 +151,16 @@ public final class RaftNode implements AutoCloseable {
         boolean hasData = !GroupFolder.of(config).isEmpty();
         boolean isOnlyMember = config.members().size() == 1;
         if (membership == SavedMembership.REMOVED) {
-            throw new RemovedException(config);
+            throw RemovedException.removed(config);
+        }
+        if (membership == SavedMembership.REPLACED || (hasData && isReplacedWhileAlone(config))) {
+            SavedMembership.REPLACED.write(config.folder());
+            throw RemovedException.replaced(config);
         }
         if (!hasData) {
             membership = StartChecks.checkWithoutLog(config, membership);
         }
-        boolean awaitsRestore = RestoreGate.isClosed(config.folder());
-        if (awaitsRestore && !hasData) {
-            throw new IOException("Data folder " + config.folder() + " has lost its restored data; repeat the restore");
-        }
-        if (membership == SavedMembership.MEMBER
-                && !awaitsRestore
-                && (hasData || (isOnlyMember && NewClusterMark.allows(config)))) {
+        if (membership == SavedMembership.MEMBER && (hasData || (isOnlyMember && NewClusterMark.allows(config)))) {
             RaftNode member = startUnchecked(config, stateMachine, RaftSettings.group(config));
             try {
                 NewClusterMark.remove(config.folder());
@@ -186,6 +187,27 @@ public final class RaftNode implements AutoCloseable {
         node.bootstrap = started;
         started.start();
         return node;
+    }
+
+    /** A restored node that is still the only member needs no vote, so it would serve before it meets another node. */
+    private static boolean isReplacedWhileAlone(RaftNodeConfig config) throws IOException {
+        Optional<ClusterId> own =
+                NodeIdentity.read(config.nodeId(), config.folder()).clusterId().filter(ClusterId::isRestored);
+        return own.isPresent()
+                && ConfigurationFile.members(config).size() == 1
+                && OtherNode.survey(config).stream()
+                        .flatMap(it -> it.clusterId().stream())
+                        .anyMatch(own.get()::isReplacedBy);
+    }
+
+    private void stopAsReplaced(String witness) {
+        try {
+            SavedMembership.REPLACED.write(config.folder());
+        } catch (IOException e) {
+            LOG.warn("Cannot save that this node is outdated: {}", StartChecks.reason(e));
+        }
+        stateMachine.fail("Node " + witness + " has a higher epoch. "
+                + RemovedException.replaced(config).getMessage());
     }
 
     /** A leader whose disk is nearly full keeps no log for others. */
@@ -246,7 +268,7 @@ public final class RaftNode implements AutoCloseable {
                 stateMachine::pin,
                 config.deadPeerTimeout(),
                 new AtomicLong(),
-                () -> RestoreGate.isClosed(config.folder()),
+                config.newCluster() == RaftNodeConfig.NewCluster.NEVER,
                 new AtomicBoolean(),
                 stateMachine::awaitsCommits);
         RaftServer server = RaftServer.newBuilder()
@@ -259,6 +281,7 @@ public final class RaftNode implements AutoCloseable {
                 .setOption(RaftStorage.StartupOption.RECOVER)
                 .build();
         RaftNode node = new RaftNode(config, stateMachine, server, port);
+        var _ = identity.replacement().thenAccept(node::stopAsReplaced);
         try {
             server.start();
         } catch (BindException e) {
@@ -303,6 +326,16 @@ public final class RaftNode implements AutoCloseable {
      */
     public MembershipResult addMember(RaftNodeConfig.Member member, Duration timeout) {
         return members.add(member, timeout);
+    }
+
+    /** {@return whether a node runs, and waits to be added} This node also learns whether it has a higher epoch. */
+    public boolean isWaiting(RaftNodeConfig.Member node) {
+        return members.isWaiting(node);
+    }
+
+    /** {@return the {@linkplain FormerMembers#keyOf key} that the node at a Raft address shows; empty if none} */
+    public Optional<String> keyAt(String raftAddress) {
+        return PeerConnection.keyAt(raftAddress, config.tls());
     }
 
     /**

@@ -1,16 +1,18 @@
 package io.holdfast.statemachine.snapshot;
 
 import io.holdfast.core.LockTable;
+import io.holdfast.core.command.Command;
 import io.holdfast.core.image.Changes;
 import io.holdfast.core.image.StoreImage;
 import io.holdfast.core.keyspace.KeyspaceType;
 import io.holdfast.core.model.Limits;
+import io.holdfast.core.model.Position;
 import io.holdfast.statemachine.disk.DamagedDataException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Consumer;
+import java.util.function.Function;
 
 /** Creates the first checkpoint of a new cluster from the checkpoint in a backup. */
 public final class BackupSeed {
@@ -30,7 +32,7 @@ public final class BackupSeed {
      * @param cluster name of the new cluster
      * @param keyspaces the types of the keyspaces that the backup can contain
      * @param indexesAhead by how many log indexes the state moves up, which raises the fencing tokens
-     * @param reader can read the state of the backup
+     * @param firstEntry gets the state of the backup, and returns commands that are applied before the checkpoint
      * @return the new checkpoint
      * @throws DamagedDataException if the files are damaged
      * @throws IOException if a newer version wrote the files, or a file cannot be read or written
@@ -41,22 +43,39 @@ public final class BackupSeed {
             String cluster,
             List<KeyspaceType> keyspaces,
             long indexesAhead,
-            Consumer<LockTable> reader)
+            Function<LockTable, List<Command>> firstEntry)
             throws IOException {
-        Checkpoint backup = Checkpoint.open(files);
-        backup.verify();
-        NativeLibrary.load(root.resolve("native"));
-        try (LiveStore live = LiveStore.open(root.resolve("live"), Optional.of(backup))) {
-            // This also tests the state. Otherwise an error would only appear when the node starts.
-            reader.accept(live.restore(Limits.DEFAULT, keyspaces));
+        try (LiveStore live = open(files, root)) {
             StoreImage store = live.store();
             long index = store.appliedIndex() + indexesAhead;
-            live.write(new Changes(store.at(index).restored(), List.of(), List.of(), List.of()));
+            live.write(new Changes(store.at(index - 1).restored(), List.of(), List.of(), List.of()));
+            LockTable table = live.restore(Limits.DEFAULT, keyspaces);
+            var _ = table.apply(
+                    new Position(index, table.clockNanos(), table.wallTimeMillis()), firstEntry.apply(table));
+            live.write(table.takeChanges());
             Checkpoints checkpoints = Checkpoints.in(root);
             Path draft = checkpoints.draft(TERM, index);
             live.checkpoint(draft);
-            Checkpoint.seal(draft, cluster, TERM, index, store.featureLevel(), Optional.empty());
+            Checkpoint.seal(draft, cluster, TERM, index, table.featureLevel(), Optional.empty());
             return checkpoints.publish(draft, TERM, index);
         }
+    }
+
+    /**
+     * Loads the state of a backup as {@link #plant} does.
+     *
+     * @param work an empty folder, which the caller deletes
+     */
+    public static LockTable load(Path files, Path work, List<KeyspaceType> keyspaces) throws IOException {
+        try (LiveStore live = open(files, work)) {
+            return live.restore(Limits.DEFAULT, keyspaces);
+        }
+    }
+
+    private static LiveStore open(Path files, Path root) throws IOException {
+        Checkpoint backup = Checkpoint.open(files);
+        backup.verify();
+        NativeLibrary.load(root.resolve("native"));
+        return LiveStore.open(root.resolve("live"), Optional.of(backup));
     }
 }

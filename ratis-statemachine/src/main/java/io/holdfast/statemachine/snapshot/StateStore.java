@@ -346,8 +346,9 @@ public final class StateStore implements AutoCloseable {
      * Copies a checkpoint of a stopped node into this new store, and changes nothing in the folder of that node.
      *
      * @param otherRoot the folder of the Raft group of that node
-     * @param upToIndex the newest checkpoint up to this log index is copied; none if there is no such checkpoint
-     * @throws IOException if the checkpoint is damaged, belongs to another cluster, or cannot be copied
+     * @param upToIndex the newest undamaged checkpoint up to this log index is copied; none if there is no such
+     *     checkpoint
+     * @throws IOException if all checkpoints are damaged, or one belongs to another cluster or cannot be copied
      */
     public void copyFrom(Path otherRoot, long upToIndex) throws IOException {
         Optional<Checkpoint> chosen = Checkpoints.in(otherRoot).newestUpTo(upToIndex);
@@ -356,7 +357,15 @@ public final class StateStore implements AutoCloseable {
         }
         Checkpoint source = chosen.get();
         requireCluster(source, cluster);
-        source.verify();
+        try {
+            source.verify();
+        } catch (DamagedDataException e) {
+            if (Checkpoints.in(otherRoot).newestUpTo(source.index() - 1).isEmpty()) {
+                throw e;
+            }
+            copyFrom(otherRoot, source.index() - 1); // the log usually reaches back to that one
+            return;
+        }
         Path draft = Files.createDirectory(checkpoints.draft(source.term(), source.index()));
         for (Path file : source.files()) {
             Files.copy(file, draft.resolve(file.getFileName()));

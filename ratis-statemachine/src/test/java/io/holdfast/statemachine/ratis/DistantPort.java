@@ -80,7 +80,7 @@ final class DistantPort implements AutoCloseable {
                 usual.keyspaces(),
                 usual.tls(),
                 usual.deadPeerTimeout(),
-                usual.needsNewClusterMark());
+                usual.newCluster());
     }
 
     private void connect(Socket leader) throws IOException {

@@ -203,7 +203,7 @@ public final class Replicas implements AutoCloseable {
                 usual.keyspaces(),
                 usual.tls(),
                 usual.deadPeerTimeout(),
-                usual.needsNewClusterMark());
+                usual.newCluster());
     }
 
     /** {@return the same configuration, but the node begins a cluster only with a mark in its folder} */
@@ -221,7 +221,7 @@ public final class Replicas implements AutoCloseable {
                 usual.keyspaces(),
                 usual.tls(),
                 usual.deadPeerTimeout(),
-                true);
+                RaftNodeConfig.NewCluster.IF_MARKED);
     }
 
     public static RaftNodeConfig config(String cluster, String id, List<RaftNodeConfig.Member> members, Path folder) {
@@ -252,7 +252,7 @@ public final class Replicas implements AutoCloseable {
                 List.of(),
                 tls,
                 Duration.ofMinutes(2),
-                false);
+                RaftNodeConfig.NewCluster.ALWAYS);
     }
 
     public List<Replica> all() {

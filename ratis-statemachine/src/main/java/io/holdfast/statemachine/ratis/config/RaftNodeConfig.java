@@ -13,7 +13,8 @@ import org.apache.ratis.thirdparty.com.google.common.net.HostAndPort;
  *
  * @param cluster name of the cluster. Nodes of different clusters do not communicate
  * @param nodeId id of this node, which is one of the members
- * @param members the members at the first start of the cluster. Later the log contains the current members
+ * @param members the members at the first start of the cluster. Later the log contains the current members, and these
+ *     are only the nodes that a node without a leader asks
  * @param bindAddress host:port on which this node listens for Raft, which can differ from the address that other nodes
  *     use
  * @param folder the data folder, which only one process can use at a time
@@ -26,7 +27,7 @@ import org.apache.ratis.thirdparty.com.google.common.net.HostAndPort;
  * @param keyspaces the types of the keyspaces for clients of other protocols, the same on every node
  * @param tls encrypts the connections between nodes
  * @param deadPeerTimeout after this time without a request, the node closes a connection to its Raft port
- * @param needsNewClusterMark whether a node without data begins a cluster only if an operator has marked its folder
+ * @param newCluster whether a node without data may begin a cluster
  */
 public record RaftNodeConfig(
         String cluster,
@@ -41,7 +42,16 @@ public record RaftNodeConfig(
         List<KeyspaceType> keyspaces,
         PeerTls tls,
         Duration deadPeerTimeout,
-        boolean needsNewClusterMark) {
+        NewCluster newCluster) {
+    /** When a node without data may begin a cluster. */
+    public enum NewCluster {
+        /** Without further conditions. */
+        ALWAYS,
+        /** If an operator has marked its data folder. */
+        IF_MARKED,
+        /** Never, and neither may the other members, because this host has data of an earlier cluster. */
+        NEVER
+    }
 
     /**
      * Copies the lists and rejects invalid values. The two election timeouts must differ, because nodes that become

@@ -19,7 +19,8 @@ public final class RaftPeers {
 
     private RaftPeers() {}
 
-    static RaftPeer of(RaftNodeConfig.Member member) {
+    /** {@return a member in the form of Ratis} */
+    public static RaftPeer of(RaftNodeConfig.Member member) {
         return RaftPeer.newBuilder()
                 .setId(member.nodeId())
                 .setAddress(member.raftAddress())

@@ -26,14 +26,28 @@ public final class ConfigurationFile {
     /**
      * Reads the ids of the voting members in the data of a stopped node.
      *
-     * @throws IOException if the file is missing or damaged
+     * @return the ids; none if the node has applied no list of members yet
+     * @throws IOException if the file is damaged
      */
     public static List<String> members(RaftNodeConfig config) throws IOException {
         Path file = PendingData.of(config).present().configuration();
+        if (Files.notExists(file)) {
+            return List.of();
+        }
         return parse(file, Files.readAllBytes(file)).getConfigurationEntry().getPeersList().stream()
                 .map(it -> it.getId().toStringUtf8())
                 .sorted()
                 .toList();
+    }
+
+    /** {@return the content for a node that is the only member, as it would arrive with a snapshot at a log index} */
+    static byte[] ofOnlyMember(RaftNodeConfig.Member member, long index) {
+        return LogEntryProto.newBuilder()
+                .setIndex(index)
+                .setConfigurationEntry(RaftConfigurationProto.newBuilder()
+                        .addPeers(RaftPeers.of(member).getRaftPeerProto()))
+                .build()
+                .toByteArray();
     }
 
     /**

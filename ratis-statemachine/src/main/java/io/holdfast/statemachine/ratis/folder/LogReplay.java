@@ -102,13 +102,6 @@ public final class LogReplay {
         }
     }
 
-    /** {@return the state at the end of the log} Otherwise like {@link #run}. */
-    public static LockTable lastState(RaftNodeConfig config, Path work) throws IOException {
-        try (StateStore store = new StateStore(work, config.cluster(), Limits.DEFAULT, config.keyspaces())) {
-            return replay(config, END, store).loaded.table();
-        }
-    }
-
     private static LogReplay replay(RaftNodeConfig config, long upTo, StateStore store) throws IOException {
         GroupFolder group = PendingData.of(config).present();
         store.copyFrom(group.root(), upTo);

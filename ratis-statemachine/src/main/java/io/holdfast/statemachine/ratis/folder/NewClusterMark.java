@@ -21,7 +21,11 @@ public final class NewClusterMark {
 
     /** {@return whether a node without data may begin a cluster now} */
     public static boolean allows(RaftNodeConfig config) {
-        return !config.needsNewClusterMark() || isIn(config.folder());
+        return switch (config.newCluster()) {
+            case ALWAYS -> true;
+            case IF_MARKED -> isIn(config.folder());
+            case NEVER -> false;
+        };
     }
 
     /** {@return whether a folder has the mark} */

@@ -22,7 +22,9 @@ public enum SavedMembership {
     /** The node was a member and lost its data. It asks the leader to remove it and add it again. */
     REJOINING,
     /** The node was removed from the cluster. */
-    REMOVED;
+    REMOVED,
+    /** The cluster was restored on another host, so the data of this node is outdated. */
+    REPLACED;
 
     /** {@return the saved value; empty if there is none} */
     public static Optional<SavedMembership> read(Path dataFolder) throws IOException {

@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
  *
  * @param value 32 hexadecimal digits
  * @param index log index of the entry from which the id was made, or of the restored state
- * @param isRestored whether a restore made the id. Then every member had it before its first log entry
+ * @param isRestored whether a restore made the id. Then it is older than each log entry
  */
 public record ClusterId(String value, long index, boolean isRestored) {
     private static final int BYTES = 16;
@@ -36,7 +36,7 @@ public record ClusterId(String value, long index, boolean isRestored) {
      * Makes the id of a restored cluster.
      *
      * @param index log index of the restored state
-     * @param seed the same bytes on all first members
+     * @param seed random bytes
      */
     public static ClusterId ofRestore(long index, byte[] seed) {
         return new ClusterId(hash(index, seed), index, true);
@@ -45,6 +45,11 @@ public record ClusterId(String value, long index, boolean isRestored) {
     /** {@return the 16 digits that this cluster shares with the clusters that are restored from its backups} */
     public String identity() {
         return value.substring(IDENTITY_START);
+    }
+
+    /** {@return whether a later restore of this cluster has made another id} Each restore raises the log index. */
+    public boolean isReplacedBy(ClusterId other) {
+        return other.isRestored && other.index > index && other.identity().equals(identity());
     }
 
     /** {@return this id with the identity of another cluster} */

@@ -8,6 +8,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.zip.CRC32C;
 import org.slf4j.Logger;
@@ -23,6 +25,7 @@ public final class NodeIdentity {
     private final Path dataFolder;
     private final ReentrantLock writing = new ReentrantLock();
     private volatile Optional<ClusterId> clusterId;
+    private final CompletableFuture<String> replacement = new CompletableFuture<>();
 
     private NodeIdentity(String nodeId, Path dataFolder, Optional<ClusterId> clusterId) {
         this.nodeId = nodeId;
@@ -73,6 +76,18 @@ public final class NodeIdentity {
     /** {@return the id; empty while this node does not know it, or the cluster has none} */
     public Optional<ClusterId> clusterId() {
         return clusterId;
+    }
+
+    /** Must be called with the id in each reply of another node. */
+    public void meet(String otherNode, ClusterId other) {
+        if (clusterId.filter(it -> it.isReplacedBy(other)).isPresent()) {
+            replacement.complete(otherNode);
+        }
+    }
+
+    /** {@return the first node that has answered with the id of a later restore of this cluster} */
+    public CompletionStage<String> replacement() {
+        return replacement;
     }
 
     /** Saves the id, unless this node has one already. */

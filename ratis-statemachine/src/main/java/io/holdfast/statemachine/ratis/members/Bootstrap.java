@@ -14,7 +14,6 @@ import io.holdfast.statemachine.ratis.members.ProbeResult.HasData;
 import io.holdfast.statemachine.ratis.wire.PeerCheck;
 import io.holdfast.statemachine.snapshot.StateStore;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -35,8 +34,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes this node a member of the cluster if it starts without data, or does not know whether it is a member. A
- * restored node waits here at its {@link RestoreGate}.
+ * Makes this node a member of the cluster if it starts without data, or does not know whether it is a member.
  *
  * <p>It asks the other nodes repeatedly, on its own thread, and executes what {@link JoinDecision} decides. Thread
  * safe.
@@ -133,10 +131,6 @@ public final class Bootstrap implements AutoCloseable {
         try {
             // Before the first question, because other nodes can wait until the log of this node is open.
             StateStore.warmUp(config.folder());
-            if (RestoreGate.isClosed(config.folder())) {
-                beginRestoredCluster();
-                return;
-            }
             do {
                 ProbeRound round = askOthers();
                 execute(decide(round), round);
@@ -153,25 +147,6 @@ public final class Bootstrap implements AutoCloseable {
         }
     }
 
-    private void beginRestoredCluster() throws IOException, InterruptedException {
-        ClusterId own = identity.clusterId().orElseThrow(() -> new IOException("the restored data has no cluster id"));
-        List<String> members =
-                config.members().stream().map(RaftNodeConfig.Member::nodeId).toList();
-        do {
-            boolean isSkipping = Files.exists(config.folder().resolve(RestoreGate.SKIP_FILE));
-            Map<String, RestoreGate.Answer> answers = PeerProbe.clustersOfOthers(config);
-            Optional<String> reason = RestoreGate.waitsFor(config.nodeId(), members, own, answers, isSkipping);
-            if (reason.isEmpty()) {
-                RestoreGate.open(config.folder(), RestoreGate.missing(config.nodeId(), members, own, answers));
-                PendingData.of(config).restore();
-                openLog(RaftSettings.group(config));
-                waiting = Optional.empty();
-                return;
-            }
-            await(new Step.Wait(reason.get(), ""));
-        } while (!closed.await(POLL_INTERVAL_WITH_OPEN_LOG.toMillis(), TimeUnit.MILLISECONDS));
-    }
-
     private long pauseMillis() {
         return (isLogOpen ? POLL_INTERVAL_WITH_OPEN_LOG : POLL_INTERVAL).toMillis();
     }
@@ -182,7 +157,10 @@ public final class Bootstrap implements AutoCloseable {
             round = round.withinOneCluster(config.members());
         }
         // The answers can contain new nodes and new addresses.
-        round.informed().forEach(node -> node.members().forEach(it -> knownNodes.put(it.nodeId(), it)));
+        round.informed().flatMap(node -> node.members().stream()).forEach(it -> {
+            knownNodes.put(it.nodeId(), it);
+            config.tls().addMembers(List.of(it.raftAddress(), it.clientAddress()));
+        });
         return round;
     }
 

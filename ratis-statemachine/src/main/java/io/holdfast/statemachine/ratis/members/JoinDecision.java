@@ -169,7 +169,8 @@ final class JoinDecision {
                 ? new Step.AskForAddition(leader)
                 : new Step.Wait(
                         "This node is not a member of cluster " + config.cluster()
-                                + " yet: it waits to be added by holdfast cluster add " + config.nodeId() + " --client "
+                                + " yet. The leader adds it if 'holdfast init --add' or a restore has listed it. Otherwise run:"
+                                + " holdfast cluster add " + config.nodeId() + " --client "
                                 + config.self().clientAddress() + " --raft "
                                 + config.self().raftAddress(),
                         "");
@@ -182,7 +183,7 @@ final class JoinDecision {
                 case HasData it when it.hasLog() || it.members().isEmpty() -> isClusterSeen = true;
                 case HasData it when startsSameCluster(it) -> seenWithoutData.add(nodeId);
                 case HasData it -> {} // it starts a cluster with other members
-                case NoAnswer it when it.equals(NoAnswer.RESTORED) -> seenWithoutData.remove(nodeId);
+                case NoAnswer it when it.equals(NoAnswer.EARLIER_DATA) -> seenWithoutData.remove(nodeId);
                 case NoAnswer it -> {}
             }
         });

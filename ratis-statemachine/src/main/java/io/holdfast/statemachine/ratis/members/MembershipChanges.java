@@ -56,6 +56,12 @@ public final class MembershipChanges {
         return RaftPeers.members(server.getDivision(groupId).getRaftConf().getCurrentPeers());
     }
 
+    public boolean isWaiting(RaftNodeConfig.Member node) {
+        try (PeerProbe probe = new PeerProbe(config, check)) {
+            return refuseToAdd(node, probe.ask(node)).isEmpty();
+        }
+    }
+
     public MembershipResult add(RaftNodeConfig.Member added, Duration timeout) {
         try {
             List<RaftNodeConfig.Member> before = current();

@@ -4,7 +4,6 @@ import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
 import io.holdfast.statemachine.ratis.config.RaftPeers;
 import io.holdfast.statemachine.ratis.config.RaftSettings;
 import io.holdfast.statemachine.ratis.folder.StartChecks;
-import io.holdfast.statemachine.ratis.identity.ClusterId;
 import io.holdfast.statemachine.ratis.wire.PeerCheck;
 import io.holdfast.statemachine.ratis.wire.PeerConnection;
 import io.holdfast.statemachine.ratis.wire.PeerHeader;
@@ -90,50 +89,12 @@ public final class PeerProbe implements AutoCloseable {
         }
     }
 
-    /**
-     * {@return the cluster of each other member that answers, by node id} The request names no cluster id, so that
-     * nodes of each cluster with this name answer. This node need not run.
-     */
-    public static Map<String, RestoreGate.Answer> clustersOfOthers(RaftNodeConfig config) {
-        List<RaftNodeConfig.Member> others = config.members().stream()
-                .filter(it -> !it.nodeId().equals(config.nodeId()))
-                .toList();
-        Map<String, RestoreGate.Answer> answers = new TreeMap<>();
-        forEachAtOnce(others, it -> clusterOf(config, it))
-                .forEach((nodeId, answer) -> answer.ifPresent(it -> answers.put(nodeId, it)));
-        return answers;
-    }
-
-    private static Optional<RestoreGate.Answer> clusterOf(RaftNodeConfig config, RaftNodeConfig.Member node) {
-        GroupListRequest question = new GroupListRequest(
-                ClientId.randomId(),
-                RaftPeerId.valueOf(node.nodeId()),
-                RaftSettings.groupId(config),
-                CallId.getAndIncrement());
-        RaftNettyServerRequestProto request = RaftNettyServerRequestProto.newBuilder()
-                .setUnknownFields(new PeerHeader(config.nodeId(), Optional.empty(), OptionalLong.empty()).fields())
-                .setGroupListRequest(ClientProtoUtils.toGroupListRequestProto(question))
-                .build();
-        try (PeerConnection connection = PeerConnection.open(node.raftAddress(), config.tls(), TIMEOUT)) {
-            RaftNettyServerReplyProto reply = connection.ask(request, TIMEOUT, it -> {});
-            return PeerHeader.of(reply)
-                    .filter(it -> it.node().equals(node.nodeId()))
-                    .map(it -> new RestoreGate.Answer(
-                            it.clusterId(),
-                            reply.getGroupListReply().getGroupIdCount() > 0,
-                            PeerHeader.isAtRestoreGate(reply.getGroupListReply())));
-        } catch (IOException | RuntimeException e) {
-            LOG.debug("{} did not name its cluster", node.nodeId(), e);
-            return Optional.empty();
-        }
-    }
-
     /** {@return the answers of the nodes, by node id} */
     Map<String, ProbeResult> ask(Collection<RaftNodeConfig.Member> nodes) {
         return forEachAtOnce(nodes, this::ask);
     }
 
-    private static <T> Map<String, T> forEachAtOnce(
+    static <T> Map<String, T> forEachAtOnce(
             Collection<RaftNodeConfig.Member> nodes, Function<RaftNodeConfig.Member, T> question) {
         Map<String, CompletableFuture<T>> answers = new TreeMap<>();
         for (RaftNodeConfig.Member node : nodes) {
@@ -175,11 +136,9 @@ public final class PeerProbe implements AutoCloseable {
         if (!groups.isEmpty()) {
             return new ProbeResult.NoAnswer("it belongs to another cluster");
         }
-        boolean isRestored = PeerHeader.of(reply)
-                .flatMap(PeerHeader::clusterId)
-                .filter(ClusterId::isRestored)
-                .isPresent();
-        return isRestored ? ProbeResult.NoAnswer.RESTORED : new ProbeResult.NoData();
+        return PeerHeader.hasEarlierData(reply.getGroupListReply())
+                ? ProbeResult.NoAnswer.EARLIER_DATA
+                : new ProbeResult.NoData();
     }
 
     private RaftNettyServerReplyProto askForGroups(PeerConnection connection, RaftPeerId node) throws IOException {
@@ -290,7 +249,7 @@ public final class PeerProbe implements AutoCloseable {
                 header.membersIndex().orElseThrow());
     }
 
-    private static TermIndex endOf(LogInfoProto log) {
+    static TermIndex endOf(LogInfoProto log) {
         TermIndex entry = log.hasLastEntry() ? TermIndex.valueOf(log.getLastEntry()) : TermIndex.INITIAL_VALUE;
         TermIndex snapshot = log.hasLastSnapshot() ? TermIndex.valueOf(log.getLastSnapshot()) : entry;
         return entry.compareTo(snapshot) >= 0 ? entry : snapshot;

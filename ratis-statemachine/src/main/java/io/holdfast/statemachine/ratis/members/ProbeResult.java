@@ -17,8 +17,9 @@ sealed interface ProbeResult {
      * @param reason why there is no answer
      */
     record NoAnswer(String reason) implements ProbeResult {
-        /** A restored node has data before it opens its log, so no new cluster may begin beside it (invariant I2). */
-        static final NoAnswer RESTORED = new NoAnswer("it belongs to a restored cluster, and has not opened its log");
+        /** No new cluster may begin beside this node, because its tokens would be too low (invariant I2). */
+        static final NoAnswer EARLIER_DATA =
+                new NoAnswer("it has no log, but its host has data of an earlier cluster, such as backups");
     }
 
     /** The node runs without data of the cluster: it has never been a member, or has lost its disk. */

@@ -119,6 +119,8 @@ public final class PeerCheck {
         Optional<ClusterId> own = identity.clusterId();
         Optional<ClusterId> other = header.get().clusterId();
         if (other.isPresent()) {
+            // Only a reply counts, because each certificate of the authority can send a probe.
+            identity.meet(asked, other.get());
             requireOwnCluster("node " + asked, other.get());
         } else if (own.isPresent() && own.get().isRestored()) {
             // A refusal changes nothing, and a node without data has no id.

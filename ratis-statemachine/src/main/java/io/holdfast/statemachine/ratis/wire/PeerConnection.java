@@ -15,6 +15,7 @@ import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Optional;
 import javax.net.ssl.SSLSocket;
 import org.apache.ratis.proto.netty.NettyProtos.RaftNettyServerReplyProto;
 import org.apache.ratis.proto.netty.NettyProtos.RaftNettyServerRequestProto;
@@ -89,6 +90,21 @@ public final class PeerConnection implements Closeable {
         } catch (RuntimeException e) {
             connection.close();
             throw e;
+        }
+    }
+
+    /**
+     * {@return the key of the node at an address, even if it belongs to a removed member} It is empty without TLS, and
+     * if no node with a certificate for that address answers.
+     */
+    public static Optional<String> keyAt(String address, PeerTls tls) {
+        if (!tls.isEnabled()) {
+            return Optional.empty();
+        }
+        try (PeerConnection connection = connect(address, HANDSHAKE_TIMEOUT)) {
+            return tls.keyFor(connection.channel.socket(), connection.in, address);
+        } catch (IOException _) {
+            return Optional.empty();
         }
     }
 

@@ -26,12 +26,13 @@ public record PeerHeader(String node, Optional<ClusterId> clusterId, OptionalLon
     // Frames uses 1005.
     private static final int READ_INDEX = 1006;
     private static final int BAD_DISK = 1007;
-    private static final int RESTORE_GATE = 1008;
+    // Version 0.8.0 uses 1008.
+    private static final int EARLIER_DATA = 1009;
 
-    /** The fields of a list of groups whose sender was restored, and has never opened its log since then. */
-    static final UnknownFieldSet AT_RESTORE_GATE = UnknownFieldSet.newBuilder()
+    /** The fields of a list of groups whose sender has data of an earlier cluster outside its data folder. */
+    static final UnknownFieldSet WITH_EARLIER_DATA = UnknownFieldSet.newBuilder()
             .addField(
-                    RESTORE_GATE,
+                    EARLIER_DATA,
                     UnknownFieldSet.Field.newBuilder().addVarint(1).build())
             .build();
 
@@ -47,9 +48,9 @@ public record PeerHeader(String node, Optional<ClusterId> clusterId, OptionalLon
                     UnknownFieldSet.Field.newBuilder().addVarint(1).build())
             .build();
 
-    /** {@return whether the sender of a list of groups was restored, and has never opened its log since then} */
-    public static boolean isAtRestoreGate(Message groups) {
-        return groups.getUnknownFields().hasField(RESTORE_GATE);
+    /** {@return whether a list of groups has {@link #WITH_EARLIER_DATA}} */
+    public static boolean hasEarlierData(Message groups) {
+        return groups.getUnknownFields().hasField(EARLIER_DATA);
     }
 
     /** {@return whether a reply has {@link #WITH_BAD_DISK}} */

@@ -48,7 +48,7 @@ public final class PeerRpc implements RpcType {
      * @param pinSnapshot protects a snapshot from deletion until the returned action has run
      * @param deadPeerTimeout after this time without a request, an accepted connection is closed
      * @param forwardTripNanos receives from the leader how long the commands of this follower are in the network
-     * @param isAtRestoreGate tells whether this node was restored, and has never opened its log since then
+     * @param hasEarlierData whether the host has data of an earlier cluster outside the data folder
      * @param hasBadDisk whether this node should not lead because of its disk; the leader is told
      * @param awaitsCommits tells quickly whether a client of this node waits for the next entry to be applied
      */
@@ -68,7 +68,7 @@ public final class PeerRpc implements RpcType {
             Function<TermIndex, Runnable> pinSnapshot,
             Duration deadPeerTimeout,
             AtomicLong forwardTripNanos,
-            BooleanSupplier isAtRestoreGate,
+            boolean hasEarlierData,
             AtomicBoolean hasBadDisk,
             BooleanSupplier awaitsCommits) {}
 

@@ -133,6 +133,15 @@ public final class PeerTls {
         return encrypted;
     }
 
+    /** {@return the key of the other side, if its certificate is for the address} Otherwise like {@link #connect}. */
+    Optional<String> keyFor(Socket socket, InputStream in, String address) throws IOException {
+        SSLSocket encrypted = layer(socket, in);
+        encrypted.setUseClientMode(true);
+        encrypted.startHandshake();
+        X509Certificate shown = certificate(encrypted);
+        return isFor(shown, address) ? Optional.of(FormerMembers.keyOf(shown)) : Optional.empty();
+    }
+
     /**
      * Starts TLS on a connection that another process has opened, and requires a certificate from the authority of the
      * nodes. {@link #isMember} tells whether it is that of a member.

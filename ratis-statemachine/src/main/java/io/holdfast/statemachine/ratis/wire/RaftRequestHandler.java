@@ -67,7 +67,7 @@ final class RaftRequestHandler {
     private final BooleanSupplier awaitsCommits;
     private final AtomicLong forwardTripNanos;
     private final AtomicBoolean hasBadDisk;
-    private final BooleanSupplier isAtRestoreGate;
+    private final boolean hasEarlierData;
     private final RaftGroupId groupId;
     private final LogCopy copy;
     private final HeartbeatRounds rounds;
@@ -84,7 +84,7 @@ final class RaftRequestHandler {
         this.groupId = settings.groupId();
         this.awaitsCommits = settings.awaitsCommits();
         this.forwardTripNanos = settings.forwardTripNanos();
-        this.isAtRestoreGate = settings.isAtRestoreGate();
+        this.hasEarlierData = settings.hasEarlierData();
         this.hasBadDisk = settings.hasBadDisk();
         this.local = LocalLog.of(server, settings.groupId());
         this.replication = new ReplicationGate(server, local, folders, settings.log());
@@ -157,9 +157,9 @@ final class RaftRequestHandler {
     private GroupListReplyProto groups(GroupListRequestProto request) throws IOException {
         GroupListReplyProto groups = ClientProtoUtils.toGroupListReplyProto(
                 server.getGroupList(ClientProtoUtils.toGroupListRequest(request)));
-        return isAtRestoreGate.getAsBoolean()
+        return hasEarlierData
                 ? groups.toBuilder()
-                        .setUnknownFields(PeerHeader.AT_RESTORE_GATE)
+                        .setUnknownFields(PeerHeader.WITH_EARLIER_DATA)
                         .build()
                 : groups;
     }

@@ -1,5 +1,6 @@
-package io.holdfast.server.withdrawal;
+package io.holdfast.server.membership;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.BindableService;
 import io.grpc.MethodDescriptor;
@@ -10,22 +11,24 @@ import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.internal.v1.AccessReport;
 import io.holdfast.internal.v1.AccessReportReply;
+import io.holdfast.internal.v1.ClusterNote;
+import io.holdfast.internal.v1.MemberRecord;
+import io.holdfast.internal.v1.TimedName;
 import io.holdfast.server.access.AccessKeyspace;
+import io.holdfast.server.config.Names;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.routing.CallAnswers;
 import io.holdfast.server.routing.Cluster;
 import io.holdfast.server.routing.LeaderRouter;
-import io.holdfast.statemachine.ratis.wire.PeerTls;
 import io.holdfast.v1.ErrorReason;
+import io.holdfast.v1.Principal;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Brings the reports of this node into the log, and at the leader also those of other members. Thread safe. */
@@ -34,6 +37,7 @@ public final class AccessReports implements BindableService {
 
     private static final String SERVICE = "holdfast.internal.v1.Access";
     private static final int SECRET_BYTES = 32;
+    private static final int HASH_BYTES = 32;
 
     private static final MethodDescriptor<AccessReport, AccessReportReply> REPORT = MethodDescriptor.newBuilder(
                     ProtoUtils.marshaller(AccessReport.getDefaultInstance()),
@@ -45,7 +49,6 @@ public final class AccessReports implements BindableService {
     private final Cluster cluster;
     private final ReplicatedStore store;
     private final LeaderRouter router;
-    private final SecureRandom random = new SecureRandom();
 
     /** Creates it for one node. */
     public AccessReports(Cluster cluster, ReplicatedStore store, LeaderRouter router) {
@@ -54,33 +57,21 @@ public final class AccessReports implements BindableService {
         this.router = router;
     }
 
+    /** {@return a secret by which nodes can recognize each other} The state keeps the first one that it gets. */
+    public static String newSecret() {
+        byte[] secret = new byte[SECRET_BYTES];
+        new SecureRandom().nextBytes(secret);
+        return HexFormat.of().formatHex(secret);
+    }
+
     /** {@return whether the cluster serves, and therefore applies reports} */
     boolean arePossible() {
         return store.featureLevel().value() >= FeatureLevel.OLDEST_SERVED;
     }
 
-    /**
-     * Records at the leader that a member will be removed. The record has no effect while it is a member, so it comes
-     * first: after the removal, no failure can leave the host its access.
-     */
-    public CompletionStage<?> beforeRemovalOf(String nodeId) {
-        List<Cluster.Member> members = cluster.view().members();
-        Set<String> staying = hostsOf(members.stream().filter(it -> !it.id().equals(nodeId)));
-        if (staying.isEmpty() || members.stream().noneMatch(it -> it.id().equals(nodeId))) {
-            return CompletableFuture.completedFuture(AccessReportReply.getDefaultInstance());
-        }
-        return submit(AccessReport.newBuilder()
-                .addWithdrawn(AccessKeyspace.markOfMember(nodeId))
-                .addAllRemovedHosts(hostsOf(members.stream()).stream()
-                        .filter(it -> !staying.contains(it))
-                        .toList())
-                .build());
-    }
-
-    static Set<String> hostsOf(Stream<Cluster.Member> members) {
-        return members.flatMap(it -> Stream.of(it.endpoint(), it.raftAddress()))
-                .map(PeerTls::host)
-                .collect(Collectors.toUnmodifiableSet());
+    /** {@return whether the feature level of the cluster allows all fields of a report} */
+    boolean hasAccessOnlyInState() {
+        return store.featureLevel().value() >= FeatureLevel.ACCESS_ONLY_IN_STATE;
     }
 
     /** Makes one attempt to have a report of this node applied. */
@@ -101,15 +92,13 @@ public final class AccessReports implements BindableService {
                 .build();
     }
 
-    private CompletionStage<AccessReportReply> submit(AccessReport report) {
+    /** Has a report applied, if this node is the leader. */
+    CompletionStage<AccessReportReply> submit(AccessReport report) {
         if (!isValid(report)) {
             return CompletableFuture.failedFuture(
                     ApiException.because(ErrorReason.INVALID_FIELD, "this cluster cannot apply the report"));
         }
-        byte[] secret = new byte[SECRET_BYTES];
-        random.nextBytes(secret);
-        return store.submit(AccessKeyspace.report(
-                        report, System.currentTimeMillis(), HexFormat.of().formatHex(secret)))
+        return store.submit(AccessKeyspace.report(report, System.currentTimeMillis(), newSecret()))
                 .thenApply(answer -> {
                     if (!(answer.value() instanceof Outcome.KeyspaceReply reply)) {
                         throw ApiException.because(
@@ -122,27 +111,44 @@ public final class AccessReports implements BindableService {
                 });
     }
 
-    /** No report may stop the nodes that apply it (invariant I8). */
+    /** No report may stop the nodes that apply it (invariant I8), and all of them must understand it. */
     private boolean isValid(AccessReport report) {
-        try {
-            var unused = RestoredAccess.principalsOf(report.getRestore().getNewer());
-        } catch (InvalidProtocolBufferException e) {
-            return false;
-        }
-        return (report.hasRestore() ? report.getRestore().getIndex() > 0 : arePossible())
+        boolean isOfLevel14 = report.hasNote()
+                || report.hasRecovery()
+                || report.getSuspends()
+                || report.getImportedPrincipalsCount() > 0;
+        ClusterNote note = report.getNote();
+        List<MemberRecord> members = Stream.concat(
+                        note.getAdmittedList().stream(),
+                        Stream.of(note.getShown()).filter(_ -> note.hasShown()))
+                .toList();
+        return !report.hasRestore()
+                && (isOfLevel14 ? hasAccessOnlyInState() : arePossible())
+                && (!report.hasRecovery() || Names.isName(report.getRecovery().getName()))
+                && report.getImportedPrincipalsList().stream().allMatch(AccessReports::isImportable)
+                && members.stream().allMatch(it -> Names.isName(it.getId()))
                 && Stream.of(
-                                report.getUsesList().stream().map(it -> it.getName()),
+                                report.getUsesList().stream().map(TimedName::getName),
                                 report.getFileTokensList().stream(),
-                                report.getExposedTokensList().stream())
+                                report.getExposedTokensList().stream(),
+                                Stream.of(report.getRecovery().getToken()).filter(_ -> report.hasRecovery()),
+                                note.getWithdrawnKeysList().stream(),
+                                note.getReadmittedKeysList().stream(),
+                                members.stream().flatMap(it -> it.getKeysList().stream()))
                         .flatMap(hashes -> hashes)
                         .allMatch(it -> it.matches("[0-9a-f]{64}"))
-                && Stream.of(
-                                report.getWithdrawnList().stream(),
-                                report.getRemovedHostsList().stream(),
-                                report.getRestore().getNewer().getWithdrawnList().stream(),
-                                report.getRestore().getNewer().getRemovedHostsList().stream()
-                                        .map(it -> it.getName()))
-                        .flatMap(names -> names)
+                && Stream.concat(report.getWithdrawnList().stream(), report.getRemovedHostsList().stream())
                         .allMatch(it -> it.matches("[!-~]{1,255}"));
+    }
+
+    private static boolean isImportable(ByteString encoded) {
+        try {
+            Principal principal = Principal.parseFrom(encoded);
+            return Names.isName(principal.getName())
+                    && principal.getTokensCount() == 1
+                    && principal.getTokens(0).getSha256().size() == HASH_BYTES;
+        } catch (InvalidProtocolBufferException _) {
+            return false;
+        }
     }
 }

@@ -1,0 +1,106 @@
+package io.holdfast.server.membership;
+
+import io.holdfast.server.access.AccessControl;
+import io.holdfast.server.access.ClusterRecords;
+import io.holdfast.server.routing.Cluster;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Makes the members of Raft agree with the records in the replicated state, while this node is the leader. It adds each
+ * invited node when that runs, and ends the removals that were interrupted. A thread of its own does that.
+ */
+public final class MemberKeeper implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(MemberKeeper.class);
+
+    private static final long PAUSE_MILLIS = 250;
+    private static final Duration CATCH_UP = Duration.ofHours(1);
+
+    /** If a node is a member this long after the mark of its removal, the removal has failed. */
+    private static final long FAILED_MILLIS = Duration.ofMinutes(1).toMillis();
+
+    private final Cluster cluster;
+    private final AccessControl access;
+    private final MemberChanges changes;
+    private final Predicate<Cluster.Member> isWaiting;
+    private final CountDownLatch closed = new CountDownLatch(1);
+    private final Thread thread =
+            Thread.ofPlatform().name("holdfast-members").daemon().unstarted(this::run);
+
+    /**
+     * Prepares the thread.
+     *
+     * @param isWaiting asks a node whether it waits to be added
+     */
+    public MemberKeeper(
+            Cluster cluster, AccessControl access, MemberChanges changes, Predicate<Cluster.Member> isWaiting) {
+        this.cluster = cluster;
+        this.access = access;
+        this.changes = changes;
+        this.isWaiting = isWaiting;
+    }
+
+    /** Starts the thread. */
+    public void start() {
+        thread.start();
+    }
+
+    private void run() {
+        try {
+            while (!closed.await(PAUSE_MILLIS, TimeUnit.MILLISECONDS)) {
+                try {
+                    if (cluster.isLeading()) {
+                        keep();
+                    }
+                } catch (ExecutionException | RuntimeException e) {
+                    LOG.debug("The members were not changed; the next attempt follows", e);
+                }
+            }
+        } catch (InterruptedException e) {
+            LOG.debug("The node has stopped during a change of the members");
+        }
+    }
+
+    private void keep() throws InterruptedException, ExecutionException {
+        // In this order, the members are never older than the records.
+        ClusterRecords records = access.stored().cluster();
+        Cluster.View view = cluster.view();
+        if (!view.isLeaderReady()) {
+            return;
+        }
+        List<Cluster.Member> members = view.members();
+        for (Map.Entry<String, Long> removal : records.removedMembers().entrySet()) {
+            Optional<Cluster.Member> member = members.stream()
+                    .filter(it -> it.id().equals(removal.getKey()))
+                    .findFirst();
+            if (System.currentTimeMillis() - removal.getValue() > FAILED_MILLIS) {
+                var _ = member.map(changes::admit)
+                        .orElseGet(() -> changes.complete(removal.getKey(), members))
+                        .toCompletableFuture()
+                        .get();
+            }
+        }
+        for (Cluster.Member invited : MemberRecords.invited(records, members)) {
+            if (isWaiting.test(invited)) {
+                var _ = changes.addInvited(invited, CATCH_UP)
+                        .toCompletableFuture()
+                        .get();
+                LOG.info("Added the invited node {} to the cluster", invited.id());
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        closed.countDown();
+        thread.interrupt();
+    }
+}

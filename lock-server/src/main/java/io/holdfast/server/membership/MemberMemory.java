@@ -1,0 +1,88 @@
+package io.holdfast.server.membership;
+
+import io.holdfast.internal.v1.MemberRecord;
+import io.holdfast.internal.v1.RememberedMembers;
+import io.holdfast.server.backup.EarlierData;
+import io.holdfast.server.config.ServerConfig;
+import io.holdfast.server.routing.Cluster;
+import io.holdfast.statemachine.disk.Folders;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.zip.GZIPInputStream;
+import java.util.zip.GZIPOutputStream;
+
+/**
+ * The file in which a node remembers the present and the removed members. It needs them before it has applied its log,
+ * and its configuration can be older than each of them. The file is compressed, which gives it a checksum.
+ */
+public final class MemberMemory {
+    private static final String FILE = "members";
+
+    private MemberMemory() {}
+
+    /**
+     * Reads the file in the data folder, or else in the last folder that was moved aside.
+     *
+     * @return its content, which is empty if there is no file
+     * @throws IOException if the file in the data folder is damaged; the message names it
+     */
+    public static RememberedMembers read(ServerConfig config) throws IOException {
+        Path own = config.data().resolve(FILE);
+        if (Files.exists(own)) {
+            return read(own);
+        }
+        for (Path aside : EarlierData.of(config).folders()) {
+            try {
+                return read(aside.resolve(FILE));
+            } catch (IOException _) {
+                continue; // damage is a usual reason for moving a folder aside
+            }
+        }
+        return RememberedMembers.getDefaultInstance();
+    }
+
+    private static RememberedMembers read(Path file) throws IOException {
+        try (InputStream stored = Files.newInputStream(file);
+                InputStream in = new GZIPInputStream(stored)) {
+            return RememberedMembers.parseFrom(in.readAllBytes());
+        } catch (IOException e) {
+            throw new IOException(
+                    file + " is damaged (" + e + "); delete it, and the node learns its content from the cluster", e);
+        }
+    }
+
+    /**
+     * {@return the configured members together with those from the cluster, whose addresses win} If this node has other
+     * addresses than the cluster knew, the whole cluster has moved, and only the configuration counts.
+     */
+    public static List<Cluster.Member> merge(ServerConfig config, Collection<MemberRecord> ofCluster) {
+        Map<String, Cluster.Member> members = new LinkedHashMap<>();
+        config.members()
+                .forEach(it -> members.put(
+                        it.id(),
+                        new Cluster.Member(
+                                it.id(), it.client().toString(), it.raft().toString())));
+        List<Cluster.Member> known =
+                ofCluster.stream().map(MemberRecords::memberOf).toList();
+        if (known.contains(members.get(config.node()))) {
+            known.forEach(it -> members.put(it.id(), it));
+        }
+        return List.copyOf(members.values());
+    }
+
+    static void write(Path dataFolder, RememberedMembers content) throws IOException {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try (OutputStream out = new GZIPOutputStream(bytes)) {
+            content.writeTo(out);
+        }
+        Folders.write(dataFolder.resolve(FILE), bytes.toByteArray());
+    }
+}

@@ -1,0 +1,40 @@
+package io.holdfast.server.membership;
+
+import io.holdfast.internal.v1.AccessReport;
+import io.holdfast.server.access.AccessTokens;
+import io.holdfast.statemachine.disk.Folders;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/**
+ * The file with which somebody who can write to a data folder asks its running node for an administrator. That person
+ * could change the whole state anyway. The node deletes the file when the cluster has stored the administrator.
+ */
+public final class RecoveryRequest {
+    private RecoveryRequest() {}
+
+    /** {@return the file, which need not exist} */
+    public static Path fileIn(Path dataFolder) {
+        return dataFolder.resolve("new-administrator");
+    }
+
+    /** Writes the request. The file gets only the hash of the token. */
+    public static void write(Path dataFolder, String name, String token) throws IOException {
+        Folders.write(
+                fileIn(dataFolder),
+                AccessReport.Recovery.newBuilder()
+                        .setName(name)
+                        .setToken(AccessTokens.hash(token))
+                        .build()
+                        .toByteArray());
+    }
+
+    static Optional<AccessReport.Recovery> read(Path dataFolder) throws IOException {
+        Path file = fileIn(dataFolder);
+        return Files.exists(file)
+                ? Optional.of(AccessReport.Recovery.parseFrom(Files.readAllBytes(file)))
+                : Optional.empty();
+    }
+}

@@ -1,0 +1,42 @@
+package io.holdfast.server.node;
+
+import io.holdfast.server.access.ClusterRecords;
+import io.holdfast.server.health.Trouble;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Optional;
+
+/** Finds the problems that the records of the replicated state show. All nodes of a cluster find the same. */
+final class RecordTroubles {
+    private RecordTroubles() {}
+
+    /** Names no principal, because everybody can read the health of a node. */
+    static Optional<Trouble> suspended(int principals) {
+        return Optional.of(new Trouble(
+                        Trouble.Kind.ACCESS_SUSPENDED,
+                        "the restore has suspended " + principals + " principals, because later revocations can be"
+                                + " missing; accept them with 'holdfast auth resume'"))
+                .filter(_ -> principals > 0);
+    }
+
+    static Optional<Trouble> notRevoked(int tokens) {
+        return Optional.of(new Trouble(
+                        Trouble.Kind.TOKEN_NOT_REVOKED,
+                        tokens + " tokens have left access.tokens, but are still valid, because a file revokes nothing;"
+                                + " see 'holdfast auth list --file-tokens', and use 'holdfast auth revoke'"))
+                .filter(_ -> tokens > 0);
+    }
+
+    /** {@return the problem if the nodes make backups, but none has left them within a limit} 0 means no limit. */
+    static Optional<Trouble> notFetched(ClusterRecords records, Duration limit, Instant now) {
+        return records.backupFetched()
+                .or(records::backupsBegun)
+                .map(Instant::ofEpochMilli)
+                .filter(since -> limit.isPositive() && since.plus(limit).isBefore(now))
+                .map(since -> new Trouble(
+                        Trouble.Kind.BACKUP_NOT_FETCHED,
+                        "nobody has fetched a backup since " + since.truncatedTo(ChronoUnit.SECONDS)
+                                + ", so newer ones exist only on the hosts of the cluster, and are lost with them"));
+    }
+}
