@@ -15,7 +15,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -269,26 +268,14 @@ final class OperatorsIT {
                     .startsWith("holdfast: nothing was restored: ")
                     .contains("confirm with --force-new-epoch");
         });
-        Path ofTwo = Files.writeString(
-                folder.resolve("two.yaml"),
-                ConfigText.of(
-                        "next",
-                        "n2",
-                        folder.resolve("new"),
-                        List.of(fresh, new MemberConfig("n2", FreePort.next(), FreePort.next()))));
-        assertThat(CommandLineRun.of("restore", backup.toString(), "--config", ofTwo.toString(), "--force-new-epoch"))
-                .satisfies(it -> {
-                    assertThat(it.code()).isEqualTo(2);
-                    assertThat(it.err()).contains("n1 does not answer", "First restore n1 and start it");
-                });
         String[] confirmed = {"restore", backup.toString(), "--config", config.toString(), "--force-new-epoch"};
         assertThat(CommandLineRun.of(confirmed).out())
                 .startsWith("restored   n1 of cluster next, in " + folder.resolve("new") + "\nfrom       " + backup)
-                .contains("principals and access tokens are those of the backup")
+                .contains("principals and access tokens are those of the restored state")
                 .contains("from the backup, 1 with more than an hour left")
                 .containsPattern("\n +restored/1 +" + token(held) + " ")
                 .containsPattern("\n +long/month +" + monthLong + " +(29|30)d")
-                .endsWith("\nnext       start the node\n");
+                .endsWith("\nnext       start this node\n");
         assertThat(CommandLineRun.of(confirmed)).satisfies(it -> {
             assertThat(it.code()).isEqualTo(2);
             assertThat(it.err()).contains("is not empty: it contains cluster-id");
@@ -316,19 +303,6 @@ final class OperatorsIT {
         }
 
         // This cluster is lost, too, and the same file is restored again.
-        String[] tooEarly = {
-            "restore",
-            backup.toString(),
-            "--config",
-            config.toString(),
-            "--force-new-epoch",
-            "--replace",
-            "--discard-newer",
-            "--epoch=1"
-        };
-        assertThat(CommandLineRun.of(tooEarly).err()).contains("nothing was restored");
-        assertThat(folder.resolve("new/identity")).exists();
-        String epoch = Long.toString(Instant.now().getEpochSecond() + 1);
         assertThat(CommandLineRun.of(
                         "restore",
                         backup.toString(),
@@ -337,9 +311,7 @@ final class OperatorsIT {
                         "--force-new-epoch",
                         "--replace",
                         "--discard-newer",
-                        "--output=json",
-                        "--epoch",
-                        epoch))
+                        "--output=json"))
                 .satisfies(it -> {
                     assertThat(it.err()).contains("the old data is now in " + folder.resolve("new.aside-"));
                     assertThat(it.out())

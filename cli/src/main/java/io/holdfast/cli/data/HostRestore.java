@@ -153,7 +153,10 @@ final class HostRestore {
                 newer.add(state.describe(givenUp));
             }
         }
-        String advice = newer.isEmpty() ? "" : " To keep the newest state of this host, restore here without FILE.";
+        String advice = newer.isEmpty()
+                ? ""
+                : " That can also be the state of another cluster; if so, move it to another place. To keep it, restore"
+                        + " on this host without FILE.";
         newer.addAll(host.unreadable());
         others.nodes().stream()
                 .filter(it -> it.lastIndex() > index && !choices.isJoining())

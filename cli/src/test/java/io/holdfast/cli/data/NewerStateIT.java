@@ -47,7 +47,7 @@ class NewerStateIT {
     void a_single_node_is_restored_with_the_newest_state_of_its_data() throws Exception {
         CommandLineRun restore = restore("old.zip", "--replace");
 
-        assertThat(restore.err()).contains(path("data") + " has a newer state", "2 held locks");
+        assertThat(restore.err()).contains(path("data") + " has a newer state");
         assertThatLaterIsHeld(restore, true);
     }
 
@@ -89,28 +89,56 @@ class NewerStateIT {
     void the_older_state_is_restored_only_on_request_and_the_command_says_what_is_given_up() throws Exception {
         CommandLineRun restore = restore("old.zip", "--replace", "--discard-newer");
 
-        assertThat(restore.err()).contains("given up", "later");
-        assertThatLaterIsHeld(restore, false);
+        assertThat(restore.err()).contains("given up", "2 held locks", "later");
+        assertThatLaterIsHeld(restore, true);
+        try (Node _ = start()) {
+            String block = call("get", "later").out();
+            assertThat(block).contains("a holder from before the restore");
+            String token = block.replaceFirst("(?s).*token (\\d+).*", "$1");
+            assertThat(call("revoke", "later", "--if-token", token, "--grace", "0s", "--reason", "gone", "--yes")
+                            .code())
+                    .isZero();
+            assertThat(acquire("later").code()).isZero();
+        }
     }
 
     @Test
-    void a_member_of_several_refuses_the_older_state_and_saves_the_newer_one_for_all_hosts() throws Exception {
+    void without_a_file_the_newest_state_is_restored_and_keeps_its_access_if_nothing_can_be_missing() throws Exception {
+        try (Node _ = start()) {
+            assertThat(call("auth", "create", "shop", "--allow", "read").code()).isZero();
+        }
+        List<String> restore = List.of("restore", "--config", config.toString(), "--force-new-epoch", "--replace");
+
+        CommandLineRun first = run(restore);
+        assertThat(first.out()).contains("later").doesNotContain("suspended");
+        assertThatLaterIsHeld(first, true);
+
         Files.writeString(
                 config, Files.readString(config) + "  - {id: n2, client: '127.0.0.1:1', raft: '127.0.0.1:2'}\n");
+        assertThat(run(restore).out()).contains("later", "all principals are suspended", "adds n2");
+    }
 
-        CommandLineRun refused = restore("old.zip", "--replace");
+    @Test
+    void a_restore_that_has_not_served_is_not_newer_than_a_later_backup() throws Exception {
+        try (Node _ = start()) {
+            assertThat(call("backup", path("new.zip")).code()).isZero();
+        }
+        Folders.delete(folder.resolve("data"));
+        assertThat(restore("old.zip").code()).isZero();
 
-        assertThat(refused.code()).isEqualTo(2);
-        assertThat(refused.err()).contains("nothing was restored", "later", path("data.newest.zip"), "--discard-newer");
-        assertThat(restore("data.newest.zip", "--replace").out()).contains("later");
-        // The name for the old data changes only once a second.
-        await().atMost(Duration.ofMinutes(1))
-                .pollInSameThread()
-                .untilAsserted(
-                        () -> assertThat(restore("data.newest.zip", "--replace").code())
-                                .as("data that is only restored is not newer than its backup")
-                                .isZero());
-        assertThat(restore("old.zip", "--replace").err()).contains("nothing was restored", "data.aside-");
+        assertThatLaterIsHeld(restore("new.zip", "--replace"), true);
+    }
+
+    @Test
+    void a_host_does_not_join_by_a_backup_that_is_older_than_its_data() {
+        assertThat(run(List.of("restore", "--join", "--config", config.toString()))
+                        .err())
+                .contains("no other member leads a restored cluster");
+        assertThat(restore("old.zip", "--join").err()).contains("nothing was changed", "later");
+        assertThat(folder.resolve("data/identity")).exists();
+
+        assertThat(restore("old.zip", "--join", "--discard-newer").code()).isZero();
+        assertThat(folder.resolve("data/identity")).doesNotExist();
     }
 
     @Test
@@ -125,21 +153,7 @@ class NewerStateIT {
         CommandLineRun refused = restore("old.zip", "--replace");
 
         assertThat(refused.code()).isEqualTo(2);
-        assertThat(refused.err()).contains("nothing was restored", "another cluster");
-    }
-
-    @Test
-    void the_newer_state_of_the_same_cluster_is_offered_before_that_of_another_one() throws Exception {
-        Files.move(folder.resolve("data"), folder.resolve("elsewhere"));
-        try (Node _ = start()) {
-            for (int i = 0; i < 10; i++) {
-                assertThat(acquire("of-an-empty-cluster/" + i).code()).isZero();
-            }
-        }
-        Files.move(folder.resolve("elsewhere"), folder.resolve("data.aside-20270101T000000Z"));
-
-        assertThat(restore("old.zip", "--replace").err()).contains("nothing was restored", "later", "of-an-empty");
-        assertThatLaterIsHeld(restore("data.newest.zip", "--replace", "--discard-newer"), true);
+        assertThat(refused.err()).contains("nothing was changed", "another cluster");
     }
 
     @Test

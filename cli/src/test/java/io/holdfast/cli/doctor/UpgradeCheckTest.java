@@ -2,15 +2,29 @@ package io.holdfast.cli.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.client.AccessAdmin;
 import io.holdfast.client.ClusterStatus.Node;
 import io.holdfast.client.NodeHealth;
+import io.holdfast.client.PrincipalInfo;
 import io.holdfast.core.model.FeatureLevel;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** What an operator reads before the feature level rises. */
 class UpgradeCheckTest {
+    @Test
+    void only_a_cluster_with_file_tokens_or_jobs_gets_their_steps() {
+        AccessAdmin.FileToken token = new AccessAdmin.FileToken(
+                new PrincipalInfo.Token("5e884898da28", Instant.EPOCH, Optional.empty(), Optional.empty()), false);
+
+        assertThat(UpgradeCheck.steps(List.of(), false)).noneMatch(it -> it.matches("(Access|Jobs):.*"));
+        assertThat(UpgradeCheck.steps(List.of(token), true))
+                .anyMatch(it -> it.startsWith("Access: "))
+                .anyMatch(it -> it.startsWith("Jobs: "));
+    }
+
     @Test
     void it_knows_the_changes_of_the_newest_level() {
         assertThat(UpgradeCheck.NEWEST_LEVEL).isEqualTo(FeatureLevel.NEWEST);

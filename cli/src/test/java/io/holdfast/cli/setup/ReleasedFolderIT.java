@@ -69,82 +69,26 @@ class ReleasedFolderIT {
 
     @Test
     @Tag("slow")
-    void a_host_is_removed_only_with_a_token_that_it_has_never_had() throws Exception {
-        List<String> exposed = FolderTokens.tokensIn(folder.resolve("host-1/access-tokens"));
-        String[] remove = {"init", "--dir", path("operator"), "--remove", "n3"};
-        String[] harden = {"init", "--dir", path("operator"), "--harden"};
+    void the_tokens_that_hosts_have_had_are_named_until_a_command_replaces_them() throws Exception {
         installWithFreePorts();
-        for (int host = 1; host <= 3; host++) {
-            Files.delete(folder.resolve("operator/127.254.0." + host + ".holdfast"));
-        }
-        assertThat(CommandLineRun.of(remove).err()).contains("holdfast init --harden");
-        assertThat(CommandLineRun.of(harden).err()).contains("nothing was changed", "no node accepts connections");
         for (int host = 1; host <= 3; host++) {
             start(host);
         }
-
-        eventually(() -> assertThat(asOperator("auth", "list").out()).contains("in clear text"));
-        assertThat(CommandLineRun.of("init", "--dir", path("operator"), "--harden", "--remove", "n3")
-                        .err())
-                .contains("nothing was changed", "n3 is still a member");
-        eventually(() -> succeeds(harden));
-        String token = Files.readString(folder.resolve("operator/ops-token")).strip();
-        assertThat(CommandLineRun.of(harden).err()).contains("nothing was changed", "'holdfast setup' on the hosts");
-        assertThat(withToken("ops-token.before", "cluster", "remove", "n3").err())
+        eventually(() -> assertThat(asOperator("auth", "whoami").out()).startsWith("admin-"));
+        eventually(() -> assertThat(asOperator("doctor").out()).contains("in clear text", "auth revoke"));
+        assertThat(asOperator("cluster", "remove", "n3").err())
                 .contains("warning: hosts have had tokens of access.tokens in clear text");
-        nodes.removeLast().close();
-        succeeds(remove);
-        setup(1);
 
-        AccessTokens.Content installed =
-                AccessTokens.in(folder.resolve("host-1/access-tokens")).content();
-        assertThat(installed.tokens()).isEmpty();
-        assertThat(installed.hashes()).containsExactly(AccessTokens.hash(token));
-        assertThat(installed.withdrawn())
-                .hasSameElementsAs(exposed.stream().map(AccessTokens::hash).toList());
-        assertThat(folder.resolve("operator/ops-token.before")).hasContent(exposed.getLast());
-        assertThat(folder.resolve("host-1/node.yaml")).content().contains("file: in-data-folder");
-        setup(2);
-
-        eventually(() -> succeeds(harden));
-        assertThat(folder.resolve("operator/access-tokens"))
-                .content()
-                .contains("withdrawn " + AccessTokens.hash(token));
-    }
-
-    @Test
-    @Tag("slow")
-    void hardening_invites_no_host_that_was_removed_before() throws Exception {
-        installWithFreePorts();
-        for (int host = 1; host <= 3; host++) {
-            start(host);
+        String own = asOperator("auth", "recover", "operator").out();
+        Files.writeString(folder.resolve("operator/ops-token"), own);
+        for (String token : FirstAccess.tokensIn(folder.resolve("host-1/access-tokens"))) {
+            String id = AccessTokens.hash(token).substring(0, 12);
+            assertThat(asOperator("auth", "delete", "admin-" + id).code()).isZero();
         }
-        eventually(() -> assertThat(asOperator("auth", "list").code()).isZero());
-        nodes.removeLast().close();
-        eventually(
-                () -> assertThat(asOperator("cluster", "remove", "n3").code()).isZero());
-
-        CommandLineRun withoutRemoval = CommandLineRun.of("init", "--dir", path("operator"), "--harden");
-
-        assertThat(withoutRemoval.err()).contains("nothing was changed", "--remove n3");
-        eventually(() -> assertThat(asOperator("doctor").out()).contains("in clear text", "init --harden"));
-        succeeds("init", "--dir", path("operator"), "--harden", "--remove", "n3");
-        setup(1);
-        setup(2);
-        AccessTokens.Content installed =
-                AccessTokens.in(folder.resolve("host-1/access-tokens")).content();
-        assertThat(installed.hosts().values()).containsExactlyInAnyOrder("n1", "n2");
-        assertThat(installed.removedHosts().values()).containsExactly("n3");
-        eventually(() -> assertThat(asOperator("auth", "list").out())
-                .contains("(access.tokens)")
-                .doesNotContain("clear text"));
+        assertThat(asOperator("doctor").out()).contains("majority").doesNotContain("in clear text");
     }
 
     private CommandLineRun asOperator(String... words) throws Exception {
-        return withToken("ops-token", words);
-    }
-
-    private CommandLineRun withToken(String file, String... words) throws Exception {
         List<String> all = new ArrayList<>(List.of(words));
         all.addAll(List.of(
                 "--endpoints",
@@ -155,7 +99,7 @@ class ReleasedFolderIT {
                 "--tls-ca",
                 path("operator/tls/ca.pem"),
                 "--access-token-file",
-                path("operator/" + file)));
+                path("operator/ops-token")));
         return CommandLineRun.of(all.toArray(String[]::new));
     }
 
@@ -185,7 +129,7 @@ class ReleasedFolderIT {
     }
 
     @Test
-    void without_the_step_that_hardens_it_the_folder_makes_files_that_the_release_accepts() throws Exception {
+    void the_folder_makes_files_that_the_release_accepts() throws Exception {
         String tokens = Files.readString(folder.resolve("host-1/access-tokens"));
         String configuration = Files.readString(folder.resolve("host-1/node.yaml"));
         String own = Files.readString(folder.resolve("operator/ops-token"));

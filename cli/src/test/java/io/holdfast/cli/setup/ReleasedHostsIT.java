@@ -5,8 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.holdfast.cli.CommandLineRun;
 import io.holdfast.core.model.FeatureLevel;
-import io.holdfast.server.config.ConfigFile;
-import io.holdfast.server.node.Node;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,29 +26,30 @@ class ReleasedHostsIT {
     private static final String ENDPOINTS = "127.254.113.1:7401,127.254.113.2:7401,127.254.113.3:7401";
     private static final String OPERATOR = "operator/ops-token";
 
-    private final List<Node> nodes = new ArrayList<>();
-
     @TempDir
     Path folder;
+
+    private TestHosts hosts;
 
     @BeforeEach
     void unpack() throws Exception {
         Process tar = new ProcessBuilder("tar", "-xzf", ARCHIVE, "-C", folder.toString()).start();
         assertThat(tar.waitFor()).isZero();
+        hosts = new TestHosts(folder, "127.254.113.", 7401);
     }
 
     @AfterEach
     void stopNodes() {
-        nodes.parallelStream().forEach(Node::close);
+        hosts.close();
     }
 
     @Test
-    void the_cluster_keeps_its_locks_jobs_and_access_also_with_new_files_from_the_same_folder() throws Exception {
+    void the_cluster_keeps_its_locks_jobs_and_access_and_lives_through_a_year() throws Exception {
         succeeds(CommandLineRun.of("init", "--dir", path("operator")));
         succeeds(CommandLineRun.of(
                 "setup", path("operator/127.254.113.1.holdfast"), "--dir", path("host-1"), "--no-start"));
         for (int host = 1; host <= 3; host++) {
-            nodes.add(Node.start(ConfigFile.load(folder.resolve("host-" + host + "/node.yaml")), _ -> {}));
+            hosts.start(host);
         }
         await().atMost(Duration.ofMinutes(1))
                 .pollInSameThread()
@@ -66,6 +65,10 @@ class ReleasedHostsIT {
         for (String token : List.of("withdrawn-token", "former/token")) {
             assertThat(as(token, "get", "orders/log").code()).as(token).isEqualTo(5);
         }
+        TestHosts.eventually(
+                () -> assertThat(as(OPERATOR, "auth", "whoami").out()).startsWith("admin-"));
+
+        Year.liveThrough(hosts);
     }
 
     @Test

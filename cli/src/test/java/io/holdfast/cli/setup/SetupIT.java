@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.holdfast.cli.CommandLineRun;
+import io.holdfast.protocol.Pem;
 import io.holdfast.server.access.AccessTokens;
 import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.ConfigKeys;
@@ -141,11 +142,11 @@ class SetupIT {
 
     @Test
     void a_host_gets_only_its_own_key_and_secrets_are_private() throws IOException {
-        assertThat(new String(Objects.requireNonNull(read(fileOf(2)).files().get("access-tokens")), UTF_8))
+        assertThat(new String(Objects.requireNonNull(read(fileOf(2)).files().get(FirstAccess.FILE)), UTF_8))
                 .doesNotContain(Files.readString(made.resolve("ops-token")).strip());
         assertThat(read(fileOf(2)).files())
-                .containsOnlyKeys("node.yaml", "ca.pem", NET + "2.pem", NET + "2.key", "access-tokens");
-        for (String secret : List.of(NET + "2.holdfast", "tls/ca.key", "ops-token", "access-tokens")) {
+                .containsOnlyKeys("node.yaml", "ca.pem", NET + "2.pem", NET + "2.key", FirstAccess.FILE);
+        for (String secret : List.of(NET + "2.holdfast", "tls/ca.key", "ops-token", FirstAccess.FILE)) {
             assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(made.resolve(secret))))
                     .isEqualTo("rw-------");
         }
@@ -159,22 +160,6 @@ class SetupIT {
 
         assertThat(ConfigFile.load(host(1).resolve("node.yaml")).get(ConfigKeys.AUDIT_FILE))
                 .hasValue(host(1).resolve("moved/audit.log"));
-    }
-
-    @Test
-    void a_node_refuses_the_tokens_of_the_operator_also_after_their_file_was_overwritten() throws Exception {
-        Files.writeString(operator().resolve("access-tokens"), NEW_TOKEN);
-        succeeds(init(operator()));
-        succeeds(setup(fileOf(1), 1));
-        Path installed = host(1).resolve("access-tokens");
-        List<String> check = List.of(
-                "server", "--check", "--config", host(1).resolve("node.yaml").toString());
-
-        Files.copy(operator().resolve("access-tokens"), installed, StandardCopyOption.REPLACE_EXISTING);
-        assertRefused(() -> run(check), "a token of the operator in clear text");
-
-        Files.copy(operator().resolve("access-tokens.hosts"), installed, StandardCopyOption.REPLACE_EXISTING);
-        succeeds(run(check));
     }
 
     @Test
@@ -226,10 +211,12 @@ class SetupIT {
                 + "disk: { reserve: 1MiB }";
         Files.writeString(operator().resolve("n1.yaml"), edited);
 
-        assertThat(succeeds(init(operator(), "--remove", NET + 3)).err())
+        assertThat(succeeds(init(operator(), "--files-only", "--remove", NET + 3))
+                        .err())
                 .contains("a cluster of 2 stops if one host fails");
-        succeeds(init(operator(), "--remove", NET + 3, "--add", NET + 4));
-        assertThat(succeeds(init(operator(), "--add", NET + 5)).err()).contains("no more failures than one of 3");
+        succeeds(init(operator(), "--files-only", "--remove", NET + 3, "--add", NET + 4));
+        assertThat(succeeds(init(operator(), "--files-only", "--add", NET + 5)).err())
+                .contains("no more failures than one of 3");
 
         assertThat(configuration(5))
                 .contains("node: n5", "# our ports", "reserve: 1MiB", "http: '" + NET + "5:", "id: n4")
@@ -239,14 +226,16 @@ class SetupIT {
 
     @Test
     void init_keeps_a_host_that_has_the_data() throws Exception {
-        succeeds(init(operator(), "--remove", NET + 2, "--remove", NET + 3));
+        succeeds(init(operator(), "--files-only", "--remove", NET + 2, "--remove", NET + 3));
 
-        assertRefused(() -> init(operator(), "--remove", NET + 1, "--add", NET + 4), "a second, empty cluster");
+        assertRefused(
+                () -> init(operator(), "--files-only", "--remove", NET + 1, "--add", NET + 4),
+                "a second, empty cluster");
     }
 
     @Test
     void setup_does_not_let_added_hosts_begin_a_second_cluster() throws Exception {
-        succeeds(init(operator(), "--remove", NET + 1, "--add", NET + 4));
+        succeeds(init(operator(), "--files-only", "--remove", NET + 1, "--add", NET + 4));
 
         assertRefused(() -> setup(fileOf(4), 4), "a second, empty cluster");
         assertThat(succeeds(setup(fileOf(4), 4, "--no-start")).err()).contains("a second, empty cluster");
@@ -255,7 +244,7 @@ class SetupIT {
 
     @Test
     void setup_does_not_let_the_rest_of_the_first_hosts_begin_a_second_cluster() throws Exception {
-        succeeds(init(operator(), "--remove", NET + 2, NET + 3));
+        succeeds(init(operator(), "--files-only", "--remove", NET + 2, NET + 3));
 
         assertRefused(() -> setup(fileOf(1), 1), "a second, empty cluster");
     }
@@ -321,7 +310,6 @@ class SetupIT {
                     Files.writeString(bin.resolve(fake.getKey()), "#!/bin/sh\n" + fake.getValue() + "\n"),
                     PosixFilePermissions.fromString("rwx------"));
         }
-        Files.delete(operator().resolve("access-tokens.hosts"));
         Files.writeString(operator().resolve("access-tokens"), "# ours\r\n" + NEW_TOKEN.strip() + " # of ops");
         ProcessBuilder script = new ProcessBuilder(
                         "sh",
@@ -339,22 +327,22 @@ class SetupIT {
         String hash = AccessTokens.hash(NEW_TOKEN.strip());
         assertThat(host(1).resolve("access-tokens")).hasContent("sha256 " + hash);
 
-        String next = "the-next-token-of-the-operator";
-        Files.writeString(operator().resolve("access-tokens"), next);
-        for (int run = 0; run < 2; run++) {
-            outputOf(script, 0);
-            assertThat(host(1).resolve("access-tokens"))
-                    .hasContent("sha256 " + AccessTokens.hash(next) + "\nwithdrawn " + hash);
-        }
-        Files.writeString(operator().resolve("access-tokens"), NEW_TOKEN);
-        assertThat(outputOf(script, 2)).contains("withdrawn for good");
         Files.writeString(operator().resolve("access-tokens"), "# none\n");
         assertThat(outputOf(script, 2)).contains("no token");
 
-        Files.writeString(operator().resolve("access-tokens"), next);
+        for (int node = 1; node <= 3; node++) {
+            Files.writeString(
+                    operator().resolve("n" + node + ".yaml"),
+                    configuration(node).replace(FirstAccess.FILE, "access-tokens"));
+        }
+        Files.writeString(operator().resolve("access-tokens"), NEW_TOKEN);
+        outputOf(script, 0);
         succeeds(init(operator()));
         succeeds(setup(fileOf(1), 1));
-        assertThat(host(1).resolve("access-tokens")).content().doesNotContain(next);
+        assertThat(host(1).resolve("access-tokens")).content().contains(hash).doesNotContain(NEW_TOKEN.strip());
+
+        Files.writeString(operator().resolve("access-tokens"), "the-next-token-of-the-operator");
+        assertThat(init(operator()).err()).contains("a file no longer adds or revokes tokens");
     }
 
     private static String outputOf(ProcessBuilder script, int exitCode) throws Exception {
@@ -365,43 +353,9 @@ class SetupIT {
     }
 
     @Test
-    void setup_warns_of_a_file_that_can_open_the_cluster() throws Exception {
-        assertThat(succeeds(setup(fileOf(1), 1)).err()).doesNotContain("auth enable");
-        Files.writeString(
-                operator().resolve("n1.yaml"), configuration(1).replace("access:\n  tokens: access-tokens\n", ""));
-        succeeds(init(operator()));
-
-        assertThat(succeeds(setup(fileOf(1), 1)).err()).contains("holdfast auth enable");
-    }
-
-    @Test
-    @Tag("extended") // starts nodes
-    void a_new_machine_does_not_bring_a_removed_token_back() throws Exception {
-        start(1);
-        start(2);
-        start(3);
-        Objects.requireNonNull(nodes.get(3)).destroyForcibly().waitFor();
-        succeeds(setup(fileOf(3), 4));
-        Path outdated = changed(3, "access-tokens", Files.readString(operator().resolve("ops-token")) + NEW_TOKEN);
-
-        CommandLineRun run = setup(outdated, 5);
-
-        assertThat(run.err()).contains("does not accept access token 2");
-        assertThat(host(5)).doesNotExist();
-
-        // The same holds for a host that was restored without its secrets.
-        Path restored = Files.writeString(Files.createDirectory(host(5)).resolve("node.yaml"), configuration(3));
-        assertThat(setup(outdated, 5).err()).contains("does not accept access token 2");
-
-        // A host whose node has no tokens can introduce the first ones of its cluster.
-        Files.writeString(restored, configuration(3).replace("access:\n  tokens: access-tokens\n", ""));
-        succeeds(setup(outdated, 5));
-    }
-
-    @Test
     @Tag("extended") // starts nodes
     void a_cluster_outlives_its_first_hosts() throws Exception {
-        succeeds(init(operator(), "--remove", NET + 2, "--remove", NET + 3));
+        succeeds(init(operator(), "--files-only", "--remove", NET + 2, "--remove", NET + 3));
         start(1, "--new-cluster");
         Path token = operator().resolve("ops-token");
         succeeds(as(token, "acquire", "kept", "--ttl", "1h"));
@@ -423,58 +377,40 @@ class SetupIT {
     }
 
     @Test
+    void init_changes_no_member_of_a_cluster_that_does_not_answer() throws Exception {
+        assertRefused(() -> init(operator(), "--remove", NET + 3), "add --files-only");
+    }
+
+    @Test
+    void a_new_authority_keeps_the_shared_name_also_without_the_old_key() throws Exception {
+        succeeds(init(operator(), "--shared-name", "locks.invalid"));
+        Files.delete(operator().resolve("tls/ca.key"));
+        Files.delete(operator().resolve("shared-name"));
+        X509Certificate before = certificate(1);
+
+        for (int step = 1; step <= 3; step++) {
+            assertThat(succeeds(init(operator(), "--new-authority", "--files-only"))
+                            .out())
+                    .contains("Step " + step);
+            succeeds(setup(fileOf(1), 1, "--no-start"));
+        }
+
+        assertThat(certificate(1).getSubjectAlternativeNames())
+                .containsExactlyInAnyOrderElementsOf(before.getSubjectAlternativeNames());
+        assertThat(certificate(1).getPublicKey()).isNotEqualTo(before.getPublicKey());
+        assertThat(Pem.certificates(host(1).resolve("ca.pem")))
+                .singleElement()
+                .satisfies(it -> certificate(1).verify(it.getPublicKey()));
+        succeeds(init(operator(), "--files-only", "--add", NET + 4));
+    }
+
+    @Test
     void init_adds_or_removes_several_hosts_with_one_option() {
-        succeeds(init(operator(), "--add", NET + 4, NET + 5));
-        succeeds(init(operator(), "--remove", NET + 1, NET + 2));
+        succeeds(init(operator(), "--files-only", "--add", NET + 4, NET + 5));
+        succeeds(init(operator(), "--files-only", "--remove", NET + 1, NET + 2));
 
         assertThat(fileOf(5)).exists();
         assertThat(fileOf(2)).doesNotExist();
-    }
-
-    @Test
-    void init_warns_if_the_token_of_the_operator_was_removed() throws IOException {
-        assertThat(succeeds(init(operator())).err()).doesNotContain("ops-token");
-        Files.writeString(operator().resolve("access-tokens"), NEW_TOKEN);
-
-        assertThat(succeeds(init(operator())).err()).contains("ops-token is not in");
-    }
-
-    @Test
-    void setup_ends_a_token_only_if_the_file_withdraws_it() throws Exception {
-        Path old = Files.copy(fileOf(1), folder.resolve("old.holdfast"));
-        Path tokens = operator().resolve("access-tokens");
-        String first = Files.readString(tokens);
-        Files.writeString(tokens, first + NEW_TOKEN);
-        succeeds(init(operator()));
-        succeeds(setup(fileOf(1), 1));
-        assertRefused(() -> setup(old, 1), "it lacks an access token");
-
-        Path middle = Files.copy(fileOf(1), folder.resolve("middle.holdfast"));
-        Files.writeString(tokens, first);
-        succeeds(init(operator()));
-        succeeds(init(operator()));
-        succeeds(setup(fileOf(1), 1));
-
-        assertThat(host(1).resolve("access-tokens"))
-                .content()
-                .contains("withdrawn " + AccessTokens.hash(NEW_TOKEN.strip()));
-        assertRefused(() -> setup(middle, 1), "does not know that an access token was withdrawn");
-        Files.writeString(tokens, first + NEW_TOKEN);
-        assertRefused(() -> init(operator()), "withdrawn for good");
-    }
-
-    @Test
-    void the_line_that_setup_names_withdraws_a_token_that_was_added_on_the_host() throws Exception {
-        Path onHost = host(1).resolve("access-tokens");
-        Path tokens = operator().resolve("access-tokens");
-        String line = "withdrawn " + AccessTokens.hash(NEW_TOKEN.strip());
-        succeeds(setup(fileOf(1), 1));
-        Files.writeString(onHost, Files.readString(onHost) + NEW_TOKEN);
-        assertRefused(() -> setup(fileOf(1), 1), line);
-
-        Files.writeString(tokens, Files.readString(tokens) + line);
-        succeeds(init(operator()));
-        succeeds(setup(fileOf(1), 1));
     }
 
     @Test
@@ -499,7 +435,7 @@ class SetupIT {
     @Tag("extended") // starts a node
     void setup_says_that_a_node_still_waits_for_a_mistyped_host() throws IOException {
         start(1);
-        succeeds(init(operator(), "--remove", NET + 3, "--add", NET + 4));
+        succeeds(init(operator(), "--files-only", "--remove", NET + 3, "--add", NET + 4));
 
         assertThat(succeeds(setup(fileOf(1), 1, "--new-cluster")).out()).contains(NET + "3:" + PORT, "restart");
     }
@@ -525,7 +461,7 @@ class SetupIT {
 
         assertThat(succeeds(init(operator(), "--shared-name", "Locks.invalid.")).out())
                 .contains("auth endpoints " + shop);
-        succeeds(init(operator(), "--add", NET + 4));
+        succeeds(init(operator(), "--files-only", "--add", NET + 4));
 
         for (int host : List.of(1, 4)) {
             assertThat(certificate(host).getSubjectAlternativeNames().stream()
@@ -594,14 +530,7 @@ class SetupIT {
 
         Objects.requireNonNull(nodes.get(3)).destroyForcibly().waitFor();
         succeeds(init(operator(), "--remove", NET + 3, "--add", NET + 4));
-        assertThat(setup(fileOf(1), 1).out())
-                .contains("holdfast cluster remove n3")
-                .doesNotContain("complete");
-        succeeds(setup(fileOf(2), 2));
-        assertThat(start(4).out()).contains("was not added", "holdfast cluster remove n3");
-        succeeds(as(operator().resolve("ops-token"), "cluster", "remove", "n3"));
-
-        assertThat(succeeds(setup(fileOf(4), 4)).out()).contains("n4 serves. Cluster prod is complete.");
+        assertThat(start(4).out()).contains("n4 serves. Cluster prod is complete.");
         assertThat(as(shop.resolve("token"), "acquire", "orders/1").code()).isEqualTo(1);
 
         Path variables = shop.resolve("shop.env");

@@ -58,7 +58,7 @@ public final class FolderBackup {
 
     /** How much of the history of its cluster a data folder has. */
     public enum Extent {
-        /** The folder has no state. */
+        /** The folder has no state, or only that of a restore after which its node has not served. */
         NOTHING,
         /** Other members or a damaged part of the log can have later changes. */
         PART,
@@ -79,7 +79,13 @@ public final class FolderBackup {
             return Extent.NOTHING;
         }
         try (OutputStream out = Files.newOutputStream(file)) {
-            var _ = write(config, OptionalLong.empty(), workParent, out);
+            long index =
+                    write(config, OptionalLong.empty(), workParent, out).facts().index();
+            if (clusterId(config)
+                    .filter(it -> it.isRestored() && it.index() == index)
+                    .isPresent()) {
+                return Extent.NOTHING;
+            }
             return RestoredState.knownMembers(config).size() == 1
                             && ConfigurationFile.members(raft).size() <= 1
                             && SavedMembership.read(config.data()).orElse(SavedMembership.MEMBER)

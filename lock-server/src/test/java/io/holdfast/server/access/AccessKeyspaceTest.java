@@ -13,6 +13,8 @@ import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.Position;
 import io.holdfast.core.model.ReplayLevels;
 import io.holdfast.internal.v1.AccessReport;
+import io.holdfast.internal.v1.ClusterNote;
+import io.holdfast.internal.v1.MemberRecord;
 import io.holdfast.internal.v1.TimedName;
 import io.holdfast.server.ports.NodeKeyspaces;
 import io.holdfast.v1.AccessRule;
@@ -21,6 +23,8 @@ import io.holdfast.v1.ChangeAccessRequest;
 import io.holdfast.v1.ChangeAccessRequest.SetPermissions;
 import io.holdfast.v1.ChangeAccessRequest.TokenChange;
 import io.holdfast.v1.ErrorReason;
+import io.holdfast.v1.Principal;
+import io.holdfast.v1.PrincipalToken;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -126,6 +130,88 @@ class AccessKeyspaceTest {
         assertThat(AccessKeyspace.of(table).records())
                 .extracting(Map.Entry::getKey)
                 .containsExactly("settings", "withdrawn:" + hash);
+    }
+
+    private static ByteString imported(String name, String digit) {
+        return Principal.newBuilder()
+                .setName(name)
+                .addPermissions(AccessRule.newBuilder().setPermission(Permission.ADMIN))
+                .addTokens(PrincipalToken.newBuilder().setSha256(ByteString.fromHex(digit.repeat(64))))
+                .build()
+                .toByteString();
+    }
+
+    @Test
+    void tokens_are_imported_once_without_withdrawn_ones_and_take_over_no_name() {
+        change(rules("operator", Permission.READ, ""), "ab");
+        report(AccessReport.newBuilder().addWithdrawn("b".repeat(64)), 1);
+        report(
+                AccessReport.newBuilder()
+                        .addImportedPrincipals(imported("operator", "a"))
+                        .addImportedPrincipals(imported("old", "b")),
+                2);
+        report(AccessReport.newBuilder().addImportedPrincipals(imported("later", "c")), 3);
+
+        assertThat(AccessKeyspace.of(table).principals())
+                .map(Principal::getName)
+                .containsExactly("imported-aaaaaaaaaaaa", "operator");
+        assertThat(policy().byName("operator").orElseThrow().isAdministrator()).isFalse();
+        assertThat(policy().isRequired()).isTrue();
+    }
+
+    @Test
+    void suspended_principals_are_refused_and_open_no_cluster_until_they_are_resumed_or_recovered() {
+        report(
+                AccessReport.newBuilder()
+                        .addImportedPrincipals(imported("one", "a"))
+                        .addImportedPrincipals(imported("two", "b"))
+                        .setSuspends(true),
+                1);
+        ByteString ofOne = ByteString.fromHex("a".repeat(64));
+        ByteString ofTwo = ByteString.fromHex("b".repeat(64));
+        assertThat(policy().byTokenHash(ofOne)).isEmpty();
+        assertThat(policy().byName("one")).isEmpty();
+        assertThat(policy().isEmpty()).isFalse();
+
+        assertThat(change(ChangeAccessRequest.newBuilder().setRecoverAdministrator(token("one", ofTwo)), "ab"))
+                .isEqualTo(ErrorReason.INVALID_FIELD);
+        assertThat(change(ChangeAccessRequest.newBuilder().setRecoverAdministrator(token("one", HASH)), "ab"))
+                .isNull();
+        assertThat(policy().byTokenHash(HASH)).isPresent();
+        assertThat(policy().suspended()).containsExactly("two");
+
+        assertThat(change(ChangeAccessRequest.newBuilder().setResume(true), "ab"))
+                .isNull();
+        assertThat(policy().byTokenHash(ofTwo)).isPresent();
+        assertThat(policy().byTokenHash(ofOne)).isEmpty();
+    }
+
+    @Test
+    void a_member_that_is_being_removed_cannot_report_itself_and_notes_change_no_permissions() {
+        MemberRecord member = MemberRecord.newBuilder()
+                .setId("n3")
+                .addHosts("lock-3")
+                .addKeys("a".repeat(64))
+                .build();
+        report(AccessReport.newBuilder().setNote(ClusterNote.newBuilder().setShown(member)), 1);
+        assertThat(policy().revision()).isZero();
+        assertThat(LockTable.restore(Limits.DEFAULT, table.takeChanges().store(), table.images(), NodeKeyspaces.ALL)
+                        .digest())
+                .isEqualTo(table.digest());
+
+        report(
+                AccessReport.newBuilder()
+                        .addWithdrawn(AccessKeyspace.markOfMember("n3"))
+                        .addRemovedHosts("lock-3"),
+                2);
+        report(AccessReport.newBuilder().setNote(ClusterNote.newBuilder().addForgotten("n3")), 3);
+        report(AccessReport.newBuilder().setNote(ClusterNote.newBuilder().setShown(member)), 4);
+        assertThat(policy().cluster().members()).isEmpty();
+        assertThat(policy().cluster().removedHosts()).containsExactly("lock-3");
+
+        report(AccessReport.newBuilder().setNote(ClusterNote.newBuilder().addAdmitted(member)), 5);
+        assertThat(policy().cluster().members()).containsOnlyKeys("n3");
+        assertThat(policy().cluster().removedHosts()).isEmpty();
     }
 
     private void report(AccessReport.Builder report, long wallTimeMillis) {

@@ -27,6 +27,7 @@ import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -91,7 +92,7 @@ class AccessTokensTest {
                 AccessTokens.in(Files.writeString(folder.resolve("other"), text, Charset.forName(encoding)));
 
         assertThat(tokens.own()).contains("first-token-0123456789");
-        assertThat(tokens.content().hashes()).contains(AccessTokens.hash("second#token-0123456789"));
+        assertThat(tokens.content().principals()).containsKey(AccessTokens.hash("second#token-0123456789"));
     }
 
     @ParameterizedTest
@@ -104,11 +105,20 @@ class AccessTokensTest {
     }
 
     @Test
-    void a_node_refuses_the_file_of_the_operator_also_with_a_byte_order_mark() throws IOException {
-        Path file = Files.writeString(
-                folder.resolve("other"), "\uFEFF" + AccessTokens.UNEXPOSED + "\nfirst-token-0123456789\n");
+    void each_token_gets_a_principal_whose_name_the_file_states_or_nobody_can_expect() throws IOException {
+        Path file = Files.write(
+                folder.resolve("other"),
+                List.of(
+                        "principal operator admin " + "a".repeat(64),
+                        "sha256 " + "b".repeat(64),
+                        "metrics " + "c".repeat(64),
+                        "sha256 " + "d".repeat(64),
+                        "withdrawn " + "d".repeat(64),
+                        "host n1 " + "e".repeat(64)));
 
-        assertThatThrownBy(() -> AccessTokens.ofNode(file)).hasMessageContaining("has a token of the operator");
+        assertThat(AccessTokens.in(file).content().principals().values())
+                .map(it -> it.getName() + " " + it.getPermissionsCount())
+                .containsExactly("operator 1", "admin-bbbbbbbbbbbb 1", "metrics-cccccccccccc 0");
     }
 
     private boolean isDenied() {

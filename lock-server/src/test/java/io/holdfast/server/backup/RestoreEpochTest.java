@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.server.backup.RestoreEpoch.BadEpochException;
 import java.time.Instant;
-import java.util.OptionalLong;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class RestoreEpochTest {
@@ -18,11 +18,11 @@ class RestoreEpochTest {
     private static final long RATE = 10_000;
 
     private static long start(long index, long made, long epoch) throws BadEpochException {
-        return index + choose(OptionalLong.of(epoch), index, made, epoch).indexesAhead();
+        return index + choose(index, made, epoch).indexesAhead();
     }
 
-    private static RestoreEpoch choose(OptionalLong given, long index, long made, long now) throws BadEpochException {
-        return RestoreEpoch.choose(given, index, Instant.ofEpochSecond(made), Instant.ofEpochSecond(now));
+    private static RestoreEpoch choose(long index, long made, long now) throws BadEpochException {
+        return RestoreEpoch.choose(index, Instant.ofEpochSecond(made), Instant.ofEpochSecond(now));
     }
 
     @Test
@@ -47,33 +47,16 @@ class RestoreEpochTest {
     }
 
     @Test
-    void a_single_node_uses_the_present_time() throws BadEpochException {
-        assertThat(choose(OptionalLong.empty(), INDEX, MADE, MADE + 7))
-                .isEqualTo(choose(OptionalLong.of(MADE + 7), INDEX, MADE, MADE + 60));
+    void members_that_are_restored_at_the_same_time_get_different_epochs() {
+        Instant now = Instant.ofEpochSecond(MADE, 500);
+        assertThat(IntStream.range(0, 5).mapToObj(it -> RestoreEpoch.nextSecondOf(it, 5, now)))
+                .doesNotHaveDuplicates()
+                .allSatisfy(it -> assertThat(it).isAfter(now).isBefore(now.plusSeconds(6)));
     }
 
     @Test
-    void the_start_index_shows_the_epoch() throws BadEpochException {
-        for (long index : new long[] {INDEX, start(INDEX, MADE, MADE + 1_000) + 77}) {
-            assertThat(RestoreEpoch.secondsOf(start(index, MADE, MADE + 9), index, Instant.ofEpochSecond(MADE)))
-                    .isEqualTo(MADE + 9);
-        }
-    }
-
-    @Test
-    void an_old_epoch_gets_a_warning_that_names_the_present_one() {
-        Instant now = Instant.ofEpochSecond(MADE + 601);
-
-        assertThat(RestoreEpoch.warning(MADE + 1, now, "")).isEmpty();
-        assertThat(RestoreEpoch.warning(MADE, now, RestoreEpoch.advice(now)).orElse(""))
-                .contains("an earlier restore had this epoch", "--epoch " + (MADE + 601));
-    }
-
-    @Test
-    void an_epoch_before_the_backup_or_in_the_future_is_refused() {
-        assertThatThrownBy(() -> choose(OptionalLong.of(2), INDEX, MADE, MADE + 9))
-                .hasMessageContainingAll("earlier than the backup", "--epoch " + (MADE + 9));
-        assertThatThrownBy(() -> choose(OptionalLong.of(MADE * 1_000), INDEX, MADE, MADE + 9))
-                .hasMessageContainingAll("in the future", "--epoch " + (MADE + 9));
+    void a_clock_before_the_backup_is_refused() {
+        assertThatThrownBy(() -> choose(INDEX, MADE, MADE - 1))
+                .hasMessageContainingAll("the backup was made at", "The clock of this host shows");
     }
 }

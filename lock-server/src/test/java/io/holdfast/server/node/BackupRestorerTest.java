@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.holdfast.server.backup.BackupManifest;
 import io.holdfast.server.backup.BackupWriter;
+import io.holdfast.server.backup.GivenUpLeases;
 import io.holdfast.server.backup.RestoreEpoch;
 import io.holdfast.server.backup.UnusableBackupException;
 import io.holdfast.server.config.ServerConfig;
@@ -17,7 +18,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -47,7 +47,7 @@ class BackupRestorerTest {
     @Test
     void a_backup_whose_files_are_not_a_snapshot_is_refused() throws Exception {
         assertThatExceptionOfType(UnusableBackupException.class)
-                .isThrownBy(() -> BackupRestorer.run(backup, config, OptionalLong.empty(), false))
+                .isThrownBy(() -> restorer(Instant.now()).run())
                 .withMessageStartingWith(backup + ": its files are not a snapshot: ");
 
         assertThat(names()).containsExactly("lock");
@@ -59,10 +59,10 @@ class BackupRestorerTest {
         Files.write(backup, List.of(new String(bytes, 0, bytes.length / 2, UTF_8)));
 
         assertThatExceptionOfType(UnusableBackupException.class)
-                .isThrownBy(() -> BackupRestorer.run(backup, config, OptionalLong.empty(), false))
+                .isThrownBy(() -> restorer(Instant.now()).run())
                 .withMessageStartingWith(backup + ": is not a complete ZIP file");
 
-        assertThat(names()).containsExactly("lock");
+        assertThat(config.data()).doesNotExist();
     }
 
     @Test
@@ -70,7 +70,7 @@ class BackupRestorerTest {
         DataFolder.open(config).close();
 
         assertThatExceptionOfType(StartException.class)
-                .isThrownBy(() -> BackupRestorer.run(backup, config, OptionalLong.empty(), false))
+                .isThrownBy(() -> restorer(Instant.now()).run())
                 .withMessage(
                         config.file() + ": data is " + config.data()
                                 + ", which is not empty: it contains identity; add --replace to move the data of this node aside");
@@ -82,7 +82,7 @@ class BackupRestorerTest {
         DataFolder.open(config).close();
 
         assertThatExceptionOfType(UnusableBackupException.class)
-                .isThrownBy(() -> BackupRestorer.replace(backup, config, OptionalLong.empty(), false, aside -> {}));
+                .isThrownBy(() -> restorer(Instant.now()).replace(_ -> {}));
 
         assertThat(names()).containsExactly("identity", "lock");
         assertThat(root).isDirectoryNotContaining("glob:**aside*");
@@ -100,7 +100,7 @@ class BackupRestorerTest {
 
         Files.createDirectory(config.data().resolve("restore.new"));
         assertThatExceptionOfType(UnusableBackupException.class)
-                .isThrownBy(() -> BackupRestorer.replace(backup, config, OptionalLong.empty(), false, aside -> {}));
+                .isThrownBy(() -> restorer(Instant.now()).replace(_ -> {}));
         assertThat(names()).containsExactly("identity", "lock", "old");
         assertThat(root).isDirectoryNotContaining("glob:**data.*");
     }
@@ -111,7 +111,7 @@ class BackupRestorerTest {
         Files.createDirectories(config.data().resolve("raft"));
 
         assertThatExceptionOfType(UnusableBackupException.class)
-                .isThrownBy(() -> BackupRestorer.replace(backup, config, OptionalLong.empty(), false, aside -> {}));
+                .isThrownBy(() -> restorer(Instant.now()).replace(_ -> {}));
 
         assertThat(names()).containsExactly("lock");
         assertThatExceptionOfType(StartException.class)
@@ -125,7 +125,7 @@ class BackupRestorerTest {
         DataFolder.open(config).close();
 
         assertThatExceptionOfType(StartException.class)
-                .isThrownBy(() -> BackupRestorer.replace(backup, config, OptionalLong.empty(), false, aside -> {}))
+                .isThrownBy(() -> restorer(Instant.now()).replace(_ -> {}))
                 .withMessageContaining("is a symbolic link");
     }
 
@@ -133,20 +133,19 @@ class BackupRestorerTest {
     void a_replacement_needs_a_later_epoch_than_the_restore_that_it_replaces() throws Exception {
         long epoch = Instant.now().getEpochSecond() - 5;
         long index = 42
-                + RestoreEpoch.choose(OptionalLong.of(epoch), 42, Instant.EPOCH, Instant.now())
+                + RestoreEpoch.choose(42, Instant.EPOCH, Instant.ofEpochSecond(epoch))
                         .indexesAhead();
         DataFolder.open(config).close();
         NodeIdentity.write(config.data(), ClusterId.ofRestore(index, new byte[0]));
 
         for (long used : List.of(epoch - 1, epoch)) {
             assertThatExceptionOfType(RestoreEpoch.BadEpochException.class)
-                    .isThrownBy(() -> BackupRestorer.replace(backup, config, OptionalLong.of(used), false, aside -> {}))
+                    .isThrownBy(() -> restorer(Instant.ofEpochSecond(used)).replace(_ -> {}))
                     .withMessageContaining("fencing tokens would be repeated");
         }
         // This epoch passes, and the files of the backup are examined.
         assertThatExceptionOfType(UnusableBackupException.class)
-                .isThrownBy(
-                        () -> BackupRestorer.replace(backup, config, OptionalLong.of(epoch + 1), false, aside -> {}));
+                .isThrownBy(() -> restorer(Instant.ofEpochSecond(epoch + 1)).replace(_ -> {}));
     }
 
     @Test
@@ -155,7 +154,7 @@ class BackupRestorerTest {
         Files.writeString(config.data().resolve("mine"), "mine", UTF_8);
 
         assertThatExceptionOfType(StartException.class)
-                .isThrownBy(() -> BackupRestorer.run(backup, config, OptionalLong.empty(), false))
+                .isThrownBy(() -> restorer(Instant.now()).run())
                 .withMessageContaining("it contains mine");
         assertThat(config.data().resolve("mine")).hasContent("mine");
     }
@@ -165,7 +164,7 @@ class BackupRestorerTest {
         Files.createDirectories(config.data().resolve("restore.new/deep"));
 
         assertThatExceptionOfType(UnusableBackupException.class)
-                .isThrownBy(() -> BackupRestorer.run(backup, config, OptionalLong.empty(), false));
+                .isThrownBy(() -> restorer(Instant.now()).run());
 
         assertThat(names()).containsExactly("lock");
     }
@@ -177,6 +176,11 @@ class BackupRestorerTest {
         assertThatExceptionOfType(StartException.class)
                 .isThrownBy(() -> DataFolder.open(config))
                 .withMessageContaining("it contains restore.new");
+    }
+
+    private BackupRestorer restorer(Instant now) throws Exception {
+        RestoredState state = new RestoredState(config, RestoredState.Access.SUSPENDED, new GivenUpLeases());
+        return new BackupRestorer(backup, config, state, List.of(), now);
     }
 
     private List<String> names() throws IOException {

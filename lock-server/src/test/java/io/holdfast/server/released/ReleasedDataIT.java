@@ -7,10 +7,12 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.ReplayLevels;
+import io.holdfast.server.backup.GivenUpLeases;
 import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.node.BackupRestorer;
 import io.holdfast.server.node.Node;
+import io.holdfast.server.node.RestoredState;
 import io.holdfast.v1.AcquireResponse;
 import io.holdfast.v1.ClusterServiceGrpc;
 import io.holdfast.v1.Hold;
@@ -18,8 +20,8 @@ import io.holdfast.v1.LockServiceGrpc;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -65,7 +67,8 @@ class ReleasedDataIT {
                             .facts()
                             .featureLevel())
                     .isEqualTo(level);
-            var unused = BackupRestorer.run(data.files.resolve("backup.zip"), config, OptionalLong.empty(), true);
+            RestoredState state = new RestoredState(config, RestoredState.Access.ACCEPTED, new GivenUpLeases());
+            var _ = new BackupRestorer(data.files.resolve("backup.zip"), config, state, List.of(), Instant.now()).run();
 
             data.assertOpensCompletely(config, level < ReplayLevels.NO_WAITERS_FROM_BACKUP);
         }

@@ -17,8 +17,10 @@ import io.holdfast.statemachine.ratis.config.RaftSettings;
 import io.holdfast.statemachine.ratis.folder.GroupFolder;
 import io.holdfast.statemachine.ratis.folder.NewClusterMark;
 import io.holdfast.statemachine.ratis.folder.RaftSeed;
+import io.holdfast.statemachine.ratis.folder.SavedMembership;
 import io.holdfast.statemachine.ratis.identity.ClusterId;
 import io.holdfast.statemachine.ratis.identity.NodeIdentity;
+import io.holdfast.statemachine.ratis.members.MembershipResult;
 import io.holdfast.statemachine.ratis.wire.PeerConnection;
 import io.holdfast.statemachine.ratis.wire.PeerHeader;
 import io.holdfast.statemachine.ratis.wire.PeerTls;
@@ -237,39 +239,57 @@ class ClusterIdIT {
     }
 
     @Test
-    void an_old_node_with_a_greater_term_does_not_lead_a_restored_cluster_that_has_no_leader_yet() throws Exception {
+    void old_nodes_stop_when_they_meet_the_restored_cluster_and_join_it_without_their_data() throws Exception {
         try (Replicas replicas = Replicas.start(folder, 3)) {
             replicas.commit(acquire("a", "x"));
             replicas.agreement();
             Path backup = backup(replicas.leader().node());
-            assertThat(replicas.leader().node().transferLeadership(PATIENCE).isDone())
-                    .isTrue();
             replicas.commit(acquire("lost", "x"));
             replicas.agreement();
             replicas.stopAll();
-            for (String id : List.of("n1", "n2")) {
-                replicas.wipe(id);
-                RaftSeed.plant(replicas.config(id), backup, 1L << 34, new byte[0], "0".repeat(16), table -> {});
+            ClusterId old = ClusterId.ofEntry(1, new byte[0]);
+            for (String id : List.of("n2", "n3")) {
+                NodeIdentity.write(replicas.config(id).folder(), old);
             }
+            replicas.wipe("n1");
+            RaftSeed.plant(replicas.config("n1"), backup, 1L << 34, old.identity(), _ -> List.of());
 
             Replica restored = replicas.start("n1");
-            Replica old = replicas.start("n3");
-            await().atMost(PATIENCE)
-                    .until(() -> !old.node().wrongPeers().isEmpty()
-                            && !restored.node().wrongPeers().isEmpty());
-            assertThat(restored.node().status().term()).isEqualTo(1);
-            replicas.start("n2");
-            replicas.commit(acquire("b", "x"));
-            assertThat(old.node().clusterId()).isEmpty();
+            for (String id : List.of("n2", "n3")) {
+                Replica outdated = replicas.start(id);
+                await().atMost(PATIENCE)
+                        .until(() -> SavedMembership.read(replicas.config(id).folder())
+                                .equals(Optional.of(SavedMembership.REPLACED)));
+                replicas.stop(outdated);
+                assertThatThrownBy(() -> replicas.start(id)).hasMessageContaining("holdfast restore --join");
+            }
 
-            // Without its data it joins the restored cluster.
-            replicas.stop(old);
             replicas.wipe("n3");
             replicas.start("n3");
+            await().atMost(PATIENCE).until(() -> restored.node().isWaiting(replicas.member("n3")));
+            assertThat(replicas.leader().node().addMember(replicas.member("n3"), PATIENCE))
+                    .isInstanceOf(MembershipResult.Done.class);
             replicas.agreement();
             assertThat(replicas.get("n3").node().clusterId())
                     .isEqualTo(restored.node().clusterId());
             assertThat(replicas.get("n3").tokenOf("lost")).isEmpty();
+        }
+    }
+
+    @Test
+    void of_two_restored_nodes_the_earlier_one_does_not_start_beside_the_later_one() throws Exception {
+        try (Replicas replicas = Replicas.start(folder, 3)) {
+            replicas.commit(acquire("a", "x"));
+            Path backup = backup(replicas.leader().node());
+            replicas.stopAll();
+            for (int node : List.of(1, 2)) {
+                replicas.wipe("n" + node);
+                RaftSeed.plant(replicas.config("n" + node), backup, (long) node << 34, "0".repeat(16), _ -> List.of());
+            }
+            replicas.start("n2");
+            replicas.leader();
+
+            assertThatThrownBy(() -> replicas.start("n1")).hasMessageContaining("was restored on another host");
         }
     }
 

@@ -7,10 +7,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.holdfast.statemachine.disk.DamagedDataException;
 import io.holdfast.statemachine.ratis.RaftNode;
 import io.holdfast.statemachine.ratis.Replicas;
+import io.holdfast.statemachine.ratis.members.MembershipResult;
 import io.holdfast.statemachine.snapshot.PinnedState;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -23,7 +25,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("faults")
 class RaftSeedIT {
     private static final long AHEAD = 1L << 44;
-    private static final byte[] SEED = {1};
 
     @TempDir
     Path folder;
@@ -59,10 +60,15 @@ class RaftSeedIT {
 
     @Test
     void a_restored_cluster_has_the_same_state_and_greater_tokens() throws Exception {
-        for (String id : new String[] {"n1", "n2", "n3"}) {
-            RaftSeed.plant(restored.config(id), copy, AHEAD, SEED, "0".repeat(16), state -> {});
+        RaftSeed.plant(restored.config("n1"), copy, AHEAD, "0".repeat(16), _ -> List.of());
+        restored.start("n1");
+        assertThat(restored.leader().node().members()).containsExactly(restored.member("n1"));
+        for (String id : List.of("n2", "n3")) {
+            restored.start(id);
+            restored.awaitWaiting(id, "cluster add");
+            assertThat(restored.leader().node().addMember(restored.member(id), Replicas.PATIENCE))
+                    .isInstanceOf(MembershipResult.Done.class);
         }
-        restored.startAll();
 
         long before = lost.leader().tokenOf("lock-19").orElseThrow().value();
         assertThat(restored.leader().tokenOf("lock-19").orElseThrow().value()).isEqualTo(before);
@@ -88,7 +94,7 @@ class RaftSeedIT {
     void a_node_with_data_is_not_overwritten() {
         lost.stopAll();
 
-        assertThatThrownBy(() -> RaftSeed.plant(lost.config("n1"), copy, AHEAD, SEED, "0".repeat(16), state -> {}))
+        assertThatThrownBy(() -> RaftSeed.plant(lost.config("n1"), copy, AHEAD, "0".repeat(16), _ -> List.of()))
                 .hasMessageContaining("is not empty");
     }
 
@@ -104,7 +110,7 @@ class RaftSeedIT {
         bytes[bytes.length / 2] ^= 1;
         Files.write(table, bytes);
 
-        assertThatThrownBy(() -> RaftSeed.plant(restored.config("n1"), copy, AHEAD, SEED, "0".repeat(16), state -> {}))
+        assertThatThrownBy(() -> RaftSeed.plant(restored.config("n1"), copy, AHEAD, "0".repeat(16), _ -> List.of()))
                 .isInstanceOf(DamagedDataException.class)
                 .hasMessageContaining(table.toString());
         assertThat(GroupFolder.of(restored.config("n1")).isEmpty()).isTrue();

@@ -34,7 +34,7 @@ class JoinDecisionTest {
     }
 
     @Test
-    void a_node_that_was_empty_and_has_been_restored_since_prevents_a_new_cluster() {
+    void a_host_with_data_of_an_earlier_cluster_prevents_a_new_cluster() {
         assertThat(withoutData(NO_DATA, NO_ANSWER)).isInstanceOf(Step.Wait.class);
         assertThat(withoutData(NoAnswer.EARLIER_DATA, NO_DATA)).isInstanceOf(Step.Wait.class);
     }
