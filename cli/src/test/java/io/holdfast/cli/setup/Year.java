@@ -30,7 +30,7 @@ final class Year {
     static void liveThrough(TestHosts hosts) throws Exception {
         Year year = new Year(hosts);
         try (HoldfastClient client = hosts.client(year.app);
-                HeldLock held = client.tryLock(LockRequest.of("year/job").withTtl(Duration.ofMinutes(1))).orElseThrow()) {
+                HeldLock held = client.tryLock(LockRequest.of("year/job").withTtl(Duration.ofMinutes(1)))) {
             year.replaceDeadHost();
             year.growWhileOneIsDown();
             year.replaceTokenOfOperator();
