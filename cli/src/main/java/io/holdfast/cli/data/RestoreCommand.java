@@ -23,7 +23,7 @@ import picocli.CommandLine.Spec;
 /** {@code holdfast restore}. */
 @Command(
         name = "restore",
-        description = "Begins the cluster again on this host, from the newest state that it has.",
+        description = "Begins the cluster again from the newest state on this host.",
         footer = {
             "",
             "Use it if a majority of the nodes has lost its data. Run it on one host, preferably one that still has data. Its node then serves alone, and adds the other members when they run without data. On a host with old data, run 'holdfast restore --join'.",

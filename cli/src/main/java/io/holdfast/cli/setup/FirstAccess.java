@@ -7,6 +7,7 @@ import io.holdfast.cli.process.SecretFiles;
 import io.holdfast.protocol.AccessTokenLines;
 import io.holdfast.server.access.AccessTokens;
 import io.holdfast.server.config.ConfigKeys;
+import io.holdfast.server.config.RaftEncryption;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.membership.AccessReports;
 import java.io.IOException;
@@ -21,7 +22,7 @@ import java.util.stream.Stream;
 
 /**
  * The file that the configurations name in {@code access.tokens}. A new cluster imports it once, as the principals
- * {@code operator} and {@code monitoring}. It has only hashes, and changes nothing in a cluster that has begun.
+ * {@code operator} and {@code monitoring}, whose hashes it has. It changes nothing in a cluster that has begun.
  */
 final class FirstAccess {
     static final String FILE = "first-access";
@@ -46,12 +47,16 @@ final class FirstAccess {
      * @param ofMonitoring the file with the token of Prometheus, if the nodes have an HTTP port
      * @return what hosts get in place of the files with these names
      */
-    Map<String, byte[]> update(ServerConfig config, Optional<Path> ofMonitoring, boolean isNewCluster)
+    Map<String, byte[]> update(List<ServerConfig> configs, Optional<Path> ofMonitoring, boolean isNewCluster)
             throws IOException {
+        ServerConfig config = configs.getFirst();
         List<String> named = HostFile.namedBy(config);
         Map<String, byte[]> forHosts = Map.of();
         if (named.contains(FILE)) {
-            write(ofMonitoring, isNewCluster);
+            write(
+                    ofMonitoring,
+                    isNewCluster,
+                    configs.stream().anyMatch(it -> it.get(ConfigKeys.TLS_RAFT) != RaftEncryption.REQUIRED));
         } else if (named.contains(OWN_FILE)) {
             forHosts = Map.of(OWN_FILE, ownFileForHosts());
         }
@@ -70,7 +75,7 @@ final class FirstAccess {
     }
 
     /** Follows the tokens in the folder, so that another new cluster from these files accepts no revoked one. */
-    private void write(Optional<Path> ofMonitoring, boolean isNewCluster) throws IOException {
+    private void write(Optional<Path> ofMonitoring, boolean isNewCluster, boolean nodesNeedToken) throws IOException {
         if (isNewCluster) {
             for (Path file : Stream.concat(Stream.of(ofOperator()), ofMonitoring.stream())
                     .toList()) {
@@ -88,8 +93,17 @@ final class FirstAccess {
                             + "principal operator admin " + operator.get() + "\n"
                             + monitoring
                                     .map(it -> "principal monitoring none " + it + "\n")
-                                    .orElse(""));
+                                    .orElse("")
+                            + (nodesNeedToken ? tokenOfNodes() : ""));
         }
+    }
+
+    /** While certificates do not identify the members, they show each other a token that is written out. */
+    private String tokenOfNodes() throws IOException {
+        Path file = folder.resolve(FILE);
+        List<String> written = Files.exists(file) ? tokensIn(file) : List.of();
+        return "# The nodes need this token until tls.raft is required. Revoke it then.\n"
+                + (written.isEmpty() ? AccessReports.newSecret() : written.getFirst()) + "\n";
     }
 
     private static Optional<String> hashIn(Path file) throws IOException {

@@ -164,7 +164,7 @@ final class OperatorFolder {
         // A first run that was interrupted has made no file for a host.
         boolean hasNoHostFile = configs.stream().noneMatch(it -> Files.exists(FolderPacking.hostFile(folder, it)));
         Map<String, byte[]> made = tokens.update(
-                first,
+                configs,
                 new MonitoringFolder(folder.resolve(MonitoringFolder.NAME), tls).update(configs),
                 isNewCluster || (hasNoHostFile && Files.notExists(folder.resolve(FirstAccess.FILE))));
         List<String> added = HostNames.parse("add", change.added());

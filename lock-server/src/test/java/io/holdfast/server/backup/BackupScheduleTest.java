@@ -95,6 +95,19 @@ class BackupScheduleTest {
     }
 
     @Test
+    void the_backups_of_an_earlier_epoch_are_deleted_a_month_after_the_restore() throws Exception {
+        pollAfter(schedule(0), CLUSTER, Duration.ZERO);
+        index += RestoreEpoch.choose(index, now, now).indexesAhead();
+        String restored = "b".repeat(32);
+
+        pollAfter(schedule(0), restored, INTERVAL, INTERVAL, INTERVAL, Duration.ofDays(29));
+        assertThat(stored()).contains("a1").hasSize(4);
+
+        pollAfter(schedule(0), restored, Duration.ofDays(1));
+        assertThat(stored()).doesNotContain("a1").hasSize(3);
+    }
+
+    @Test
     void without_room_the_earlier_backups_stay_and_the_node_reports_their_age() throws IOException {
         pollAfter(schedule(0), CLUSTER, Duration.ZERO, INTERVAL);
         BackupSchedule onFullDisk = schedule(1L << 60);

@@ -131,12 +131,11 @@ class DataFolderTest {
         Path before = DataFolder.moveAside(config, NOON).orElseThrow();
         DataFolder.open(config).close();
 
-        assertThatThrownBy(() -> DataFolder.moveAside(config, NOON))
-                .isInstanceOf(StartException.class)
-                .hasMessageContaining("cannot be moved aside: ");
+        Path after = DataFolder.moveAside(config, NOON).orElseThrow();
 
+        assertThat(after).isNotEqualTo(before);
         assertThat(before.resolve("identity")).exists();
-        assertThat(config.data().resolve("identity")).exists();
+        assertThat(after.resolve("identity")).exists();
     }
 
     @Test
