@@ -272,18 +272,32 @@ class SecurityIT {
     }
 
     @Test
-    void a_token_that_is_added_to_the_file_is_accepted_soon() throws IOException {
+    void the_token_in_the_file_becomes_a_principal_and_a_later_one_is_refused() throws IOException {
+        ClientTls tls = ClientTls.trusting(authority).withCertificate(workerCertificate, workerKey);
         String added = "another-token-0123456789";
-        Files.writeString(tokens, TOKEN + "\n" + added + "\n");
-        try (HoldfastClient client = HoldfastClient.builder()
-                .endpoints(ENDPOINTS)
-                .tls(ClientTls.trusting(authority).withCertificate(workerCertificate, workerKey))
-                .accessToken(added)
-                .build()) {
-            await().atMost(Duration.ofSeconds(20))
-                    .ignoreExceptionsInstanceOf(HoldfastException.Denied.class)
-                    .untilAsserted(() ->
-                            assertThat(client.get("nobody holds it", false)).isEmpty());
+        try (HoldfastClient first = HoldfastClient.builder()
+                        .endpoints(ENDPOINTS)
+                        .tls(tls)
+                        .accessToken(TOKEN)
+                        .build();
+                HoldfastClient later = HoldfastClient.builder()
+                        .endpoints(ENDPOINTS)
+                        .tls(tls)
+                        .accessToken(added)
+                        .build()) {
+            await().atMost(PATIENCE)
+                    .ignoreExceptionsInstanceOf(HoldfastException.Unavailable.class)
+                    .untilAsserted(() -> assertThat(first.admin().access().principals())
+                            .singleElement()
+                            .satisfies(it -> assertThat(it.name()).startsWith("admin-")));
+
+            Files.writeString(tokens, TOKEN + "\n" + added + "\n");
+
+            // The message shows that the node has read the file again.
+            await().atMost(PATIENCE)
+                    .untilAsserted(() -> assertThatThrownBy(() -> later.get("nobody holds it", false))
+                            .isInstanceOf(HoldfastException.Denied.class)
+                            .hasMessageContaining("after the cluster had imported that file"));
         }
     }
 

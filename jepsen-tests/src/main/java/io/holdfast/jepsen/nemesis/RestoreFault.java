@@ -8,7 +8,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
@@ -37,9 +36,9 @@ final class RestoreFault implements Nemesis {
             Thread.currentThread().interrupt();
             throw new IllegalStateException("interrupted before the restore", e);
         }
-        return new Fault("all nodes lose their disks and are restored from a backup", () -> {
-            Instant epoch = Instant.now();
-            targets.cluster().nodes().forEach(node -> node.restore(file, epoch));
+        return new Fault("all nodes lose their disks, and one is restored from a backup", () -> {
+            targets.cluster().nodes().forEach(NodeProcess::wipe);
+            targets.cluster().nodes().getFirst().restore(file);
             targets.requireCaughtUp();
             String after = clusterId(targets);
             return after.equals(before) ? "" : "the id of the cluster changed from " + before + " to " + after;

@@ -14,7 +14,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -175,12 +174,12 @@ public final class NodeProcess extends ManagedProcess {
         RealCluster.delete(data());
     }
 
-    /** Replaces its data by a backup, with the command of the product. It must not be running. */
-    public void restore(Path backup, Instant epoch) {
+    /** Replaces its data by a backup, with the command of the product. No node of the cluster may be running. */
+    public void restore(Path backup) {
         wipe();
         List<String> line = new ArrayList<>(command.subList(0, command.lastIndexOf("server")));
         line.addAll(List.of("restore", backup.toString(), "--config", config().toString(), "--force-new-epoch"));
-        line.addAll(List.of("--epoch", Long.toString(epoch.getEpochSecond()), "--trust-backup-access"));
+        line.add("--trust-backup-access");
         CommandProcess.Ending restore = CommandProcess.run(NetworkHost.plain(id()), line, folder);
         if (restore.exitCode() != 0) {
             throw new IllegalStateException("cannot restore " + id() + ": " + restore.output());

@@ -17,10 +17,8 @@ import io.holdfast.jepsen.support.Names;
 import io.holdfast.jepsen.support.Scenarios;
 import io.holdfast.jepsen.wire.WireClient;
 import io.holdfast.jepsen.wire.WireGrant;
-import io.holdfast.v1.GetNodeStatusResponse;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -40,10 +38,10 @@ class BackupIT {
     private final String after = Names.fresh("after");
 
     /** What is known of the lost cluster: its backup, a lock that was held then, and the last grant of all. */
-    private record Past(Shell.Ended backup, WireGrant heldBefore, WireGrant grantedLast, long epoch) {}
+    private record Past(Shell.Ended backup, WireGrant heldBefore, WireGrant grantedLast) {}
 
     @Test
-    void a_backup_of_a_loaded_cluster_is_restored_to_three_fresh_nodes() {
+    void a_backup_of_a_loaded_cluster_is_restored_to_one_fresh_node_which_adds_the_others() {
         Path file = folder.resolve("backup.zip");
         Past past;
         try (RealCluster lost = RealCluster.start(folder.resolve("lost"), NODES, java)) {
@@ -57,10 +55,9 @@ class BackupIT {
 
         try (RealCluster restored = RealCluster.prepare(folder.resolve("restored"), NODES, java)) {
             try {
-                for (NodeProcess node : restored.nodes()) {
-                    restore(node, file, past);
-                    assertStartsFromBackup(node, past);
-                }
+                NodeProcess first = restored.nodes().getFirst();
+                long epoch = restore(first, file, past);
+                assertServesAlone(first, past, epoch);
                 restored.heal();
                 assertGoesOn(restored, past);
             } catch (RuntimeException | AssertionError e) {
@@ -90,10 +87,11 @@ class BackupIT {
         // Tokens grow over the whole store: the last one is the greatest.
         WireGrant grantedLast = client.mustAcquire(client.request(after, LASTING, Duration.ZERO));
         assertThat(grantedLast.token()).isGreaterThan(Long.parseLong(backup.field("lastToken")));
-        return new Past(backup, heldBefore, grantedLast, Instant.now().getEpochSecond());
+        return new Past(backup, heldBefore, grantedLast);
     }
 
-    private void restore(NodeProcess node, Path file, Past past) {
+    /** {@return the epoch} */
+    private long restore(NodeProcess node, Path file, Past past) {
         Shell.Ended restored = shell.run(
                         "restore",
                         file.toString(),
@@ -101,30 +99,22 @@ class BackupIT {
                         node.config().toString(),
                         "--force-new-epoch",
                         "--trust-backup-access",
-                        "--epoch",
-                        Long.toString(past.epoch()),
                         "-o",
                         "json")
                 .orFail();
         assertThat(restored.field("node")).isEqualTo(node.id());
         assertThat(restored.field("digest")).isEqualTo(past.backup().field("digest"));
+        return Long.parseLong(restored.field("epoch"));
     }
 
-    /** A single node has no majority and applies nothing, so it shows exactly the restored state. */
-    private static void assertStartsFromBackup(NodeProcess node, Past past) {
+    private void assertServesAlone(NodeProcess node, Past past, long epoch) {
         node.start();
-        // It shows its digest when it has given up waiting for a leader.
-        await().atMost(PATIENCE)
-                .until(() -> node.wire()
-                        .statusWithDigest()
-                        .filter(it -> !it.getDigest().isEmpty())
-                        .isPresent());
-        GetNodeStatusResponse status = node.wire().statusWithDigest().orElseThrow();
-        assertThat(status.getDigest())
-                .as("digest of " + node.id())
-                .isEqualTo(past.backup().field("digest"));
-        assertThat(status.getAppliedIndex()).isEqualTo((past.epoch() + 1) << 14);
-        node.kill();
+        await().atMost(PATIENCE).until(node::hasLeader);
+        assertThat(new WireClient(node::wire).look(before).orElseThrow().getHoldersList())
+                .singleElement()
+                .satisfies(hold ->
+                        assertThat(hold.getToken()).isEqualTo(past.heldBefore().token()));
+        assertThat(node.status().orElseThrow().getAppliedIndex()).isGreaterThan((epoch + 1) << 14);
     }
 
     private void assertGoesOn(RealCluster restored, Past past) {

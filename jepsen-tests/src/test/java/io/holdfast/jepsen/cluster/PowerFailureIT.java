@@ -16,7 +16,6 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
@@ -76,7 +75,7 @@ class PowerFailureIT {
             var unused = operator.admin().backup(Optional.empty(), out, (bytes, total) -> {});
         }
         cutPower();
-        node.restore(backup, Instant.now());
+        node.restore(backup);
         PowerSupply.restore(node.folder());
         cluster.heal();
         assertHeld(first);
