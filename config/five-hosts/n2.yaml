@@ -27,6 +27,6 @@ tls:
   key: lock-2.key
   ca: ca.pem
   raft: required
-# Each request needs credentials. On each host, this file has a line 'sha256 HASH' for your token, not the token.
+# Each request needs credentials. The cluster imports this file once, as its first administrator: see configure.sh.
 access:
   tokens: access-tokens

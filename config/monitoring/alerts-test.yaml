@@ -174,6 +174,28 @@ tests:
       - <<: *firing
         exp_samples:
           - { labels: '{alertname="HoldfastBackupFails", cluster="a", severity="warning"}', value: 1 }
+  - name: the backups of a are not fetched, those of b are
+    interval: 1m
+    input_series:
+      - { series: 'up{job="holdfast", cluster="a", instance="a1"}', values: 1x30 }
+      - { series: 'up{job="holdfast", cluster="b", instance="b1"}', values: 1x30 }
+      - { series: 'holdfast_trouble{job="holdfast", cluster="a", instance="a1", kind="BACKUP_NOT_FETCHED"}', values: 1x30 }
+      - { series: 'holdfast_trouble{job="holdfast", cluster="b", instance="b1", kind="BACKUP_NOT_FETCHED"}', values: 0x30 }
+    promql_expr_test:
+      - <<: *firing
+        exp_samples:
+          - { labels: '{alertname="HoldfastBackupNotFetched", cluster="a", severity="warning"}', value: 1 }
+  - name: a restore has suspended the principals of a, not those of b
+    interval: 1m
+    input_series:
+      - { series: 'up{job="holdfast", cluster="a", instance="a1"}', values: 1x30 }
+      - { series: 'up{job="holdfast", cluster="b", instance="b1"}', values: 1x30 }
+      - { series: 'holdfast_trouble{job="holdfast", cluster="a", instance="a1", kind="ACCESS_SUSPENDED"}', values: 1x30 }
+      - { series: 'holdfast_trouble{job="holdfast", cluster="b", instance="b1", kind="ACCESS_SUSPENDED"}', values: 0x30 }
+    promql_expr_test:
+      - <<: *firing
+        exp_samples:
+          - { labels: '{alertname="HoldfastAccessSuspended", cluster="a", severity="critical"}', value: 1 }
   - name: an access token of a expires soon, none of b
     interval: 1m
     input_series:

@@ -62,6 +62,12 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations: { summary: "An access token expires soon: see holdfast auth list, and replace it" }
+      # If Prometheus reads the HTTP port, its own token is suspended too, and it reports the whole cluster as down instead.
+      - alert: HoldfastAccessSuspended
+        expr: max by (cluster) (holdfast_trouble{job="holdfast", kind="ACCESS_SUSPENDED"}) == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations: { summary: "A restore has suspended the access tokens: run holdfast auth resume" }
       - alert: HoldfastNodeBehind
         expr: >-
           max by (cluster) (holdfast_applied_index{job="holdfast"})
@@ -136,6 +142,11 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations: { summary: "A backup of this node is due, and it cannot make one: run holdfast doctor" }
+      - alert: HoldfastBackupNotFetched
+        expr: max by (cluster) (holdfast_trouble{job="holdfast", kind="BACKUP_NOT_FETCHED"}) == 1
+        for: 10m
+        labels: { severity: warning }
+        annotations: { summary: "The newest backups exist only on the hosts of the cluster: check the job that fetches them" }
       - alert: HoldfastLogLost
         expr: holdfast_trouble{job="holdfast", kind=~"AUDIT_FAILED|LOG_STALLED"} == 1
         for: 1m

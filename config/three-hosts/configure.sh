@@ -3,8 +3,8 @@
 #
 # Installs each configuration on its host as /etc/holdfast/node.yaml, with ca.pem and the certificate and key of that host
 # from the folder tls. The certificate names the host: the file with "certificate: lock-1.pem" goes to lock-1.
-# Hosts get only the hashes of the tokens in access-tokens, so their disks give no access. For each token that you
-# have removed since an earlier run in this folder, they get a line "withdrawn HASH".
+# Hosts get only the hashes of the tokens in access-tokens, so their disks give no access. A cluster imports these
+# tokens once, as its first administrators. Afterwards, only 'holdfast auth' changes access.
 # Needs openssl, ssh, and sudo without a password on the hosts. Restarts no node.
 set -eu
 export LC_ALL=C
@@ -14,7 +14,7 @@ export LC_ALL=C
 hash_line() {
   case $1 in
     '' | '#'*) ;;
-    'sha256 '* | 'withdrawn '* | 'host '* | 'removed '*) printf '%s\n' "$1" ;;
+    'sha256 '*) printf '%s\n' "$1" ;;
     *[!!-~]*) echo "access-tokens has a token with a space or another character than visible ASCII" >&2 && exit 2 ;;
     ????????????????*) printf %s "$1" | openssl dgst -sha256 | sed 's/.* /sha256 /' ;;
     *) echo "access-tokens has a token with fewer than 16 characters" >&2 && exit 2 ;;
@@ -23,15 +23,7 @@ hash_line() {
 hashes=$(tr -d '\r' <access-tokens | sed 's/[[:space:]]#.*//' |
   while read -r line || [ -n "$line" ]; do hash_line "$line"; done)
 echo "$hashes" | grep -q '^sha256 ' || { echo "access-tokens has no token; write one on each line" >&2 && exit 2; }
-# access-tokens.hosts is the last file for the hosts. It shows which tokens you have removed, also to 'holdfast init'.
-if [ -e access-tokens.hosts ]; then
-  hashes=$(echo "$hashes" | awk '
-    NR == FNR { is_written[$0]; if ($1 == "sha256") is_valid[$2]; print; next }
-    $1 == "withdrawn" && $2 in is_valid { exit 1 }
-    $1 == "sha256" && !($2 in is_valid) { $1 = "withdrawn" }
-    ($1 == "withdrawn" || $1 == "removed") && !($0 in is_written) { is_written[$0]; print }' - access-tokens.hosts) ||
-    { echo "access-tokens has a token that was withdrawn for good; replace it with a new one" >&2 && exit 2; }
-fi
+# 'holdfast init' gives this file to the hosts, so that they never get the tokens themselves.
 echo "$hashes" >access-tokens.hosts.new
 mv access-tokens.hosts.new access-tokens.hosts
 for file; do

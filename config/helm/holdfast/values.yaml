@@ -29,8 +29,9 @@ tls:
     issuerRef: {}
 
 access:
-  # A secret whose key "tokens" has a line "sha256 HASH" for an access token with all permissions. Keep the token itself
-  # outside of Kubernetes: the commands in the pods do not need it. Each request needs credentials from the first start on.
+  # A secret whose key "tokens" has a line "principal operator admin HASH" for the token of the first administrator. The
+  # cluster imports it once, and requires credentials from its first start on. Keep the token itself outside of
+  # Kubernetes: the commands in the pods do not need it.
   secretName: holdfast-access
 
 redis:
@@ -117,16 +118,17 @@ backup:
 # Set these only on the command line, as docs/operators/kubernetes-recovery.md shows.
 # No node runs while a step is set.
 recovery:
-  # stop: starts a pod that has the backups. restore: starts a job for each node, which writes a backup to its volume.
+  # stop: starts a pod that has the backups. restore: starts a job for each node. One job restores the backup, and the
+  # others move their old data aside.
   step: ""
-  # For stop: the node whose volume the pod also gets, such as holdfast-2.
+  # For stop: the node whose volume the pod also gets, such as holdfast-2. For restore: the node that is restored
+  # (default: the first one).
   node: ""
   # For restore: the name of the backup in the volume backup.claimName.
   file: ""
-  # For restore: the output of "date +%s" after all nodes have stopped. It works once, within an hour.
+  # For restore: the output of "date +%s". Each value works once, within an hour, so no job can restore a second time.
   epoch: 0
-  # For restore, if a volume is new: accepts the principals and access tokens of the backup, unless an old volume knows
-  # that they were removed.
+  # For restore: does not suspend the principals. Access tokens that were revoked after the backup then work again.
   trustBackupAccess: false
   # For restore: gives up what an old volume has stored after the backup, including the locks that were granted since.
   discardNewer: false

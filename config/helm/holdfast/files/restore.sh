@@ -1,14 +1,15 @@
 #!/bin/sh
-# Restores a backup to the volume of one node. Each epoch works once for each node: a second time, the node would be a
-# member that has forgotten its votes and log entries, and a whole cluster would repeat its fencing tokens.
+# Prepares the volume of one node for a restored cluster. One node gets the backup. With --join, a node only moves its
+# old data aside, and later copies the state from that one.
+# Each epoch works once for each node, because a repeated job would discard all that the cluster has stored since.
 #
-# Usage: restore.sh NODE FILE EPOCH [--trust-backup-access] [--discard-newer]
+# Usage: restore.sh NODE FILE EPOCH [--join] [--trust-backup-access] [--discard-newer]
 set -eu
 node=$1 file=$2 epoch=$3
 shift 3
 
 data=/var/lib/holdfast/data
-# A node does not start while its empty folder has this file. Otherwise the nodes would form a new cluster without the backup.
+# A node does not start while its empty folder has this file, so that a failed job is noticed.
 unfinished=$data/restore-has-failed
 # Has an empty folder for each epoch that was used. It is beside the backups, because it must outlast the volume of the node.
 used=/backups/used-epochs/$node
@@ -48,14 +49,12 @@ sync "$used" "${used%/*}" /backups
 
 restore() {
   code=0
-  holdfast restore "/backups/$file" --config "/etc/holdfast/config/$node.yaml" --force-new-epoch --epoch "$epoch" "$@" || code=$?
-  [ "$code" != 2 ] ||
-    echo "holdfast: the value for --trust-backup-access is recovery.trustBackupAccess=true, and that for --discard-newer is" \
-      "recovery.discardNewer=true" >&2
+  holdfast restore "/backups/$file" --config "/etc/holdfast/config/$node.yaml" --force-new-epoch "$@" || code=$?
+  [ "$code" != 2 ] || echo "holdfast: the value for --discard-newer is recovery.discardNewer=true" >&2
 }
 
 if $has_data; then
-  # The old data shows which access was removed after the backup. If the command fails, it puts that data back.
+  # The old data can be newer than the backup. If the command fails, it puts that data back.
   restore --replace "$@"
   exit "$code"
 fi

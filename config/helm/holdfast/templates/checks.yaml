@@ -52,7 +52,7 @@
 {{- end }}
 {{- if not (has . $nodes) }}
 {{- fail (printf "recovery.node is %s; it must be one of %s" . (join ", " $nodes)) }}
-{{- else if ne $step "stop" }}
-{{- fail (printf "recovery.node is set, but recovery.step is '%s'; set it to stop, or remove the node" $step) }}
+{{- else if not $step }}
+{{- fail "recovery.node is set, but recovery.step is not; set it to stop or restore, or remove the node" }}
 {{- end }}
 {{- end }}

@@ -1,6 +1,6 @@
 {{- /*
-The objects of a recovery. Only the jobs here restore a backup, and the StatefulSet has no pods while they exist. So a node
-that loses its volume always gets its data from the leader.
+The objects of a recovery. Only one job here restores a backup, and the StatefulSet has no pods while the jobs exist. So a
+node that loses its volume always gets its data from the leader.
 */ -}}
 {{- $step := include "holdfast.recoveryStep" . }}
 {{- if $step -}}
@@ -27,9 +27,10 @@ spec:
       stdin: true
 {{- else }}
 {{- $epoch := int64 $recovery.epoch }}
+{{- $restored := $recovery.node | default (printf "%s-0" .Release.Name) }}
 {{- range $i := until (int .Values.nodes) }}
 {{- $node := printf "%s-%d" $.Release.Name $i }}
-{{- /* An old volume stays, because it knows which access was removed after the backup. */}}
+{{- /* An old volume stays, because it can have a newer state than the backup. */}}
 {{- if not (lookup "v1" "PersistentVolumeClaim" $.Release.Namespace (print "data-" $node)) }}
 ---
 # The StatefulSet finds this claim by its name, so it must stay when the step ends.
@@ -61,7 +62,7 @@ spec:
       {{- . | nindent 6 }}
       {{- end }}
       {{- include "holdfast.recoveryPod" (list $ $node) | nindent 6 }}
-          command: [/bin/sh, /recovery/restore.sh, {{ quote $node }}, {{ quote $recovery.file }}, {{ quote $epoch }}{{ if $recovery.trustBackupAccess }}, --trust-backup-access{{ end }}{{ if $recovery.discardNewer }}, --discard-newer{{ end }}]
+          command: [/bin/sh, /recovery/restore.sh, {{ quote $node }}, {{ quote $recovery.file }}, {{ quote $epoch }}{{ if ne $node $restored }}, --join{{ else if $recovery.trustBackupAccess }}, --trust-backup-access{{ end }}{{ if $recovery.discardNewer }}, --discard-newer{{ end }}]
 {{- end }}
 {{- end }}
 {{- end }}

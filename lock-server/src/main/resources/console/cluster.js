@@ -111,17 +111,20 @@ const REMEDIES = {
   DISK_SLOW: 'Find out what else uses its disk, or replace the disk.',
   SNAPSHOT_FAILED: 'Free space on its disk; its log explains more.',
   BACKUP_OLD: 'Free or repair the disk of backup.folder.',
+  BACKUP_NOT_FETCHED: 'Run holdfast backup regularly on another machine, for example by cron.',
   HEAP_TOO_SMALL: 'Give it a larger heap, or lower the limit store-mib.',
   STORE_FULL: 'Release locks or delete keys, or raise that limit. A higher store-mib can need larger heaps.',
   PORT_STALLED: 'If it lasts, save a thread dump of the node and restart it.',
   LOCK_CONFLICT: 'Stop one of the two clients of each lock that its log names.',
   CERTIFICATE_EXPIRES: 'Replace the certificate.',
   TOKEN_EXPIRES: 'Replace the token. The page Principals shows whose it is.',
+  TOKEN_NOT_REVOKED: 'Remove the token with holdfast auth revoke, or put it back into the file.',
+  ACCESS_SUSPENDED: 'Accept the access tokens with holdfast auth resume.',
   CERTIFICATE_INVALID: 'Replace the certificate.',
   RAFT_PORT_OPEN: 'Use TLS between the nodes (tls.raft).',
   WRONG_PEER: 'Correct the address, or stop the node of the other cluster.',
   DOOR_FAILED: 'Report the error in its log, and restart it.',
-  MEMBERS_DIFFER: 'Correct the members in its configuration file.',
+  MEMBERS_DIFFER: 'Start the expected node without data, or remove that member if its host is gone.',
 }
 
 const list = (ids, last) => (ids.length < 2 ? ids.join() : `${ids.slice(0, -1).join(', ')} ${last} ${ids.at(-1)}`)

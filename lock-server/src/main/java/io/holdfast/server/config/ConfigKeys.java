@@ -250,11 +250,10 @@ public final class ConfigKeys {
                     .findFirst()));
 
     public static final ConfigKey<Optional<Path>> ACCESS_TOKENS = add(optionalFile("access.tokens", "a file", """
-            Access tokens, one a line, of 16 to 256 visible ASCII characters; "#" begins a comment. If it is set, each
-            request except health checks must carry one of them (header "authorization: Bearer TOKEN"). Write
-            "sha256 HASH" instead of a token, so that this host cannot use it. Without tls.raft: required, the node uses
-            the first token towards other members. Add a new token on all nodes before a client uses it. A token that you
-            remove on one node is refused by all nodes within seconds, and for good."""));
+            The first administrators, which the cluster imports once. Afterwards, only 'holdfast auth' changes access.
+            With this key, each request except health checks needs credentials. A line has a token of 16 to 256 visible
+            ASCII characters; "#" begins a comment. With tls.raft: required, write "sha256 HASH" instead, so that this
+            host cannot use the token, or "principal NAME admin HASH" to choose its name too."""));
 
     /** Whether the certificate of a member has all permissions. */
     public static final ConfigKey<Boolean> MEMBERS_ARE_ADMINISTRATORS = add(key(

@@ -23,7 +23,7 @@ class ReadyConfigurationsTest {
             begins when all of them run, so the list must be the same on every node. Unless all addresses are on
             loopback, that needs 'holdfast setup' or 'holdfast new-cluster' on each host. Later the cluster stores its
             members itself (see 'holdfast cluster members'), but a node that has lost its data asks the nodes in this
-            list. Update it on all nodes after members were added or removed.""",
+            list. So update it before you start a node without data.""",
             "bind",
             """
             The addresses on which this node listens, if they differ from those above: behind a NAT, in a container, or
