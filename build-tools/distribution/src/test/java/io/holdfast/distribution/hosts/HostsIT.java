@@ -1,5 +1,6 @@
 package io.holdfast.distribution.hosts;
 
+import java.util.concurrent.atomic.AtomicReference;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -216,9 +217,10 @@ class HostsIT {
         bed.host(3).run("sudo systemctl kill --signal KILL holdfast; sudo systemctl disable --now holdfast");
         bootFourthHost();
 
-        assertThat(follow(bed, Procedure.REPLACE_HOST)).contains("added n4", "n4 serves. Cluster prod is complete.");
+        assertThat(follow(bed, Procedure.REPLACE_HOST)).contains("removed n3", "n4 serves. Cluster prod is complete.");
         String before = servedCertificate("lock-4");
         bed.type(Procedure.RENEW_CERTIFICATES.blocks(2).getFirst());
+        follow(bed, Procedure.CHANGE_CONFIGURATION);
 
         eventually(() -> assertThat(servedCertificate("lock-4")).isNotEqualTo(before));
         assertHealthy(3);
@@ -230,14 +232,22 @@ class HostsIT {
     @Test
     void lost_folder() throws IOException {
         bootCluster();
-        bed.type("rm -r tls n?.yaml *.holdfast access-tokens* ops-token ops.env");
+        bed.type("rm -r tls n?.yaml *.holdfast first-access ops-token ops.env");
 
         follow(bed, Procedure.LOST_FOLDER);
-        follow(bed, Procedure.CHANGE_AUTHORITY);
+        List.of(1, 2, 3).forEach(this::changeAuthority);
         follow(bed, Procedure.RESTART);
 
         bed.type(Procedure.RENEW_CERTIFICATES.blocks(2).getFirst());
+        follow(bed, Procedure.CHANGE_CONFIGURATION);
         assertHealthy(3);
+    }
+
+    /** Repeats the command while it refuses, because a node needs up to two seconds to read its new files. */
+    private void changeAuthority(int step) {
+        AtomicReference<String> output = new AtomicReference<>("");
+        eventually(() -> output.set(follow(bed, Procedure.CHANGE_AUTHORITY)));
+        assertThat(output.get()).contains("Step " + step + " of 3");
     }
 
     private void bootFourthHost() throws IOException {
@@ -273,29 +283,20 @@ class HostsIT {
     }
 
     @Test
-    void own_backups_and_restore() throws IOException {
+    void fetched_backup_and_restore() throws IOException {
         bootCluster();
         follow(bed, Procedure.BACKUP);
         assertThat(bed.attempt("unset HOLDFAST_TLS_CA HOLDFAST_ACCESS_TOKEN_FILE; holdfast backup plain.zip")
                         .output())
                 .contains("no node answered", "its port uses TLS");
 
-        // A node without a backup makes one at its start, and this one has the kept lock.
-        bed.hosts().forEach(host -> host.run("sudo rm -r " + DATA + ".backups"));
-        follow(bed, Procedure.RESTART);
-        bed.hosts()
-                .forEach(host -> eventually(() -> assertThat(
-                                host.attempt("sudo ls " + DATA + ".backups").output())
-                        .contains(".zip")));
         follow(bed, Procedure.COPY_BACKUPS);
         lastToken = acquire("lock-1", "orders/lost");
         bed.hosts().forEach(HostsIT::loseDisk);
+        bed.hosts().forEach(host -> host.run("sudo rm -rf " + DATA + ".backups"));
 
-        List<String> restore = Procedure.RESTORE.blocks(3);
-        bed.type(restore.get(1));
-        String output =
-                bed.type(restore.get(2).replace("--replace", "--replace --discard-newer --trust-backup-access"));
-        awaitRestoredCluster();
+        String output = bed.type(Procedure.RESTORE.blocks(4).get(1));
+        completeRestore("lock");
 
         assertThat(output).containsPattern("orders/kept +" + keptToken + " .* http client at 10.0.0.100:");
         assertHealthy(3);
@@ -306,8 +307,13 @@ class HostsIT {
         }
     }
 
-    private void awaitRestoredCluster() {
+    /** Takes the steps after the restore of the first host, on hosts whose names have a prefix. */
+    private void completeRestore(String prefix) {
+        List<String> steps = Procedure.RESTORE.blocks(4);
+        bed.type(steps.get(2).replace("lock-", prefix + "-"));
         bed.type("for host in $HOSTS; do " + CURL + "https://$host:7431/readyz; done");
+        assertThat(bed.attempt("holdfast list").output()).contains("is suspended");
+        eventually(() -> bed.type(steps.get(3)));
     }
 
     @Test
@@ -327,11 +333,9 @@ class HostsIT {
         loseDisk(bed.host(2));
         loseDisk(bed.host(3));
 
-        List<String> restore = Procedure.RESTORE.blocks(3);
-        bed.type(restore.get(0));
         follow(bed, Procedure.BACKUP_FROM_STOPPED_NODE);
-        bed.type(restore.get(2).replace("--replace", "--replace --trust-backup-access"));
-        awaitRestoredCluster();
+        bed.type(Procedure.RESTORE.blocks(4).getFirst());
+        completeRestore("lock");
 
         assertHealthy(3);
     }
@@ -410,10 +414,11 @@ class HostsIT {
                         .output())
                 .contains("already a member, with client lock-3:7401 and raft lock-3:7411");
 
-        List<String> steps = Procedure.MOVE_ONE_MEMBER.blocks(3);
+        List<String> steps = Procedure.MOVE_ONE_MEMBER.blocks(2);
         bed.type(steps.get(0));
+        awaitRefusedStart(bed.host(3), "was removed");
         bed.changeDns("s/lock-3 //");
-        steps.subList(1, 3).forEach(bed::type);
+        bed.type(steps.get(1));
 
         assertHealthy(3);
         assertThat(bed.type("holdfast cluster members")).contains("node-3:7411").doesNotContain("lock-3");
@@ -422,10 +427,8 @@ class HostsIT {
     @Test
     void new_addresses_for_all_members() throws IOException {
         bootCluster();
-        List<String> restore = Procedure.RESTORE.blocks(3);
 
-        bed.type(restore.get(0));
-        follow(bed, Procedure.BACKUP_FROM_STOPPED_NODE);
+        bed.hosts().forEach(host -> host.run("sudo systemctl stop holdfast"));
         List.of(1, 2, 3).forEach(this::changeIpAddress);
         bed.changeDns("s/lock-/node-/");
         admitNodes(bed, "10.0.1.1, 10.0.1.2, 10.0.1.3");
@@ -439,8 +442,8 @@ class HostsIT {
                                 "n2 is stored with client lock-2:7401 and raft lock-2:7411, but configured with client node-2"));
         bed.host(1).run("sudo systemctl stop holdfast");
 
-        bed.type(restore.get(2));
-        awaitRestoredCluster();
+        bed.type(Procedure.RESTORE.blocks(4).getFirst().replace("lock-", "node-"));
+        completeRestore("node");
         assertHealthy(3);
         assertThat(bed.type("holdfast cluster members")).contains("node-3:7411").doesNotContain("lock-");
     }
@@ -450,9 +453,8 @@ class HostsIT {
         bootCluster();
         bed.type("""
                 for n in 3 2; do
-                  holdfast cluster remove n$n
-                  ssh lock-$n sudo systemctl disable --now holdfast
                   holdfast init --remove lock-$n
+                  ssh lock-$n sudo systemctl disable --now holdfast
                 done
                 """);
         bed.changeDns("s/lock-1/node-1/");
@@ -470,6 +472,7 @@ class HostsIT {
         String process = bed.host(2).run("systemctl show -P MainPID holdfast");
 
         follow(bed, Procedure.RENEW_CERTIFICATES);
+        follow(bed, Procedure.CHANGE_CONFIGURATION);
 
         eventually(() -> assertThat(servedCertificate("lock-2")).isNotEqualTo(before));
         assertThat(bed.host(2).run("systemctl show -P MainPID holdfast")).isEqualTo(process);
@@ -481,13 +484,12 @@ class HostsIT {
         bootCluster();
         String before = servedCertificate("lock-3");
 
-        List<String> steps = Procedure.CHANGE_AUTHORITY.blocks(3);
-        bed.type(steps.get(0));
+        changeAuthority(1);
         assertHealthy(3);
-        bed.type(steps.get(1));
+        changeAuthority(2);
         eventually(() -> assertThat(servedCertificate("lock-3")).isNotEqualTo(before));
         assertHealthy(3);
-        bed.type(steps.get(2));
+        changeAuthority(3);
         follow(bed, Procedure.RESTART);
 
         assertHealthy(3);

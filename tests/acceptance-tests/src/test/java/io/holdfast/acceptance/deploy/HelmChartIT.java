@@ -111,6 +111,7 @@ class HelmChartIT {
                 "recovery.file=a.zip | set it to restore, or remove both values",
                 "backup.claimName=b,recovery.step=restore,recovery.epoch=1 | recovery.file is not set",
                 "backup.claimName=b,recovery.step=restore,recovery.file=a.zip | recovery.epoch is not set",
+                "recovery.node=holdfast-1 | set it to stop or restore, or remove the node",
                 "backup.claimName=b,recovery.step=stop,recovery.node=2a | one of holdfast-0, holdfast-1, holdfast-2"
             })
     void a_wrong_value_is_refused_by_its_name(String value, String error) throws Exception {
@@ -173,8 +174,10 @@ class HelmChartIT {
     }
 
     @Test
-    void only_jobs_restore_with_one_epoch_while_no_node_or_backup_runs() throws Exception {
-        List<JsonNode> objects = objects(template("nodes=5,backup.enabled=true,backup.claimName=b," + RESTORE)
+    void one_job_restores_and_the_others_join_while_no_node_or_backup_runs() throws Exception {
+        List<JsonNode> objects = objects(template(
+                        "nodes=5,backup.enabled=true,backup.claimName=b,recovery.node=holdfast-3,recovery.trustBackupAccess=true,"
+                                + RESTORE)
                 .ok());
         JsonNode set = object(objects, "StatefulSet", "holdfast");
 
@@ -189,7 +192,7 @@ class HelmChartIT {
                             .at("/spec/template/spec/containers/0/command")
                             .valueStream()
                             .map(JsonNode::asText))
-                    .endsWith("holdfast-" + i, "a.zip", "1800000000");
+                    .endsWith("holdfast-" + i, "a.zip", "1800000000", i == 3 ? "--trust-backup-access" : "--join");
             assertThat(object(objects, "PersistentVolumeClaim", "data-holdfast-" + i)
                             .get("spec"))
                     .isEqualTo(set.at("/spec/volumeClaimTemplates/0/spec"));
@@ -328,6 +331,9 @@ class HelmChartIT {
                 "HOLDFAST_ACCESS_TOKEN_FILE",
                 Files.writeString(folder.resolve("ops-token"), TOKEN).toString());
         Programs.run(ofClient, "./holdfast", "list").ok();
+        Programs.run(inPod, "./holdfast", "auth", "recover", "operator").ok();
+        await().atMost(MAX_WAIT)
+                .until(() -> Programs.run(ofClient, "./holdfast", "list").code() == 5);
 
         JsonNode backup =
                 object(objects, "CronJob", "holdfast-backup").at("/spec/jobTemplate/spec/template/spec/containers/0");
@@ -349,9 +355,17 @@ class HelmChartIT {
                     local(Files.readString(Programs.ROOT.resolve(CHART + "/files/restore.sh")))
                             .replace("/var/lib/holdfast", folder + "/" + pod)
                             .replace("/backups", folder.toString()));
-            assertThat(Programs.run(inPod, "sh", restore.toString(), pod, "locks-7.zip", epoch, "--discard-newer")
-                            .output())
-                    .contains(i < 2 ? "stay as this host knew them" : "recovery.trustBackupAccess=true");
+            List<String> job =
+                    new ArrayList<>(List.of("sh", restore.toString(), pod, "locks-7.zip", epoch, "--discard-newer"));
+            if (i > 0) {
+                job.add("--join");
+            }
+            assertThat(Programs.run(inPod, job.toArray(String[]::new)).ok())
+                    .contains(i == 0 ? "all principals are suspended" : "copies the state of the restored cluster");
+            assertThat(Files.exists(folder.resolve(pod + "/data/identity"))).isEqualTo(i == 0);
+            assertThat(folder.resolve(pod + "/data/restore-has-failed")).doesNotExist();
+            assertThat(Programs.run(inPod, job.toArray(String[]::new)).output())
+                    .contains("an earlier restore has used");
         }
         assertThat(folder.resolve("holdfast-2/data/restore-has-failed")).exists();
     }
@@ -373,7 +387,7 @@ class HelmChartIT {
         Files.createDirectory(folder.resolve("config"));
         Files.writeString(
                 Files.createDirectory(folder.resolve("access")).resolve("tokens"),
-                "sha256 " + AccessTokens.hash(TOKEN) + "\n");
+                "principal operator admin " + AccessTokens.hash(TOKEN) + "\n");
         Files.write(
                 folder.resolve("hosts"),
                 IntStream.range(0, names.size())

@@ -223,10 +223,13 @@ final class KubernetesIT {
         String later = grant();
         holdfast("holdfast-0", "auth delete leaked");
 
-        restore(BACKUP, false);
+        restore(BACKUP);
 
-        assertThat(holdfast("holdfast-0", "auth list")).doesNotContain("leaked");
-        assertThat(holdfast("holdfast-0", "list")).contains(saved + " ").doesNotContain(later + " ");
+        assertThat(holdfast("holdfast-0", "auth list")).contains("leaked (suspended)");
+        holdfast("holdfast-0", "auth delete leaked");
+        assertThat(run(blocks(RECOVERY, "Accept the access tokens").getFirst())).contains("resumed operator");
+        assertThat(holdfast("holdfast-0", "list")).contains(saved + " ");
+        assertThat(holdfast("holdfast-0", "get " + later)).contains("a holder from before the restore");
         String afterRestore = grant();
         replaceVolume();
         requireWholeCluster(afterRestore);
@@ -242,7 +245,7 @@ final class KubernetesIT {
         loseHostsOf("holdfast-0", "holdfast-1");
         run(blocks(RECOVERY, "A lost majority").getFirst());
         run("kubectl delete pvc data-holdfast-0 data-holdfast-1 -n holdfast");
-        restore("last-state.zip", true);
+        restore("last-state.zip");
 
         requireWholeCluster(notInAnyBackup);
     }
@@ -306,7 +309,7 @@ final class KubernetesIT {
                 cluster().home().resolve("locks.zip"));
         run(steps.get(0));
         run(blocks(RECOVERY, "A backup from elsewhere").getFirst());
-        restore("imported.zip", true);
+        restore("imported.zip");
     }
 
     private void requireRefusals(String reason) throws Exception {
@@ -344,8 +347,12 @@ final class KubernetesIT {
                 .allMatch(it -> !it.endsWith(":released"));
         requireWholeCluster(lock);
         run(blocks(PAGE, "Replace the access token").getFirst());
+        String imported = new SearchedText(holdfast("holdfast-0", "auth list"))
+                .all("(?m)^(admin-\\w+)")
+                .getFirst();
+        holdfast("holdfast-0", "auth delete " + imported);
         eventually(() -> assertThat(holdfast("holdfast-0", "auth list")).doesNotContain("clear text"));
-        restore(BACKUP, false);
+        restore(BACKUP);
         requireWholeCluster(lock);
     }
 
@@ -413,17 +420,18 @@ final class KubernetesIT {
         }
     }
 
-    private void restore(String file, boolean hasNewVolumes) throws Exception {
-        String trust =
-                "--set recovery.discardNewer=true " + (hasNewVolumes ? "--set recovery.trustBackupAccess=true " : "");
+    private void restore(String file) throws Exception {
+        String discard = "--set recovery.discardNewer=true ";
         List<String> steps = blocks(RECOVERY, "Restore").stream()
-                .map(it -> it.replace("FILE", file).replace("--set recovery.file", trust + "--set recovery.file"))
+                .map(it -> it.replace("FILE", file).replace("--set recovery.file", discard + "--set recovery.file"))
                 .toList();
         assertThat(steps).hasSize(4);
         assertThat(run(steps.get(0)).lines()).contains(file);
         assertThat(run(steps.get(1))).contains("is complete and undamaged");
-        List<String> ids = new SearchedText(run(steps.get(2))).all("(?m)^cluster id (.*)$");
-        assertThat(ids).hasSize(3).containsOnly(ids.getFirst());
+        SearchedText logs = new SearchedText(run(steps.get(2)));
+        assertThat(logs.all("(?m)^cluster id (.*)$")).hasSize(1);
+        assertThat(logs.all("(\\S+) copies the state of the restored cluster"))
+                .containsExactlyInAnyOrder("holdfast-1", "holdfast-2");
         run(steps.get(3));
         grant();
     }

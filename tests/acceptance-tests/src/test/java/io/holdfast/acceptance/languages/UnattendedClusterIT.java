@@ -75,6 +75,8 @@ class UnattendedClusterIT {
         for (int host : HOSTS) {
             eventually(() -> assertThat(backupsOf(host)).hasSize(KEPT_BACKUPS));
         }
+        eventually(() -> assertThat(query("ALERTS{alertstate=\"firing\"}")).contains("HoldfastBackupNotFetched"));
+        shell("./fetch-backup");
         eventually(
                 () -> assertThat(query("ALERTS")).doesNotContain("HoldfastBackup", "HoldfastCert", "HoldfastNodeDown"));
         long lastToken = 0;
@@ -120,33 +122,25 @@ class UnattendedClusterIT {
                         + prometheus);
     }
 
+    /** Restores the fetched backup on the first host. The other nodes run without data, and join by themselves. */
     private void restore() throws Exception {
-        List<Path> backups = backupsOf(2);
         for (int host : HOSTS) {
-            String restore = "holdfast restore - --config host-" + host
-                    + "/node.yaml --replace --discard-newer --force-new-epoch --trust-backup-access < ";
-            if (host == 3) {
-                assertThat(shell("! " + restore + backups.getFirst())).contains("n1 was restored from another backup");
-            }
-            if (host == 2) {
-                checkThatEmptyNodesBeginNoCluster();
-                shell(restore + backups.getLast()); // it can be repeated
-            }
-            shell(restore + backups.getLast());
             startNode(host);
-            String state = host < 3 ? "\"WAITING\"" : "\"serving\":true";
-            eventually(() -> assertThat(shell(curl(host, "/livez"))).contains(state));
         }
-    }
+        for (int host : HOSTS) {
+            eventually(() -> assertThat(shell(curl(host, "/livez"))).contains("begins no cluster by itself"));
+        }
+        kill("n1");
 
-    private void checkThatEmptyNodesBeginNoCluster() throws IOException {
-        for (int host : List.of(2, 3)) {
-            startNode(host);
+        assertThat(shell("holdfast restore - --config host-1/node.yaml --replace --force-new-epoch < backups/*.zip"))
+                .contains("all principals are suspended");
+        startNode(1);
+        for (int host : HOSTS) {
+            eventually(() -> assertThat(shell(curl(host, "/livez")))
+                    .contains("\"serving\":true", "ACCESS_SUSPENDED")
+                    .doesNotContain("MEMBERS_DIFFER"));
         }
-        for (int host : List.of(2, 3)) {
-            eventually(() -> assertThat(shell(curl(host, "/livez"))).contains("belongs to a restored cluster"));
-        }
-        List.of("n2", "n3").forEach(this::kill);
+        assertThat(shell(". ./ops.env; holdfast auth resume --timeout 1m")).contains("monitoring, operator, shop");
     }
 
     /** {@return a token that a client has got with the variables of the team, as {@code node --env-file} reads them} */

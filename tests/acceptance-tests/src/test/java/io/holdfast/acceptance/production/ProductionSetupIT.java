@@ -287,6 +287,15 @@ class ProductionSetupIT {
     }
 
     @Test
+    void the_key_of_the_authority_makes_an_administrator() throws IOException {
+        String recipe = script(Recipes.LOST_TOKEN).replace("ops-token", "recovered-token");
+
+        assertThat(setup.run(STRANGER, recipe)).contains("'operator' is an administrator");
+        assertThat(setup.run(SHOP, "HOLDFAST_ACCESS_TOKEN_FILE=recovered-token holdfast auth whoami"))
+                .contains("operator: admin");
+    }
+
+    @Test
     void a_second_up_keeps_the_credentials() throws IOException {
         String token = Files.readString(folder.resolve("tls/app.token"));
         String recipe = script(Recipes.UP_SECURE)
@@ -854,7 +863,7 @@ class ProductionSetupIT {
                         + "tls: { certificate: tls/n4.pem, key: tls/n4.key, ca: tls/ca.pem, client-ca: tls/ca.pem,"
                         + " raft: required }\n");
         String add = page("docs/operators/addresses.md")
-                .section("Add a member")
+                .section("A cluster without init")
                 .all("`(holdfast cluster add .*?)`")
                 .getFirst()
                 .replace("lock-4:7401", setup.address(CLIENT + 4))
@@ -914,7 +923,7 @@ class ProductionSetupIT {
                             assertThat(setup.run(SHOP, get + "&stale=true'")).contains(token));
         }
 
-        restoreAllNodes();
+        restoreCluster();
 
         // The nodes now have the default of tls.principals.
         String certificateOnly = "PATH=${PATH#*:}\nexport no_proxy=127.0.0.1\n"
@@ -944,19 +953,20 @@ class ProductionSetupIT {
         setup.run(SHOP, "HOLDFAST_ACCESS_TOKEN_FILE=access-tokens " + payroll);
     }
 
-    /** Restores {@code locks.zip} on all nodes. The new nodes also get a file with access tokens. */
-    private static void restoreAllNodes() throws IOException {
+    /** Restores {@code locks.zip} on n1, which the others join. The nodes also get a file with access tokens. */
+    private static void restoreCluster() throws IOException {
         setup.run(STRANGER, "holdfast down --data cluster\n" + script(Recipes.TOKEN_FILE));
-        String restore =
-                "holdfast restore locks.zip --config /etc/holdfast/node.yaml --replace --discard-newer --force-new-epoch --epoch "
-                        + setup.run(STRANGER, "date +%s").strip();
+        String restore = "holdfast restore locks.zip --config /etc/holdfast/node.yaml --discard-newer ";
         for (int node = 1; node <= 3; node++) {
             Path config = folder.resolve("cluster/n" + node + "/config.yaml");
             Files.writeString(
                     config,
                     Files.readString(config).replace("  principals: all-ports\n", "")
                             + "access: { tokens: ../../access-tokens }\n");
-            setup.run(STRANGER, onNode(node, restore));
+            setup.run(
+                    STRANGER,
+                    onNode(node, restore)
+                            + (node == 1 ? "--replace --force-new-epoch --trust-backup-access" : "--join"));
         }
         setup.run(STRANGER, UP);
         awaitReady(1);
