@@ -23,8 +23,8 @@ data: data/n1
 # The members of the cluster, 1 to 9. Three survive the loss of one, five the loss of two. A new cluster begins when all
 # of them run, so the list must be the same on every node. Unless all addresses are on loopback, that needs 'holdfast
 # setup' or 'holdfast new-cluster' on each host. Later the cluster stores its members itself (see 'holdfast cluster
-# members'), but a node that has lost its data asks the nodes in this list. Update it on all nodes after members were
-# added or removed.
+# members'), but a node that has lost its data asks the nodes in this list. So update it before you start a node without
+# data.
 #   id       Unique in the cluster. Allowed: 1 to 64 letters, digits, dots, hyphens or underscores, beginning with a letter or digit.
 #   client   The address for clients and the other members (gRPC). Allowed: host:port, with a port of 1 to 65535.
 #   raft     The address for replication between members. Allowed: host:port, with a port of 1 to 65535.
@@ -151,9 +151,13 @@ backup:
   # Time between two backups.
   # Default: 6h. Allowed: 1m to 24h.
   interval: 6h
-  # Number of backups to keep. Those of another cluster, as from before a restore, stay until you delete them.
+  # Number of backups to keep. Those from before a restore are deleted after 30 days, if there are this many newer ones.
   # Default: 8. Allowed: 1 to 1000.
   keep: 8
+  # If no client has fetched a backup for this time, the node reports that the backups exist only on the hosts. Write 0s
+  # if you copy backup.folder to another machine yourself.
+  # Default: 2d. Allowed: 0s to 400d.
+  fetch-within: 2d
 
 # max-feature-level has no value here, because a number in a copy of this file would hold back the next upgrade.
 upgrade:
@@ -234,11 +238,10 @@ tls:
   raft: optional
 
 access:
-  # Access tokens, one a line, of 16 to 256 visible ASCII characters; "#" begins a comment. If it is set, each request
-  # except health checks must carry one of them (header "authorization: Bearer TOKEN"). Write "sha256 HASH" instead of a
-  # token, so that this host cannot use it. Without tls.raft: required, the node uses the first token towards other
-  # members. Add a new token on all nodes before a client uses it. A token that you remove on one node is refused by all
-  # nodes within seconds, and for good.
+  # The first administrators, which the cluster imports once. Afterwards, only 'holdfast auth' changes access. With this
+  # key, each request except health checks needs credentials. A line has a token of 16 to 256 visible ASCII characters;
+  # "#" begins a comment. With tls.raft: required, write "sha256 HASH" instead, so that this host cannot use the token,
+  # or "principal NAME admin HASH" to choose its name too.
   # Default: none. Allowed: a file, or none.
   tokens: none
   # What a gRPC client can do if it shows the certificate of a present member and sends no access token. status lets it
