@@ -62,7 +62,7 @@ class ArchitectureTest {
 
     /** The packages of a node that handle requests of the public API, in the order of a request. */
     private static final String[] REQUEST_PATH = Stream.of(
-                    "net", "grpc", "http", "ports", "access", "api", "withdrawal", "routing", "error")
+                    "net", "grpc", "http", "ports", "access", "api", "membership", "routing", "error")
             .map(name -> "io.holdfast.server." + name + "..")
             .toArray(String[]::new);
 

@@ -4,7 +4,7 @@ import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.cli.output.Printer;
 import io.holdfast.cli.process.Signals;
 import io.holdfast.server.node.ForegroundNode;
-import io.holdfast.server.node.ProcessOutput;
+import io.holdfast.server.output.ProcessOutput;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;

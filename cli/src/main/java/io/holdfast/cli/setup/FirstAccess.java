@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -113,10 +112,7 @@ final class FirstAccess {
     }
 
     private static Set<String> administratorsIn(Path file) throws IOException {
-        return AccessTokens.in(file).content().principals().entrySet().stream()
-                .filter(it -> it.getValue().getPermissionsCount() > 0)
-                .map(Map.Entry::getKey)
-                .collect(Collectors.toSet());
+        return AccessTokens.in(file).content().administrators();
     }
 
     /** {@return the tokens that are written out in a file} */

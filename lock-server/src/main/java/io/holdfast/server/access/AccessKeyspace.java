@@ -185,6 +185,13 @@ public final class AccessKeyspace implements HostedKeyspace {
                         + text(report.toByteString())));
     }
 
+    /** {@return the command that ends the suspension of all principals} Otherwise like {@link #encode}. */
+    public static Command resume(long wallTimeMillis, String secret) {
+        ChangeAccessRequest change =
+                ChangeAccessRequest.newBuilder().setResume(true).build();
+        return new Command.OnKeyspace(TYPE.id(), encode(change, wallTimeMillis, secret));
+    }
+
     /** {@return what a report withdraws before the removal of a member} */
     public static String markOfMember(String nodeId) {
         return StoredTimes.MEMBER + nodeId;

@@ -28,6 +28,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -70,6 +71,14 @@ public final class AccessTokens {
             Map<String, Principal> principals,
             Set<String> withdrawn,
             Map<String, String> removedHosts) {
+        /** {@return the hashes of the tokens that have permissions} */
+        public Set<String> administrators() {
+            return principals.entrySet().stream()
+                    .filter(it -> it.getValue().getPermissionsCount() > 0)
+                    .map(Map.Entry::getKey)
+                    .collect(Collectors.toSet());
+        }
+
         /**
          * {@return the report that imports this content}
          *

@@ -3,6 +3,7 @@ package io.holdfast.server.node;
 import io.holdfast.server.config.ConfigException;
 import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.ServerConfig;
+import io.holdfast.server.output.PlainLog;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.security.Security;

@@ -11,6 +11,7 @@ import io.holdfast.server.health.RequestProbe;
 import io.holdfast.server.health.StalledPorts;
 import io.holdfast.server.health.Trouble;
 import io.holdfast.server.membership.MemberRecords;
+import io.holdfast.server.output.ProcessOutput;
 import io.holdfast.server.ports.PortListener;
 import io.holdfast.server.routing.Cluster;
 import io.holdfast.server.routing.NodeRequests;
@@ -158,7 +159,9 @@ final class HealthMonitor {
                                         otherPorts.stream().flatMap(it -> it.notifier().trouble().stream()),
                                         backups.flatMap(BackupSchedule::trouble).stream(),
                                         security.access().audit().trouble().stream(),
-                                        ProcessOutput.installed().flatMap(ProcessOutput::trouble).stream())
+                                        ProcessOutput.installed()
+                                                .flatMap(it -> it.trouble(HealthRule.MAX_AGE))
+                                                .stream())
                                 .flatMap(Function.identity())
                                 .toList(),
                         now));

@@ -11,6 +11,7 @@ import io.holdfast.server.metrics.JobMeters;
 import io.holdfast.server.metrics.NodeMetrics;
 import io.holdfast.server.metrics.OldestHolds;
 import io.holdfast.server.net.ClientLimits;
+import io.holdfast.server.output.ProcessOutput;
 import io.holdfast.server.overload.RequestMemory;
 import io.holdfast.server.proposer.Proposer;
 import io.holdfast.server.watch.WatchHub;

@@ -18,7 +18,6 @@ import io.holdfast.server.membership.AccessReports;
 import io.holdfast.server.membership.MemberMemory;
 import io.holdfast.server.membership.MemberRecords;
 import io.holdfast.server.routing.Cluster;
-import io.holdfast.v1.ChangeAccessRequest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -112,11 +111,7 @@ public final class RestoredState {
         if (suspends) {
             commands.add(report(AccessReport.newBuilder().setSuspends(true)));
         } else if (resumes) {
-            ChangeAccessRequest resume =
-                    ChangeAccessRequest.newBuilder().setResume(true).build();
-            commands.add(new Command.OnKeyspace(
-                    AccessKeyspace.TYPE.id(),
-                    AccessKeyspace.encode(resume, System.currentTimeMillis(), AccessReports.newSecret())));
+            commands.add(AccessKeyspace.resume(System.currentTimeMillis(), AccessReports.newSecret()));
         }
         isSuspended = suspends || (!resumes && !policy.suspended().isEmpty());
         commands.addAll(givenUp.blockIn(table));

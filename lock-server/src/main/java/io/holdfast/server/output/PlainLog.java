@@ -1,4 +1,4 @@
-package io.holdfast.server.node;
+package io.holdfast.server.output;
 
 import com.google.common.base.Throwables;
 import java.util.Arrays;
@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Killed clients, port scanners and monitoring probes are normal, but gRPC would log a stack trace for many of them.
  */
-final class PlainLog extends Handler {
+public final class PlainLog extends Handler {
     private static final org.slf4j.Logger LOG = LoggerFactory.getLogger(PlainLog.class);
     private static final long PAUSE_NANOS = 60_000_000_000L;
     private static final int MAX_KINDS = 100;
@@ -39,7 +39,7 @@ final class PlainLog extends Handler {
     }
 
     /** Replaces all handlers of {@code java.util.logging} in this process. */
-    static void install() {
+    public static void install() {
         Logger root = LogManager.getLogManager().getLogger("");
         Arrays.stream(root.getHandlers()).forEach(root::removeHandler);
         root.addHandler(new PlainLog(LOG::info, LOG::warn, System::nanoTime));

@@ -1,4 +1,4 @@
-package io.holdfast.server.node;
+package io.holdfast.server.output;
 
 import io.holdfast.server.health.Trouble;
 import java.io.FileDescriptor;
@@ -45,7 +45,7 @@ public final class ProcessOutput {
     }
 
     /** {@return the output; empty if the node runs inside another program} */
-    static Optional<ProcessOutput> installed() {
+    public static Optional<ProcessOutput> installed() {
         return installed;
     }
 
@@ -55,7 +55,7 @@ public final class ProcessOutput {
     }
 
     /** Logs how many lines were dropped, as soon as the log is read again. */
-    void poll() {
+    public void poll() {
         long lost = lostLines();
         if (lost > reportedLines && out.isCaughtUp()) {
             LOG.warn("{} lines of this log were dropped, because they could not be written", lost - reportedLines);
@@ -63,14 +63,15 @@ public final class ProcessOutput {
         }
     }
 
-    long lostLines() {
+    /** {@return how many lines were dropped since the start} */
+    public long lostLines() {
         return out.lostLines() + err.lostLines();
     }
 
-    /** {@return the problem if nobody has read the log for some seconds} */
-    Optional<Trouble> trouble() {
+    /** {@return the problem if nobody has read the log for longer than a limit} */
+    public Optional<Trouble> trouble(Duration limit) {
         Duration blocked = out.blocked();
-        return blocked.compareTo(HealthRule.MAX_AGE) < 0
+        return blocked.compareTo(limit) < 0
                 ? Optional.empty()
                 : Optional.of(new Trouble(
                         Trouble.Kind.LOG_STALLED,

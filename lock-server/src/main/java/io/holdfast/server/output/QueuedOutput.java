@@ -1,4 +1,4 @@
-package io.holdfast.server.node;
+package io.holdfast.server.output;
 
 import java.io.IOException;
 import java.io.OutputStream;

@@ -1,4 +1,4 @@
-package io.holdfast.server.node;
+package io.holdfast.server.output;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
