@@ -80,7 +80,7 @@ final class Acquires {
         if (acquire.waitNanos() == 0) {
             return held(acquire, context);
         }
-        Optional<Outcome> queueFull = state.refusalOver(Limit.WAITERS_PER_LOCK, lock.queue.size() + 1);
+        Optional<Outcome> queueFull = state.room.refusalOver(Limit.WAITERS_PER_LOCK, lock.queue.size() + 1);
         if (queueFull.isPresent()) {
             return queueFull.get();
         }
@@ -100,18 +100,20 @@ final class Acquires {
     private Optional<Outcome> refusalOverLimits(Command.Acquire acquire, CommandContext context) {
         RequestedLock requested = new RequestedLock(acquire.name(), acquire.terms());
         if (acquire.job().isPresent()) { // no job fails because of the records of jobs
-            long missing = state.missingBytes(acquire.principal(), HeapSizes.ofRequested(List.of(requested)));
+            long missing = state.room.missingBytes(acquire.principal(), HeapSizes.ofRequested(List.of(requested)));
             state.jobs().makeRoom(acquire.principal(), missing);
         }
         return refusalOfOneMoreLock(context, requested, LeaseTable.principalOf(context.session(), acquire.principal()))
-                .or(() -> context.lock() != null ? Optional.empty() : state.refusalOfNewLocks(List.of(acquire.name())));
+                .or(() -> context.lock() != null
+                        ? Optional.empty()
+                        : state.room.refusalOfNewLocks(List.of(acquire.name())));
     }
 
     /** Refuses an owner without a hold or waiter of this lock if one more would exceed a limit. */
     Optional<Outcome> refusalOfOneMoreLock(CommandContext context, RequestedLock lock, String principal) {
         return context.hasHoldOrWaiter()
                 ? Optional.empty()
-                : state.refusalOfMoreLocks(context.session(), principal, List.of(lock));
+                : state.room.refusalOfMoreLocks(context.session(), principal, List.of(lock));
     }
 
     /** Executes a new request of an owner that already holds the lock or waits for it. */

@@ -120,7 +120,8 @@ final class GrantOperations {
     /** A grant cannot be refused, so a full store leaves the value out (invariant I8). */
     private boolean hasRoomFor(LeaseState lease, Bytes value, HoldTerms before) {
         long growth = 2L * value.length() - 2L * before.value().length();
-        return growth <= 0 || state.refusalOfBytes(lease.principal(), growth).isEmpty();
+        return growth <= 0
+                || state.room.refusalOfBytes(lease.principal(), growth).isEmpty();
     }
 
     private void leaderChanged(Lock lock) {

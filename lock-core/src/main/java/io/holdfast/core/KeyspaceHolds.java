@@ -97,8 +97,9 @@ final class KeyspaceHolds implements KeyspaceLocks {
 
     @Override
     public Optional<String> limitReached(LockName name, String principal) {
-        return state.refusalOfNewLocks(List.of(name))
-                .or(() -> state.refusalOfLockCount(null, principal, 1))
+        return state.room
+                .refusalOfNewLocks(List.of(name))
+                .or(() -> state.room.refusalOfLockCount(null, principal, 1))
                 .map(KeyspaceHolds::inWords);
     }
 
@@ -110,17 +111,17 @@ final class KeyspaceHolds implements KeyspaceLocks {
 
     @Override
     public long freeBytes() {
-        return state.freeKeyspaceBytes(0);
+        return state.room.freeKeyspaceBytes(0);
     }
 
     @Override
     public long freeBytesWithReserve() {
-        return state.freeKeyspaceBytes(State.RESERVE_BYTES / 2); // the other half stays for sessions
+        return state.room.freeKeyspaceBytes(StoreRoom.RESERVE_BYTES / 2); // the other half stays for sessions
     }
 
     @Override
     public StoreShare share(String principal) {
-        return state.share(principal);
+        return state.room.share(principal);
     }
 
     @Override

@@ -101,10 +101,10 @@ final class KeyspaceRequests implements KeyspaceQueues {
             return Optional.of(name + " is a semaphore, not a lock");
         }
         Optional<Outcome> ofLock = lock == null
-                ? state.refusalOfNewLocks(List.of(name))
-                : state.refusalOver(Limit.WAITERS_PER_LOCK, lock.queue.size() + 1);
-        return ofLock.or(() ->
-                        state.refusalOfMoreLocks(null, principal, List.of(new RequestedLock(name, HoldTerms.PLAIN))))
+                ? state.room.refusalOfNewLocks(List.of(name))
+                : state.room.refusalOver(Limit.WAITERS_PER_LOCK, lock.queue.size() + 1);
+        return ofLock.or(() -> state.room.refusalOfMoreLocks(
+                        null, principal, List.of(new RequestedLock(name, HoldTerms.PLAIN))))
                 .map(KeyspaceHolds::inWords);
     }
 

@@ -59,19 +59,20 @@ final class LeaseTable {
     }
 
     private Optional<Outcome> refusalOfNewSession(Command.OpenSession open) {
-        Optional<Outcome> tooManyLeases = state.refusalOver(Limit.LEASES, state.leaseCount + 1);
+        Optional<Outcome> tooManyLeases = state.room.refusalOver(Limit.LEASES, state.leaseCount + 1);
         if (tooManyLeases.isPresent() || state.featureLevel() < ReplayLevels.LIMITS) {
             return tooManyLeases;
         }
         long inNamespace = state.sessionsByNamespace.of(open.namespace());
         long ofPrincipal = state.sessionsByPrincipal.of(open.principal());
-        return state.refusalOver(Limit.SESSIONS, state.sessions.size() + 1)
-                .or(() -> state.refusalOver(Limit.SESSIONS_PER_NAMESPACE, inNamespace + 1))
+        return state.room
+                .refusalOver(Limit.SESSIONS, state.sessions.size() + 1)
+                .or(() -> state.room.refusalOver(Limit.SESSIONS_PER_NAMESPACE, inNamespace + 1))
                 .or(() -> open.principal().isEmpty()
                         ? Optional.empty()
-                        : state.refusalOver(Limit.SESSIONS_PER_PRINCIPAL, ofPrincipal + 1))
-                .or(() -> state.refusalOver(Limit.METADATA_BYTES, Bounds.utf8Length(open.metadata())))
-                .or(() -> state.refusalOfBytes(
+                        : state.room.refusalOver(Limit.SESSIONS_PER_PRINCIPAL, ofPrincipal + 1))
+                .or(() -> state.room.refusalOver(Limit.METADATA_BYTES, Bounds.utf8Length(open.metadata())))
+                .or(() -> state.room.refusalOfBytes(
                         open.principal(),
                         HeapSizes.SESSION + HeapSizes.of(open.label()) + HeapSizes.of(open.metadata())));
     }

@@ -349,7 +349,7 @@ public final class LockTable {
 
     /** {@return the limits that operators can change, with the current use of each} */
     public List<LimitView> limits() {
-        return Stream.of(Limit.values()).map(state::view).toList();
+        return Stream.of(Limit.values()).map(state.room::view).toList();
     }
 
     /**
@@ -359,12 +359,12 @@ public final class LockTable {
      * @return its value and use. For a limit of namespaces or principals, this reads the counts of all of them
      */
     public LimitView limit(Limit limit) {
-        return state.view(limit);
+        return state.room.view(limit);
     }
 
     /** {@return the heap that sessions, locks, waiters and keyspaces need, as it counts for {@link Limit#STORE_MIB}} */
     public long bytes() {
-        return state.bytes();
+        return state.room.bytes();
     }
 
     /** {@return the value of {@link Limit#STORE_MIB}} */
@@ -795,7 +795,7 @@ public final class LockTable {
 
     /** {@return the number of records that {@link #takeChanges} would return} */
     public int changeCount() {
-        return state.changeCount();
+        return state.records.changeCount();
     }
 
     /**
@@ -803,12 +803,12 @@ public final class LockTable {
      * limited, and {@link #takeChanges} needs little time for them}
      */
     public int historyChangeCount() {
-        return state.historyChangeCount();
+        return state.records.historyChangeCount();
     }
 
     /** {@return the bytes of the names of deleted locks and keys, which stay in the heap until {@link #takeChanges}} */
     public long deletedBytes() {
-        return state.deletedBytes();
+        return state.records.deletedBytes();
     }
 
     /**
@@ -822,7 +822,7 @@ public final class LockTable {
      * @return the changes
      */
     public Changes takeChanges() {
-        return state.takeChanges();
+        return state.records.takeChanges();
     }
 
     /**
@@ -832,7 +832,7 @@ public final class LockTable {
      * @return the records, created when the iterator reaches them
      */
     public Iterable<Image> images() {
-        return state.images();
+        return state.records.images();
     }
 
     /**
@@ -842,6 +842,6 @@ public final class LockTable {
      * @return 16 hexadecimal digits
      */
     public String digest() {
-        return HexFormat.of().toHexDigits(state.digest());
+        return HexFormat.of().toHexDigits(StateDigest.of(state));
     }
 }

@@ -83,7 +83,7 @@ final class MultiLocks {
                 .mapToInt(lock -> lock == null ? 0 : lock.queue.size())
                 .max()
                 .orElse(0);
-        Optional<Outcome> queueFull = state.refusalOver(Limit.WAITERS_PER_LOCK, longestQueue + 1);
+        Optional<Outcome> queueFull = state.room.refusalOver(Limit.WAITERS_PER_LOCK, longestQueue + 1);
         if (queueFull.isPresent()) {
             return queueFull.get();
         }
@@ -140,10 +140,11 @@ final class MultiLocks {
     /** Checks the limits and the kind of each lock for an owner that neither holds nor waits for any of them. */
     private Optional<Outcome> refusal(Command.AcquireAll all, LeaseState.@Nullable OfSession session) {
         int count = all.locks().size();
-        Optional<Outcome> overLimit = state.refusalOver(Limit.LOCKS_PER_SET, count)
-                .or(() -> state.refusalOfMoreLocks(
+        Optional<Outcome> overLimit = state.room
+                .refusalOver(Limit.LOCKS_PER_SET, count)
+                .or(() -> state.room.refusalOfMoreLocks(
                         session, LeaseTable.principalOf(session, all.principal()), all.locks()))
-                .or(() -> state.refusalOfNewLocks(
+                .or(() -> state.room.refusalOfNewLocks(
                         all.locks().stream().map(RequestedLock::name).toList()));
         if (overLimit.isPresent()) {
             return overLimit;

@@ -244,7 +244,7 @@ final class RequestHistory {
         if (after.size() > MAX_OPEN_REQUESTS) {
             return Optional.of(new Outcome.LimitReached(what, MAX_OPEN_REQUESTS));
         }
-        return after.size() > before.size() ? state.refusalIfReserveIsUsed(principal) : Optional.empty();
+        return after.size() > before.size() ? state.room.refusalIfReserveIsUsed(principal) : Optional.empty();
     }
 
     /** Refuses a request whose later duplicates could not be recognized, or for whose answer there is no memory. */
@@ -269,7 +269,7 @@ final class RequestHistory {
                 request instanceof RequestIdentity.Numbered && session != null && session.answers.size() > 0;
         Optional<Outcome> refusal = refusalOfUnrecognizable(request, session);
         return refusal.isEmpty() && isFurtherAnswer && !endsHold
-                ? state.refusalIfReserveIsUsed(LeaseTable.principalOf(session, ""))
+                ? state.room.refusalIfReserveIsUsed(LeaseTable.principalOf(session, ""))
                 : refusal;
     }
 

@@ -186,7 +186,7 @@ final class Requests {
             return new Outcome.NotHeld(state.holder(command.name()));
         }
         // Without a grace period the hold ends at once, and no notice stays in memory.
-        Optional<Outcome> full = command.graceNanos() == 0 ? Optional.empty() : state.refusalIfReserveIsUsed("");
+        Optional<Outcome> full = command.graceNanos() == 0 ? Optional.empty() : state.room.refusalIfReserveIsUsed("");
         if (full.isPresent()) {
             return full.get();
         }
@@ -320,7 +320,7 @@ final class Requests {
             return notHeld(proclaim, context);
         }
         int growth = HeapSizes.of(proclaim.value()) - HeapSizes.of(hold.terms.value());
-        Optional<Outcome> full = growth > 0 ? state.refusalOfBytes(hold.principal(), growth) : Optional.empty();
+        Optional<Outcome> full = growth > 0 ? state.room.refusalOfBytes(hold.principal(), growth) : Optional.empty();
         if (full.isPresent()) {
             return full.get();
         }
