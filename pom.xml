@@ -226,22 +226,22 @@
       </dependency>
       <dependency>
         <groupId>io.holdfast</groupId>
-        <artifactId>door-api</artifactId>
+        <artifactId>port-api</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.holdfast</groupId>
-        <artifactId>redis-door</artifactId>
+        <artifactId>redis-port</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.holdfast</groupId>
-        <artifactId>etcd-door</artifactId>
+        <artifactId>etcd-port</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.holdfast</groupId>
-        <artifactId>zookeeper-door</artifactId>
+        <artifactId>zookeeper-port</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -26,19 +26,19 @@
     </dependency>
     <dependency>
       <groupId>io.holdfast</groupId>
-      <artifactId>door-api</artifactId>
+      <artifactId>port-api</artifactId>
     </dependency>
     <dependency>
       <groupId>io.holdfast</groupId>
-      <artifactId>redis-door</artifactId>
+      <artifactId>redis-port</artifactId>
     </dependency>
     <dependency>
       <groupId>io.holdfast</groupId>
-      <artifactId>etcd-door</artifactId>
+      <artifactId>etcd-port</artifactId>
     </dependency>
     <dependency>
       <groupId>io.holdfast</groupId>
-      <artifactId>zookeeper-door</artifactId>
+      <artifactId>zookeeper-port</artifactId>
     </dependency>
     <dependency>
       <groupId>org.apache.ratis</groupId>

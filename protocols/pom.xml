@@ -7,7 +7,7 @@
     <artifactId>holdfast</artifactId>
     <version>${revision}</version>
   </parent>
-  <artifactId>doors</artifactId>
+  <artifactId>protocols</artifactId>
   <packaging>pom</packaging>
   <name>Holdfast: ports</name>
   <description>The parent of each port for another protocol: its dependencies, and the rules for its replicated code.</description>
@@ -19,7 +19,7 @@
   <dependencies>
     <dependency>
       <groupId>io.holdfast</groupId>
-      <artifactId>door-api</artifactId>
+      <artifactId>port-api</artifactId>
     </dependency>
     <dependency>
       <groupId>io.netty</groupId>

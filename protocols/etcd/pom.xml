@@ -4,10 +4,10 @@
   <modelVersion>4.0.0</modelVersion>
   <parent>
     <groupId>io.holdfast</groupId>
-    <artifactId>doors</artifactId>
+    <artifactId>protocols</artifactId>
     <version>${revision}</version>
   </parent>
-  <artifactId>etcd-door</artifactId>
+  <artifactId>etcd-port</artifactId>
   <name>Holdfast: etcd-port</name>
   <description>Lets etcd lock clients use Holdfast: a deterministic keyspace with revisions and leases, and a server for gRPC and JSON.</description>
 

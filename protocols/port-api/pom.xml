@@ -8,7 +8,7 @@
     <version>${revision}</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
-  <artifactId>door-api</artifactId>
+  <artifactId>port-api</artifactId>
   <name>Holdfast: port-api</name>
   <description>What a node offers to a port for another protocol, and what such a port implements.</description>
 

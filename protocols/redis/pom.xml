@@ -4,10 +4,10 @@
   <modelVersion>4.0.0</modelVersion>
   <parent>
     <groupId>io.holdfast</groupId>
-    <artifactId>doors</artifactId>
+    <artifactId>protocols</artifactId>
     <version>${revision}</version>
   </parent>
-  <artifactId>redis-door</artifactId>
+  <artifactId>redis-port</artifactId>
   <name>Holdfast: redis-port</name>
   <description>Lets Redis lock clients use Holdfast: a deterministic keyspace with scripts, and a server for the Redis protocol.</description>
 

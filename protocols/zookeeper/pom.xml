@@ -4,10 +4,10 @@
   <modelVersion>4.0.0</modelVersion>
   <parent>
     <groupId>io.holdfast</groupId>
-    <artifactId>doors</artifactId>
+    <artifactId>protocols</artifactId>
     <version>${revision}</version>
   </parent>
-  <artifactId>zookeeper-door</artifactId>
+  <artifactId>zookeeper-port</artifactId>
   <name>Holdfast: zookeeper-port</name>
   <description>Lets ZooKeeper lock and election clients use Holdfast: a deterministic tree with sessions, and a server for the ZooKeeper protocol.</description>
 

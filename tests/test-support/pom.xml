@@ -24,7 +24,7 @@
     <!-- A module declares those of the following that it uses, so that its tests see no others. -->
     <dependency>
       <groupId>io.holdfast</groupId>
-      <artifactId>door-api</artifactId>
+      <artifactId>port-api</artifactId>
       <optional>true</optional>
     </dependency>
     <dependency>

@@ -123,7 +123,7 @@ const REMEDIES = {
   CERTIFICATE_INVALID: 'Replace the certificate.',
   RAFT_PORT_OPEN: 'Use TLS between the nodes (tls.raft).',
   WRONG_PEER: 'Correct the address, or stop the node of the other cluster.',
-  DOOR_FAILED: 'Report the error in its log, and restart it.',
+  PORT_FAILED: 'Report the error in its log, and restart it.',
   MEMBERS_DIFFER: 'Start the expected node without data, or remove that member if its host is gone.',
 }
 

@@ -8,14 +8,14 @@ import io.holdfast.client.internal.connect.Namespace;
 import io.holdfast.client.internal.connect.Router;
 import io.holdfast.client.internal.credentials.TlsFiles;
 import io.holdfast.client.internal.credentials.TokenFile;
-import io.holdfast.client.internal.lease.Reports;
+import io.holdfast.client.internal.lease.CallbackExecutor;
 import io.holdfast.client.internal.protocol.RequestFields;
 import io.holdfast.client.internal.shared.ClientVariables;
 import io.holdfast.client.internal.shared.EndpointList;
-import io.holdfast.client.spi.Agenda;
 import io.holdfast.client.spi.ClientClock;
 import io.holdfast.client.spi.ClientPorts;
 import io.holdfast.client.spi.Endpoints;
+import io.holdfast.client.spi.RenewalScheduler;
 import io.holdfast.protocol.InvisibleCharacters;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -318,7 +318,7 @@ public final class ClientBuilder {
         Executor threads = executor.orElseGet(() -> daemonThreads("holdfast-calls"));
         Executor own = ports.map(ClientPorts::listeners).orElseGet(() -> daemonThreads("holdfast-reports"));
         ClientPorts used = ports.orElseGet(
-                () -> new ClientPorts(ClientClock.SYSTEM, Agenda.thread(), channels(), executor.orElse(own)));
+                () -> new ClientPorts(ClientClock.SYSTEM, RenewalScheduler.thread(), channels(), executor.orElse(own)));
         Endpoints connections =
                 namespace.isEmpty() ? used.endpoints() : new Namespace(namespace).apply(used.endpoints());
         return new HoldfastClient(
@@ -327,12 +327,12 @@ public final class ClientBuilder {
                         clusterIdentity,
                         connections,
                         used.clock(),
-                        used.agenda(),
+                        used.scheduler(),
                         timeout.orElse(DEFAULT_TIMEOUT),
                         timeout.isPresent()),
                 used,
                 threads,
-                new Reports(own, used.listeners()),
+                new CallbackExecutor(own, used.listeners()),
                 drift,
                 observers.isEmpty() ? ClientObserver.NONE : new ObserverGroup(List.copyOf(observers)),
                 namespace);

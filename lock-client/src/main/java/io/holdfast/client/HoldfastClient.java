@@ -6,9 +6,9 @@ import io.holdfast.client.internal.acquire.LockAcquirer;
 import io.holdfast.client.internal.admin.ClusterSurvey;
 import io.holdfast.client.internal.connect.RequestTags;
 import io.holdfast.client.internal.connect.Router;
+import io.holdfast.client.internal.lease.CallbackExecutor;
 import io.holdfast.client.internal.lease.HoldRegistry;
 import io.holdfast.client.internal.lease.LeaseStream;
-import io.holdfast.client.internal.lease.Reports;
 import io.holdfast.client.internal.lease.Watchdog;
 import io.holdfast.client.internal.protocol.ResponseReader;
 import io.holdfast.client.spi.ClientClock;
@@ -64,7 +64,7 @@ public final class HoldfastClient implements AutoCloseable {
             Router router,
             ClientPorts ports,
             Executor executor,
-            Reports reports,
+            CallbackExecutor reports,
             double drift,
             ClientObserver observer,
             String namespace) {
@@ -81,9 +81,9 @@ public final class HoldfastClient implements AutoCloseable {
 
         this.watchdog = new Watchdog(
                 clock,
-                ports.agenda(),
+                ports.scheduler(),
                 reports,
-                LeaseStream.forAll(router, clock, ports.agenda(), observer, reports),
+                LeaseStream.forAll(router, clock, ports.scheduler(), observer, reports),
                 observer,
                 registry);
         this.sessions = new Sessions(router, clock, drift, watchdog);
@@ -524,7 +524,7 @@ public final class HoldfastClient implements AutoCloseable {
     public void close() {
         acquirer.close();
         watchdog.holds().close();
-        watchdog.agenda().close();
+        watchdog.scheduler().close();
         router.close();
     }
 }

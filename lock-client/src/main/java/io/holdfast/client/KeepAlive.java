@@ -1,10 +1,10 @@
 package io.holdfast.client;
 
+import io.holdfast.client.internal.lease.CallbackExecutor;
 import io.holdfast.client.internal.lease.HoldEnd;
 import io.holdfast.client.internal.lease.HoldKeeper;
 import io.holdfast.client.internal.lease.ListenerNotifier;
 import io.holdfast.client.internal.lease.LocalHold;
-import io.holdfast.client.internal.lease.Reports;
 import io.holdfast.client.internal.lease.Signal;
 import io.holdfast.client.internal.lease.Watchdog;
 import io.holdfast.client.spi.ClientClock;
@@ -37,7 +37,7 @@ public final class KeepAlive implements AutoCloseable {
     private final RenewalTerms terms;
     private final LeaseListener listener;
     private final ClientObserver observer;
-    private final Reports reports;
+    private final CallbackExecutor reports;
     private final ListenerNotifier notifier;
     private final HoldKeeper keeper;
     private final long startNanos;

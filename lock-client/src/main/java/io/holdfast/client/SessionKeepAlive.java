@@ -1,11 +1,11 @@
 package io.holdfast.client;
 
+import io.holdfast.client.internal.lease.CallbackExecutor;
 import io.holdfast.client.internal.lease.HoldEnd;
 import io.holdfast.client.internal.lease.HoldKeeper;
 import io.holdfast.client.internal.lease.ListenerNotifier;
 import io.holdfast.client.internal.lease.LocalHold;
 import io.holdfast.client.internal.lease.LocalLease;
-import io.holdfast.client.internal.lease.Reports;
 import io.holdfast.client.internal.lease.Watchdog;
 import java.time.Duration;
 import java.util.List;
@@ -23,7 +23,7 @@ public final class SessionKeepAlive implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SessionKeepAlive.class);
 
     private final String id;
-    private final Reports reports;
+    private final CallbackExecutor reports;
     private final HoldKeeper keeper;
 
     private SessionKeepAlive(

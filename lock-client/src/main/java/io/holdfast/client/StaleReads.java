@@ -53,7 +53,7 @@ public final class StaleReads {
      * @throws HoldfastException if no node answers, or the request is invalid
      * @throws InterruptedException if the thread is interrupted
      */
-    public Seen<Optional<LockInfo>> get(String name) throws InterruptedException {
+    public StaleRead<Optional<LockInfo>> get(String name) throws InterruptedException {
         GetLockResponse response = call(LockServiceGrpc.getGetLockMethod(), lockRequest(name, true));
         Optional<LockInfo> lock =
                 response.hasLock() ? Optional.of(ResponseReader.lock(response.getLock())) : Optional.empty();
@@ -69,10 +69,10 @@ public final class StaleReads {
      * @throws HoldfastException if no node answers, or the request is invalid
      * @throws InterruptedException if the thread is interrupted
      */
-    public Seen<List<LockInfo>> list(String prefix) throws InterruptedException {
+    public StaleRead<List<LockInfo>> list(String prefix) throws InterruptedException {
         List<LockInfo> all = new ArrayList<>();
-        Seen<?> last = forEachPage(prefix, page -> all.addAll(page.value()));
-        return new Seen<>(List.copyOf(all), last.node(), last.appliedIndex(), last.age());
+        StaleRead<?> last = forEachPage(prefix, page -> all.addAll(page.value()));
+        return new StaleRead<>(List.copyOf(all), last.node(), last.appliedIndex(), last.age());
     }
 
     /**
@@ -84,7 +84,7 @@ public final class StaleReads {
      * @throws HoldfastException if no node answers, or the request is invalid
      * @throws InterruptedException if the thread is interrupted
      */
-    public Seen<List<LockInfo>> forEachPage(String prefix, Consumer<Seen<List<LockInfo>>> receiver)
+    public StaleRead<List<LockInfo>> forEachPage(String prefix, Consumer<StaleRead<List<LockInfo>>> receiver)
             throws InterruptedException {
         Optional<Duration> oldest = Optional.of(Duration.ZERO);
         List<LockInfo> locks = List.of();
@@ -93,7 +93,7 @@ public final class StaleReads {
             locks = page.getLocksList().stream().map(ResponseReader::lock).toList();
             Optional<Duration> age = age(page.getHeader());
             oldest = oldest.flatMap(before -> age.map(it -> it.compareTo(before) > 0 ? it : before));
-            Seen<List<LockInfo>> seen = seen(locks, page.getHeader(), oldest);
+            StaleRead<List<LockInfo>> seen = seen(locks, page.getHeader(), oldest);
             receiver.accept(seen);
             if (!page.getMore() || locks.isEmpty()) {
                 return seen;
@@ -118,7 +118,7 @@ public final class StaleReads {
         return header.hasAgeMs() ? Optional.of(Duration.ofMillis(header.getAgeMs())) : Optional.empty();
     }
 
-    private static <T> Seen<T> seen(T value, AnswerHeader header, Optional<Duration> age) {
-        return new Seen<>(value, header.getNodeId(), header.getAppliedIndex(), age);
+    private static <T> StaleRead<T> seen(T value, AnswerHeader header, Optional<Duration> age) {
+        return new StaleRead<>(value, header.getNodeId(), header.getAppliedIndex(), age);
     }
 }

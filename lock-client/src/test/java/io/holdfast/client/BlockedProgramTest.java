@@ -3,10 +3,10 @@ package io.holdfast.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.client.internal.connect.Router;
-import io.holdfast.client.internal.lease.Reports;
-import io.holdfast.client.spi.Agenda;
+import io.holdfast.client.internal.lease.CallbackExecutor;
 import io.holdfast.client.spi.ClientClock;
 import io.holdfast.client.spi.ClientPorts;
+import io.holdfast.client.spi.RenewalScheduler;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
@@ -33,9 +33,9 @@ class BlockedProgramTest {
         var unused = new FakeStore(cluster);
         return new HoldfastClient(
                 new Router(List.of("n1:1"), cluster, ClientClock.SYSTEM, Duration.ofMinutes(1)),
-                new ClientPorts(ClientClock.SYSTEM, Agenda.thread(), cluster, listeners),
+                new ClientPorts(ClientClock.SYSTEM, RenewalScheduler.thread(), cluster, listeners),
                 listeners,
-                new Reports(threads, listeners),
+                new CallbackExecutor(threads, listeners),
                 0.01,
                 observer,
                 "");

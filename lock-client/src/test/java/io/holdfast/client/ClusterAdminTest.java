@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.grpc.Status;
-import io.holdfast.client.spi.Agenda;
 import io.holdfast.client.spi.ClientPorts;
+import io.holdfast.client.spi.RenewalScheduler;
 import io.holdfast.v1.BackupResponse;
 import io.holdfast.v1.ErrorReason;
 import java.io.ByteArrayOutputStream;
@@ -142,7 +142,8 @@ class ClusterAdminTest {
     void a_backup_names_the_cause_if_no_node_answers() {
         try (HoldfastClient lonely = HoldfastClient.builder()
                 .endpoints(List.of(FakeMembers.DEAD))
-                .ports(new ClientPorts(clock, Agenda.thread(), new FakeMembers(), ClientBuilder.daemonThreads("calls")))
+                .ports(new ClientPorts(
+                        clock, RenewalScheduler.thread(), new FakeMembers(), ClientBuilder.daemonThreads("calls")))
                 .build()) {
             assertThatExceptionOfType(HoldfastException.Unavailable.class)
                     .isThrownBy(() -> lonely.admin().backup(Optional.empty(), file, (bytes, of) -> {}))

@@ -9,9 +9,9 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import io.holdfast.client.spi.Agenda;
 import io.holdfast.client.spi.ClientClock;
 import io.holdfast.client.spi.ClientPorts;
+import io.holdfast.client.spi.RenewalScheduler;
 import io.holdfast.v1.AcquireResponse;
 import io.holdfast.v1.Ended;
 import io.holdfast.v1.GetLockResponse;
@@ -34,7 +34,7 @@ class DiagnosisTest {
     private final FakeCluster cluster = new FakeCluster(UUID.randomUUID().toString());
     private final HoldfastClient client = HoldfastClient.builder()
             .endpoints(List.of("n1:1"))
-            .ports(new ClientPorts(ClientClock.SYSTEM, Agenda.thread(), cluster, Runnable::run))
+            .ports(new ClientPorts(ClientClock.SYSTEM, RenewalScheduler.thread(), cluster, Runnable::run))
             .build();
 
     @AfterEach
@@ -44,10 +44,10 @@ class DiagnosisTest {
 
     @Test
     void security_settings_that_replaced_connections_would_ignore_are_refused() {
-        try (Agenda agenda = Agenda.thread()) {
+        try (RenewalScheduler scheduler = RenewalScheduler.thread()) {
             ClientBuilder builder = HoldfastClient.builder()
                     .endpoints(List.of("n1:1"))
-                    .ports(new ClientPorts(ClientClock.SYSTEM, agenda, cluster, Runnable::run));
+                    .ports(new ClientPorts(ClientClock.SYSTEM, scheduler, cluster, Runnable::run));
 
             assertThatThrownBy(builder.accessToken("0123456789abcdef")::build)
                     .hasMessageContaining("access_token has no effect");

@@ -15,10 +15,10 @@ import io.holdfast.client.internal.lease.HoldRegistry;
 import io.holdfast.client.internal.lease.LocalHold;
 import io.holdfast.client.internal.lease.LocalLease;
 import io.holdfast.client.internal.protocol.ResponseReader;
-import io.holdfast.client.spi.Agenda;
 import io.holdfast.client.spi.ClientClock;
 import io.holdfast.client.spi.ClientPorts;
 import io.holdfast.client.spi.Endpoints;
+import io.holdfast.client.spi.RenewalScheduler;
 import io.holdfast.v1.AcquireAllRequest;
 import io.holdfast.v1.AcquireAllResponse;
 import io.holdfast.v1.AcquireRequest;
@@ -127,7 +127,7 @@ public final class FakeCluster extends LockServiceGrpc.LockServiceImplBase imple
         return HoldfastClient.builder()
                 .endpoints(List.of("n1:1"))
                 .timeout(timeout)
-                .ports(new ClientPorts(clock, Agenda.thread(), nodes, ClientBuilder.daemonThreads("calls")))
+                .ports(new ClientPorts(clock, RenewalScheduler.thread(), nodes, ClientBuilder.daemonThreads("calls")))
                 .build();
     }
 

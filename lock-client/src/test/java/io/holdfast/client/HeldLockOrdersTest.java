@@ -69,7 +69,7 @@ class HeldLockOrdersTest {
 
         private final List<Step> order;
         private final FakeClock clock = new FakeClock();
-        private final FakeAgenda agenda = new FakeAgenda(clock);
+        private final FakeRenewalScheduler scheduler = new FakeRenewalScheduler(clock);
         private final AtomicInteger releases = new AtomicInteger();
         private final AtomicInteger losses = new AtomicInteger();
         private final Grant grant;
@@ -81,7 +81,7 @@ class HeldLockOrdersTest {
         Run(List<Step> order) {
             this.order = order;
             this.grant = FakeCluster.grant(clock, "a", 65_536, TTL);
-            Watchdog watchdog = agenda.watchdog(Runnable::run, this::renew);
+            Watchdog watchdog = scheduler.watchdog(Runnable::run, this::renew);
             this.held = new HeldLock(
                     new RenewedLock(
                             List.of(grant),
@@ -126,7 +126,7 @@ class HeldLockOrdersTest {
                     var unused = Thread.interrupted();
                 }
             }
-            agenda.passMillis(60_000);
+            scheduler.passMillis(60_000);
             var unused = Thread.interrupted();
 
             assertThat(losses.get())
@@ -136,7 +136,7 @@ class HeldLockOrdersTest {
             assertThat(renewalsAfterTheEnd)
                     .as("%s: renewals after the end", order)
                     .isZero();
-            assertThat(agenda.size())
+            assertThat(scheduler.size())
                     .as("%s: steps planned after the end", order)
                     .isZero();
         }
@@ -150,8 +150,8 @@ class HeldLockOrdersTest {
                     });
                 case REFUSED -> answer(due -> due.result().refused(Loss.NOT_HELD, "gone"));
                 case FAILED -> answer(due -> due.result().failed("no answer"));
-                case TTL_PASSES -> agenda.passMillis(TTL.toMillis());
-                case A_THIRD_PASSES -> agenda.passMillis(TTL.toMillis() / 3);
+                case TTL_PASSES -> scheduler.passMillis(TTL.toMillis());
+                case A_THIRD_PASSES -> scheduler.passMillis(TTL.toMillis() / 3);
                 case CLOSED -> close();
                 case INTERRUPTED -> Thread.currentThread().interrupt();
             }

@@ -14,7 +14,7 @@ class KeepAliveTest {
     private static final Duration TTL = Duration.ofSeconds(9);
 
     private final FakeClock clock = new FakeClock();
-    private final FakeAgenda agenda = new FakeAgenda(clock);
+    private final FakeRenewalScheduler scheduler = new FakeRenewalScheduler(clock);
     private final Grant grant = FakeCluster.grant(clock, "a", 65_536, TTL);
     private final List<String> heard = new ArrayList<>();
     private final List<Long> renewals = new ArrayList<>();
@@ -47,7 +47,7 @@ class KeepAliveTest {
                 due.result().refused(Loss.NOT_HELD, "gone");
             }
         });
-        agenda.passMillis(20_000);
+        scheduler.passMillis(20_000);
 
         assertThat(renewals.get(0)).isBetween(2_700_000_000L, 3_000_000_000L);
         assertThat(renewals.get(3) - renewals.get(2)).isBetween(2_700_000_000L, 3_000_000_000L);
@@ -59,10 +59,10 @@ class KeepAliveTest {
         List<Long> told = new ArrayList<>();
         KeepAlive keepAlive = keep(due -> {
             renewals.add(clock.nanoTime());
-            var unused = agenda.after(due.limitNanos(), () -> due.result().failed("no leader"));
+            var unused = scheduler.after(due.limitNanos(), () -> due.result().failed("no leader"));
         });
         var unused = keepAlive.lostFuture().thenAccept(lost -> told.add(clock.nanoTime()));
-        agenda.passMillis(20_000);
+        scheduler.passMillis(20_000);
 
         assertThat(renewals).hasSize(3);
         assertThat(heard).containsExactly("at risk, held true", "lost, held false");
@@ -73,7 +73,7 @@ class KeepAliveTest {
     @Test
     void without_any_response_the_loss_is_reported_at_the_deadline() {
         KeepAlive keepAlive = keep(due -> {});
-        agenda.passMillis(20_000);
+        scheduler.passMillis(20_000);
 
         assertThat(heard).containsExactly("lost, held false");
         assertThat(keepAlive.lostFuture()).isCompleted();
@@ -89,7 +89,7 @@ class KeepAliveTest {
                 renew(due);
             }
         });
-        agenda.passMillis(12_500);
+        scheduler.passMillis(12_500);
 
         assertThat(heard).startsWith("at risk, held true", "renewed", "renewed", "renewed");
     }
@@ -120,7 +120,7 @@ class KeepAliveTest {
             renew(due);
         });
         KeepAlive keepAlive = KeepAlive.start(watchdog, grant, RenewalTerms.PLAIN, throwing);
-        agenda.passMillis(12_000);
+        scheduler.passMillis(12_000);
 
         assertThat(renewals).hasSizeGreaterThan(4);
         assertThat(grant.isHeld()).isTrue();
@@ -130,9 +130,9 @@ class KeepAliveTest {
     @Test
     void a_listener_that_hangs_does_not_stop_renewals() {
         List<Runnable> neverRun = new ArrayList<>();
-        Watchdog watchdog = agenda.watchdog(neverRun::add, this::renew);
+        Watchdog watchdog = scheduler.watchdog(neverRun::add, this::renew);
         KeepAlive.start(watchdog, grant, RenewalTerms.PLAIN, listener);
-        agenda.passMillis(60_000);
+        scheduler.passMillis(60_000);
 
         assertThat(grant.isHeld()).isTrue();
         assertThat(neverRun).hasSize(1);
@@ -141,28 +141,28 @@ class KeepAliveTest {
     @Test
     void after_close_there_are_no_renewals_and_no_reports() {
         KeepAlive keepAlive = keep(this::noteAndRenew);
-        agenda.passMillis(1);
+        scheduler.passMillis(1);
         keepAlive.close();
-        assertThat(agenda.size()).isZero();
-        agenda.passMillis(60_000);
+        assertThat(scheduler.size()).isZero();
+        scheduler.passMillis(60_000);
 
         assertThat(renewals).isEmpty();
         assertThat(heard).isEmpty();
-        assertThat(agenda.size()).isZero();
+        assertThat(scheduler.size()).isZero();
     }
 
     @Test
     void redisson_7272_no_renewal_is_sent_once_the_grant_is_released_even_if_nobody_closes_it() {
         keep(this::noteAndRenew);
-        agenda.passMillis(4_000);
+        scheduler.passMillis(4_000);
         assertThat(renewals).hasSize(1);
 
         grant.end();
-        agenda.passMillis(60_000);
+        scheduler.passMillis(60_000);
 
         assertThat(renewals).hasSize(1);
         assertThat(heard).containsExactly("renewed");
-        assertThat(agenda.size()).isZero();
+        assertThat(scheduler.size()).isZero();
     }
 
     @Test
@@ -173,15 +173,15 @@ class KeepAliveTest {
                 RenewalTerms.PLAIN.withProgressWithin(Duration.ofSeconds(5)),
                 listener);
         for (int i = 0; i < 5; i++) {
-            agenda.passMillis(4_000);
+            scheduler.passMillis(4_000);
             keepAlive.progress();
         }
-        agenda.passMillis(4_999);
+        scheduler.passMillis(4_999);
         assertThat(grant.isHeld()).isTrue();
 
-        agenda.passMillis(1);
+        scheduler.passMillis(1);
         int sent = renewals.size();
-        agenda.passMillis(60_000);
+        scheduler.passMillis(60_000);
 
         assertThat(grant.isHeld()).isFalse();
         assertThat(renewals).hasSize(sent);
@@ -207,7 +207,7 @@ class KeepAliveTest {
             @Override
             public void lost(Grant lost, String reason) {}
         });
-        agenda.passMillis(20_000);
+        scheduler.passMillis(20_000);
 
         assertThat(told).containsExactly(notice);
         assertThat(keepAlive.loss()).isEmpty();
@@ -218,10 +218,10 @@ class KeepAliveTest {
     void a_lease_is_not_renewed_for_longer_than_it_may_be_held() {
         KeepAlive keepAlive = KeepAlive.start(
                 watchdog(this::noteAndRenew), grant, RenewalTerms.PLAIN.withMaxHold(Duration.ofSeconds(30)), listener);
-        agenda.passMillis(29_999);
+        scheduler.passMillis(29_999);
         assertThat(grant.isHeld()).isTrue();
 
-        agenda.passMillis(1);
+        scheduler.passMillis(1);
 
         assertThat(keepAlive.loss()).map(it -> it.reason()).contains(Loss.MAX_HOLD);
         assertThat(grant.isHeld()).isFalse();
@@ -234,7 +234,7 @@ class KeepAliveTest {
         worker.join();
         KeepAlive keepAlive =
                 KeepAlive.start(watchdog(this::noteAndRenew), grant, RenewalTerms.PLAIN.withHolder(worker), listener);
-        agenda.passMillis(1);
+        scheduler.passMillis(1);
 
         assertThat(keepAlive.loss()).map(it -> it.reason()).contains(Loss.HOLDER_DIED);
     }
@@ -246,7 +246,7 @@ class KeepAliveTest {
                 grant,
                 RenewalTerms.PLAIN.interruptingHolder(),
                 listener);
-        agenda.passMillis(4_000);
+        scheduler.passMillis(4_000);
         assertThat(Thread.interrupted()).isTrue();
         assertThat(first.loss()).map(it -> it.reason()).contains(Loss.NOT_HELD);
 
@@ -254,10 +254,10 @@ class KeepAliveTest {
         List<RenewalSender.Result> late = new ArrayList<>();
         KeepAlive second = KeepAlive.start(
                 watchdog(due -> late.add(due.result())), next, RenewalTerms.PLAIN.interruptingHolder(), listener);
-        agenda.passMillis(4_000);
+        scheduler.passMillis(4_000);
         second.close();
         late.get(0).refused(Loss.NOT_HELD, "revoked");
-        agenda.passMillis(10_000);
+        scheduler.passMillis(10_000);
 
         assertThat(Thread.interrupted()).isFalse();
         assertThat(second.loss()).isEmpty();
@@ -305,6 +305,6 @@ class KeepAliveTest {
     }
 
     private Watchdog watchdog(RenewalSender renewing) {
-        return agenda.watchdog(Runnable::run, renewing);
+        return scheduler.watchdog(Runnable::run, renewing);
     }
 }

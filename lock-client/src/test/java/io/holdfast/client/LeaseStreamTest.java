@@ -12,8 +12,8 @@ import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.client.internal.connect.Router;
+import io.holdfast.client.internal.lease.CallbackExecutor;
 import io.holdfast.client.internal.lease.LeaseStream;
-import io.holdfast.client.internal.lease.Reports;
 import io.holdfast.client.internal.lease.Watchdog;
 import io.holdfast.client.spi.Endpoints;
 import io.holdfast.v1.ErrorReason;
@@ -40,13 +40,14 @@ class LeaseStreamTest {
     private static final Duration TTL = Duration.ofSeconds(9);
 
     private final FakeClock clock = new FakeClock();
-    private final FakeAgenda agenda = new FakeAgenda(clock);
+    private final FakeRenewalScheduler scheduler = new FakeRenewalScheduler(clock);
     private final Nodes nodes = new Nodes();
     private final Router router =
-            new Router(List.of("n1:1", "n2:1"), "", nodes, clock, agenda, Duration.ofSeconds(2), true);
-    private final Watchdog watchdog = agenda.watchdog(
+            new Router(List.of("n1:1", "n2:1"), "", nodes, clock, scheduler, Duration.ofSeconds(2), true);
+    private final Watchdog watchdog = scheduler.watchdog(
             Runnable::run,
-            LeaseStream.forAll(router, clock, agenda, ClientObserver.NONE, new Reports(Runnable::run, Runnable::run)));
+            LeaseStream.forAll(
+                    router, clock, scheduler, ClientObserver.NONE, new CallbackExecutor(Runnable::run, Runnable::run)));
     private final List<String> lost = new ArrayList<>();
 
     @BeforeEach
@@ -62,7 +63,7 @@ class LeaseStreamTest {
     @Test
     void one_message_renews_many_leases() {
         List<Grant> grants = keep(1_000, TTL);
-        agenda.passMillis(60_000);
+        scheduler.passMillis(60_000);
 
         assertThat(nodes.streams).hasSize(1);
         int renewals = nodes.messages.stream()
@@ -84,7 +85,7 @@ class LeaseStreamTest {
             }
             nodes.answer(request, out);
         };
-        agenda.passMillis(60_000);
+        scheduler.passMillis(60_000);
 
         assertThat(nodes.streams).startsWith("n1:1", "n2:1");
         assertThat(grants).allMatch(Grant::isHeld);
@@ -101,10 +102,10 @@ class LeaseStreamTest {
             if (second < 3) {
                 out.onError(Status.UNAVAILABLE.asRuntimeException()); // each minute a leader dies, for 3 s
             } else {
-                var unused = agenda.after(commitNanos, () -> nodes.answer(request, out));
+                var unused = scheduler.after(commitNanos, () -> nodes.answer(request, out));
             }
         };
-        agenda.passMillis(Duration.ofMinutes(2).toMillis());
+        scheduler.passMillis(Duration.ofMinutes(2).toMillis());
 
         assertThat(lost).isEmpty();
         assertThat(grants).allMatch(Grant::isHeld);
@@ -113,19 +114,19 @@ class LeaseStreamTest {
     @Test
     void a_program_gets_no_more_locks_than_the_client_can_renew() {
         nodes.onMessage = (request, out) -> {
-            var unused = agenda.after(1_000_000_000, () -> nodes.answer(request, out));
+            var unused = scheduler.after(1_000_000_000, () -> nodes.answer(request, out));
         };
         List<Grant> grants = new ArrayList<>();
 
         for (int i = 0; i < 120; i++) {
             grants.addAll(keep(router.callLimit() > 0 ? 250 : 0, TTL));
-            agenda.passMillis(250);
+            scheduler.passMillis(250);
         }
 
         assertThat(lost).isEmpty();
         assertThat(grants).hasSizeBetween(6_000, 18_000).allMatch(Grant::isHeld);
         grants.forEach(Grant::end);
-        agenda.passMillis(20_000);
+        scheduler.passMillis(20_000);
         assertThat(router.callLimit()).isPositive();
     }
 
@@ -138,11 +139,11 @@ class LeaseStreamTest {
             }
             nodes.answer(request, out);
         };
-        agenda.passMillis(Duration.ofMinutes(20).plusSeconds(10).toMillis());
+        scheduler.passMillis(Duration.ofMinutes(20).plusSeconds(10).toMillis());
         assertThat(nodes.messages).isNotEmpty();
 
         List<Grant> brief = keep(1, Duration.ofMillis(600));
-        agenda.passMillis(5_000);
+        scheduler.passMillis(5_000);
 
         assertThat(brief).allMatch(Grant::isHeld);
     }
@@ -158,7 +159,7 @@ class LeaseStreamTest {
                 nodes.answer(request, out);
             }
         };
-        agenda.passMillis(60_000);
+        scheduler.passMillis(60_000);
 
         assertThat(lost).containsExactly("lock-37");
         assertThat(grants).filteredOn(Grant::isHeld).hasSize(99);
@@ -175,10 +176,10 @@ class LeaseStreamTest {
                 nodes.answer(request, out);
             }
         };
-        agenda.passMillis(TTL.toMillis() / 2);
+        scheduler.passMillis(TTL.toMillis() / 2);
         assertThat(lost).as("the permission can return").isEmpty();
 
-        agenda.passMillis(60_000);
+        scheduler.passMillis(60_000);
 
         assertThat(lost).containsExactly("lock-37");
         assertThat(grants).filteredOn(Grant::isHeld).hasSize(99);
@@ -199,7 +200,7 @@ class LeaseStreamTest {
                     .setLeases(answer)
                     .build());
         };
-        agenda.passMillis(30_000);
+        scheduler.passMillis(30_000);
 
         assertThat(lost).containsExactly("lock-3");
         assertThat(grants).filteredOn(Grant::isHeld).hasSize(9);

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.client.observe.MicrometerObserver;
 import io.holdfast.client.observe.OpenTelemetryObserver;
-import io.holdfast.client.spi.Agenda;
 import io.holdfast.client.spi.ClientClock;
 import io.holdfast.client.spi.ClientPorts;
+import io.holdfast.client.spi.RenewalScheduler;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.opentelemetry.api.common.AttributeKey;
 import io.opentelemetry.sdk.testing.junit5.OpenTelemetryExtension;
@@ -35,7 +35,7 @@ class ObserverTest {
                     throw new IllegalStateException("a bug of an observer");
                 }
             })
-            .ports(new ClientPorts(ClientClock.SYSTEM, Agenda.thread(), cluster, Runnable::run))
+            .ports(new ClientPorts(ClientClock.SYSTEM, RenewalScheduler.thread(), cluster, Runnable::run))
             .build();
 
     @AfterEach

@@ -32,7 +32,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * A complete port in one file, written against the module door-api alone.
+ * A complete port in one file, written against the module port-api alone.
  *
  * <p>A client sends a line with the name of a lock, and gets its token or {@code held}. It keeps the lock until an
  * operator revokes it. All clients get the line {@code ! NAME} for each grant.

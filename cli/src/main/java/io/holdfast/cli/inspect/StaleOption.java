@@ -5,7 +5,7 @@ import io.holdfast.cli.output.JsonObject;
 import io.holdfast.cli.output.Printer;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.LockInfo;
-import io.holdfast.client.Seen;
+import io.holdfast.client.StaleRead;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -18,18 +18,18 @@ final class StaleOption {
             description = "Ask one node without the leader: works without a majority, but may be out of date.")
     private boolean isStale;
 
-    private Optional<Seen<?>> seen = Optional.empty();
+    private Optional<StaleRead<?>> seen = Optional.empty();
 
     /** A read of the cluster. */
     interface Read<T> {
         T run() throws InterruptedException;
     }
 
-    <T> T read(Read<Seen<T>> stale, Read<T> fresh) throws InterruptedException {
+    <T> T read(Read<StaleRead<T>> stale, Read<T> fresh) throws InterruptedException {
         if (!isStale) {
             return fresh.run();
         }
-        Seen<T> answer = stale.run();
+        StaleRead<T> answer = stale.run();
         seen = Optional.of(answer);
         return answer.value();
     }

@@ -6,9 +6,9 @@ import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
 import io.grpc.ClientInterceptors;
 import io.grpc.MethodDescriptor;
-import io.holdfast.client.spi.Agenda;
 import io.holdfast.client.spi.ClientClock;
 import io.holdfast.client.spi.Endpoints;
+import io.holdfast.client.spi.RenewalScheduler;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,7 +28,7 @@ import java.util.function.Supplier;
  *
  * <p>The thread of the test never blocks. When it has to wait, it moves the virtual clock.
  */
-final class VirtualProcess implements ClientClock, Agenda, Endpoints, ClientInterceptor {
+final class VirtualProcess implements ClientClock, RenewalScheduler, Endpoints, ClientInterceptor {
     private final VirtualClock clock;
     private final PendingRequests pendingRequests;
     private final Thread test;

@@ -25,10 +25,10 @@ import io.grpc.Status;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.client.Owner;
-import io.holdfast.client.spi.Agenda;
 import io.holdfast.client.spi.ClientClock;
 import io.holdfast.client.spi.ClientPorts;
 import io.holdfast.client.spi.Endpoints;
+import io.holdfast.client.spi.RenewalScheduler;
 import io.holdfast.testing.RealHoldfast;
 import io.holdfast.v1.CheckTokenResponse;
 import io.holdfast.v1.RenewResponse;
@@ -57,7 +57,7 @@ class LostResponseIT {
     private final HoldfastClient client = HoldfastClient.builder()
             .endpoints(List.of(holdfast.endpoint()))
             .timeout(ofSeconds(2))
-            .ports(new ClientPorts(ClientClock.SYSTEM, Agenda.thread(), connection, Runnable::run))
+            .ports(new ClientPorts(ClientClock.SYSTEM, RenewalScheduler.thread(), connection, Runnable::run))
             .build();
     private final HoldfastLockProvider provider = new HoldfastLockProvider(client);
 

@@ -28,9 +28,9 @@ import io.holdfast.server.net.CallClassification;
 import io.holdfast.server.net.ClientEntry;
 import io.holdfast.server.net.ConnectionMemory;
 import io.holdfast.server.overload.Classification;
+import io.holdfast.server.overload.RequestCost;
 import io.holdfast.server.overload.RequestMemory;
 import io.holdfast.server.overload.Reservation;
-import io.holdfast.server.overload.Work;
 import io.holdfast.v1.Calls;
 import io.holdfast.v1.ErrorReason;
 import io.holdfast.v1.KeepAliveRequest;
@@ -342,7 +342,7 @@ final class CallMemory implements ServerInterceptor {
         private void learnAnswerSize(long bytes) {
             if (follower == null) {
                 connection.expectedAnswerBytes().compute(methodName(), (method, before) -> {
-                    long next = Work.nextEstimate(before == null ? 0 : before, bytes);
+                    long next = RequestCost.nextEstimate(before == null ? 0 : before, bytes);
                     return next > NodeMemory.SMALL_OUTPUT_BYTES ? next : null;
                 });
             }

@@ -60,7 +60,7 @@ public record Trouble(Kind kind, String message) {
         /** The cluster expects a member that has not joined yet. */
         MEMBERS_DIFFER,
         /** A port for another protocol has failed to execute a command or to notify its clients. */
-        DOOR_FAILED,
+        PORT_FAILED,
         /** A backup is due, and the node cannot make it. */
         BACKUP_OLD,
         /** No backup has left the hosts of the cluster for too long. */

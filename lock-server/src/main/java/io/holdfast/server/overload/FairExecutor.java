@@ -111,7 +111,7 @@ public final class FairExecutor {
                 long before = worked;
                 task.request().run();
                 worked = workNanos.getAsLong();
-                charge(task, Work.ofNanos(worked - before));
+                charge(task, RequestCost.ofNanos(worked - before));
             }
         } finally {
             if (endSlice()) {

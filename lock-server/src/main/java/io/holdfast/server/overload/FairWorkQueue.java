@@ -16,8 +16,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Orders the requests of many clients by the {@link Work} that each client has used. The requests of one client keep
- * their order. Not thread safe.
+ * Orders the requests of many clients by the {@link RequestCost} that each client has used. The requests of one client
+ * keep their order. Not thread safe.
  *
  * <p>This is weighted fair queuing with estimated costs: the next client is the one that would have used least after
  * its next request. A client is charged an estimate when its request is taken, and the real work when that is known.
@@ -69,7 +69,7 @@ public final class FairWorkQueue<T> {
         long usedWork;
 
         /** The work of the client's recent requests. A client with cheap ones passes an unknown client. */
-        long recentWork = Work.UNKNOWN;
+        long recentWork = RequestCost.UNKNOWN;
 
         /** The position in the order of work. */
         long finishTag;
@@ -135,7 +135,9 @@ public final class FairWorkQueue<T> {
         flow.requests.add(request);
     }
 
-    /** Sets whether requests of a kind that has proved {@linkplain Work#isExpensive expensive} stay in the queue. */
+    /**
+     * Sets whether requests of a kind that has proved {@linkplain RequestCost#isExpensive expensive} stay in the queue.
+     */
     public void setExpensivePaused(boolean isPaused) {
         isExpensivePaused = isPaused;
     }
@@ -147,7 +149,7 @@ public final class FairWorkQueue<T> {
     }
 
     private boolean isPaused(Flow<T> flow) {
-        return isExpensivePaused && Work.isExpensive(workOfKind.getOrDefault(flow.requests.element().kind, 0L));
+        return isExpensivePaused && RequestCost.isExpensive(workOfKind.getOrDefault(flow.requests.element().kind, 0L));
     }
 
     private boolean isOldestNext() {
@@ -177,13 +179,13 @@ public final class FairWorkQueue<T> {
             if (workOfKind.size() >= MAX_REMEMBERED) {
                 workOfKind.clear();
             }
-            workOfKind.merge(taken.item.kind, measuredWork, Work::nextEstimate);
+            workOfKind.merge(taken.item.kind, measuredWork, RequestCost::nextEstimate);
         }
-        long work = Work.ofRequest(taken.item.bytes) + measuredWork;
+        long work = RequestCost.ofRequest(taken.item.bytes) + measuredWork;
         Flow<T> flow = select(taken.client);
         addWork(flow, taken, work - taken.charged);
         creditOfAge = Math.clamp(creditOfAge, -EntryBudget.MAX_WORK, EntryBudget.MAX_WORK);
-        flow.recentWork = Work.nextEstimate(flow.recentWork, work);
+        flow.recentWork = RequestCost.nextEstimate(flow.recentWork, work);
         if (taken.isByAge || flow.requests.isEmpty()) {
             flow.usedWork = Math.min(flow.usedWork, virtualTime + work);
         }
@@ -241,7 +243,8 @@ public final class FairWorkQueue<T> {
     }
 
     private long estimate(Item<T> item) {
-        return Work.ofRequest(item.bytes) + (item.kind == null ? 0 : workOfKind.getOrDefault(item.kind, Work.UNKNOWN));
+        return RequestCost.ofRequest(item.bytes)
+                + (item.kind == null ? 0 : workOfKind.getOrDefault(item.kind, RequestCost.UNKNOWN));
     }
 
     private long finishTag(Flow<T> flow) {

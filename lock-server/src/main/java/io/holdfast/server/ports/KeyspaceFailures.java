@@ -61,7 +61,7 @@ public final class KeyspaceFailures {
     /** {@return the last failure of each keyspace, for the health of the node} Any thread can call this. */
     public List<Trouble> troubles() {
         return byKeyspace.values().stream()
-                .map(it -> new Trouble(Trouble.Kind.DOOR_FAILED, it.message))
+                .map(it -> new Trouble(Trouble.Kind.PORT_FAILED, it.message))
                 .toList();
     }
 }

@@ -178,7 +178,7 @@ public final class PortNotifier {
             call.run();
         } catch (RuntimeException e) {
             String message = port.protocol() + " clients of this node can have missed notifications: " + e;
-            if (failure.compareAndSet(null, new Trouble(Trouble.Kind.DOOR_FAILED, message))) {
+            if (failure.compareAndSet(null, new Trouble(Trouble.Kind.PORT_FAILED, message))) {
                 LOG.error("A port failed: {}", message, e);
             }
         }

@@ -3,7 +3,7 @@ package io.holdfast.server.proposer;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.server.overload.FairWorkQueue.Taken;
-import io.holdfast.server.overload.Work;
+import io.holdfast.server.overload.RequestCost;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -50,7 +50,7 @@ final class Batch {
 
     boolean hasExpensiveCommand() {
         for (int i = 0; i < size(); i++) {
-            if (Work.isExpensive(work[i]) && operation(i) instanceof PendingOperation.Write) {
+            if (RequestCost.isExpensive(work[i]) && operation(i) instanceof PendingOperation.Write) {
                 return true;
             }
         }

@@ -5,7 +5,7 @@ import io.holdfast.core.command.Applied;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.server.overload.FairExecutor;
-import io.holdfast.server.overload.Work;
+import io.holdfast.server.overload.RequestCost;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import java.time.Duration;
 import java.util.concurrent.Executor;
@@ -83,7 +83,7 @@ final class EntryAnswers {
                 Runnable delivery = read.answerFrom(table, leaseTimeNanos);
                 long took = nanoTime.getAsLong() - start;
                 undeliveredReadNanos.addAndGet(took);
-                batch.setWork(i, Work.ofNanos(took));
+                batch.setWork(i, RequestCost.ofNanos(took));
                 deliveries.addQueued(read.classification().client(), read.kind(), () -> {
                     undeliveredReadNanos.addAndGet(-took);
                     delivery.run();

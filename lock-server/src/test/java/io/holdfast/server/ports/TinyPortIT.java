@@ -134,7 +134,7 @@ class TinyPortIT {
 
         Client client = new Client("n1", "tiny");
         assertThat(client.call("bug")).containsOnlyDigits();
-        await().atMost(MAX_WAIT).until(() -> http("n1", "/health", "").contains("DOOR_FAILED"));
+        await().atMost(MAX_WAIT).until(() -> http("n1", "/health", "").contains("PORT_FAILED"));
         assertThat(client.call("next")).containsOnlyDigits();
     }
 
@@ -149,7 +149,7 @@ class TinyPortIT {
         for (MemberConfig member : members) {
             await().atMost(MAX_WAIT)
                     .untilAsserted(() -> assertThat(http(member.id(), "/health", ""))
-                            .contains("DOOR_FAILED", "a command of the port tiny failed with IllegalStateException"));
+                            .contains("PORT_FAILED", "a command of the port tiny failed with IllegalStateException"));
         }
         assertThat(client.call("next")).containsOnlyDigits();
     }

@@ -2,11 +2,11 @@ package io.holdfast.jepsen.sim.client;
 
 import io.holdfast.client.ClientObserver;
 import io.holdfast.client.Loss;
+import io.holdfast.client.internal.lease.CallbackExecutor;
 import io.holdfast.client.internal.lease.HoldRegistry;
 import io.holdfast.client.internal.lease.LeaseRenewal;
 import io.holdfast.client.internal.lease.LocalLease;
 import io.holdfast.client.internal.lease.RenewalSender;
-import io.holdfast.client.internal.lease.Reports;
 import io.holdfast.client.internal.lease.Watchdog;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
@@ -55,7 +55,7 @@ final class SimulatedLease implements RenewalSender.Subject, LeaseRenewal.Callba
         Watchdog watchdog = new Watchdog(
                 client.host,
                 client.host,
-                new Reports(Runnable::run, Runnable::run),
+                new CallbackExecutor(Runnable::run, Runnable::run),
                 this::renew,
                 ClientObserver.NONE,
                 new HoldRegistry(client.host, () -> ""));

@@ -1,7 +1,7 @@
 package io.holdfast.jepsen.sim.world;
 
-import io.holdfast.client.spi.Agenda;
 import io.holdfast.client.spi.ClientClock;
+import io.holdfast.client.spi.RenewalScheduler;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
@@ -9,7 +9,7 @@ import java.util.Deque;
  * A host with one process and its clocks. The steps of the process wait while it is paused, and never run after it was
  * killed. The process can use the client library.
  */
-public final class SimulatedHost implements ClientClock, Agenda {
+public final class SimulatedHost implements ClientClock, RenewalScheduler {
     /** After a pause, the process handles everything that has arrived within this time. */
     private static final long RESUME_NANOS = 10_000_000;
 

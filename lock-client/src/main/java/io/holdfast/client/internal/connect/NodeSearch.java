@@ -5,9 +5,9 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.client.internal.protocol.CallFailure;
-import io.holdfast.client.spi.Agenda;
 import io.holdfast.client.spi.ClientClock;
 import io.holdfast.client.spi.Endpoints;
+import io.holdfast.client.spi.RenewalScheduler;
 import io.holdfast.v1.ErrorReason;
 import io.holdfast.v1.GetNodeStatusResponse;
 import io.holdfast.v1.Member;
@@ -45,7 +45,7 @@ public final class NodeSearch {
     private final NodeCalls nodes;
     private final Endpoints connections;
     private final ClientClock clock;
-    private final Agenda agenda;
+    private final RenewalScheduler scheduler;
     private final SingleFlight finding;
 
     // The latest search. Its result is whether a node was found.
@@ -72,21 +72,21 @@ public final class NodeSearch {
             NodeCalls nodes,
             Endpoints connections,
             ClientClock clock,
-            Agenda agenda) {
+            RenewalScheduler scheduler) {
         this.cluster = cluster;
         this.addresses = cluster.addresses();
         this.failures = failures;
         this.nodes = nodes;
         this.connections = connections;
         this.clock = clock;
-        this.agenda = agenda;
+        this.scheduler = scheduler;
         this.finding = new SingleFlight(clock, timeout -> noNodeAnswered(timeout, ""));
         this.refreshed = new AtomicReference<>(new Refresh(clock.nanoTime(), "", ""));
     }
 
     /** {@return a race that has not started, for a lease with this TTL} */
     public Race newRace(long ttlNanos, Race.Request request) {
-        return new Race(addresses, connections, agenda, delayNanos(ttlNanos), request);
+        return new Race(addresses, connections, scheduler, delayNanos(ttlNanos), request);
     }
 
     /** {@return the delay between the steps of a race for a lease with this TTL} */
@@ -216,7 +216,7 @@ public final class NodeSearch {
         CompletableFuture<Boolean> before = latest.get();
         CompletableFuture<Boolean> search = new CompletableFuture<>();
         if (before.isDone() && latest.compareAndSet(before, search)) {
-            agenda.soon(() -> new StatusRequest(search).race.start());
+            scheduler.soon(() -> new StatusRequest(search).race.start());
             return search;
         }
         return latest.get();
@@ -275,7 +275,7 @@ public final class NodeSearch {
         }
     }
 
-    /** The request of a search. Only for the thread of the agenda. */
+    /** The request of a search. Only for the thread of the scheduler. */
     private final class StatusRequest implements Race.Request {
         final Race race = newRace(TTL_NANOS, this);
         private final CompletableFuture<Boolean> search;
@@ -289,8 +289,8 @@ public final class NodeSearch {
             long sentNanos = clock.nanoTime();
             CompletableFuture<GetNodeStatusResponse> response =
                     nodes.requestStatus(attempt.address(), Race.STEPS * delayNanos(TTL_NANOS));
-            var _ = response.whenComplete(
-                    (status, error) -> agenda.soon(() -> ended(attempt, status, error, clock.nanoTime() - sentNanos)));
+            var _ = response.whenComplete((status, error) ->
+                    scheduler.soon(() -> ended(attempt, status, error, clock.nanoTime() - sentNanos)));
             return () -> response.cancel(false);
         }
 

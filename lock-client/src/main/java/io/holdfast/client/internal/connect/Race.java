@@ -3,8 +3,8 @@ package io.holdfast.client.internal.connect;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.client.HoldfastException;
-import io.holdfast.client.spi.Agenda;
 import io.holdfast.client.spi.Endpoints;
+import io.holdfast.client.spi.RenewalScheduler;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Sends one request to more and more addresses, until one gives a valid answer (docs/developers/failover.md). Only for
- * the thread of the agenda.
+ * the thread of the scheduler.
  *
  * <p>The race has {@link #STEPS} steps, with a delay between them. Each step begins at most one attempt, and a failure
  * begins one at an address that has not been asked yet. That limits the load while a cluster has no leader.
@@ -31,7 +31,7 @@ public final class Race {
 
     private final AddressList addresses;
     private final Endpoints connections;
-    private final Agenda agenda;
+    private final RenewalScheduler scheduler;
     private final Request request;
     private final Map<String, Turn> turns = new HashMap<>();
     private final List<Attempt> open = new ArrayList<>();
@@ -43,7 +43,7 @@ public final class Race {
     /** What is sent in a race. */
     public interface Request {
         /**
-         * Sends the request without waiting. Its result is reported to the attempt in a later step of the agenda.
+         * Sends the request without waiting. Its result is reported to the attempt in a later step of the scheduler.
          *
          * @return what cancels it
          */
@@ -101,10 +101,10 @@ public final class Race {
         }
     }
 
-    Race(AddressList addresses, Endpoints connections, Agenda agenda, long delayNanos, Request request) {
+    Race(AddressList addresses, Endpoints connections, RenewalScheduler scheduler, long delayNanos, Request request) {
         this.addresses = addresses;
         this.connections = connections;
-        this.agenda = agenda;
+        this.scheduler = scheduler;
         this.delayNanos = delayNanos;
         this.request = request;
     }
@@ -117,7 +117,7 @@ public final class Race {
 
     /** Begins the first attempt. */
     public void start() {
-        cancelStep = agenda.after(delayNanos, this::nextStep);
+        cancelStep = scheduler.after(delayNanos, this::nextStep);
         beginAttempt(step);
     }
 
@@ -126,7 +126,7 @@ public final class Race {
         if (!isOver && nanos < delayNanos) {
             delayNanos = nanos;
             cancelStep.run();
-            cancelStep = agenda.after(delayNanos, this::nextStep);
+            cancelStep = scheduler.after(delayNanos, this::nextStep);
         }
     }
 

@@ -6,9 +6,9 @@ import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.client.internal.protocol.CallFailure;
-import io.holdfast.client.spi.Agenda;
 import io.holdfast.client.spi.ClientClock;
 import io.holdfast.client.spi.Endpoints;
+import io.holdfast.client.spi.RenewalScheduler;
 import io.holdfast.v1.AnswerHeader;
 import io.holdfast.v1.ClusterServiceGrpc;
 import io.holdfast.v1.ListMembersRequest;
@@ -51,14 +51,14 @@ public final class Router implements AutoCloseable {
 
     /** Creates a router for any cluster, whose timeout includes the time in the queue of this client. */
     public Router(List<String> endpoints, Endpoints connections, ClientClock clock, Duration timeout) {
-        this(endpoints, "", connections, clock, Agenda.thread(), timeout, true);
+        this(endpoints, "", connections, clock, RenewalScheduler.thread(), timeout, true);
     }
 
     /**
      * Creates a router.
      *
      * @param identity the only cluster that the client may use; empty for the one that its endpoints lead to
-     * @param agenda runs the races of the client
+     * @param scheduler runs the races of the client
      * @param timeout how long a call searches for a leader that answers
      * @param includesQueue whether the timeout also runs while a call waits behind others that are being answered
      */
@@ -67,7 +67,7 @@ public final class Router implements AutoCloseable {
             String identity,
             Endpoints connections,
             ClientClock clock,
-            Agenda agenda,
+            RenewalScheduler scheduler,
             Duration timeout,
             boolean includesQueue) {
         List<String> configured = List.copyOf(endpoints);
@@ -75,7 +75,7 @@ public final class Router implements AutoCloseable {
         this.failures = new NodeFailures(clock);
         this.addresses = new AddressList(configured, connections);
         this.cluster = new ClusterView(addresses, identity, failures, connections, clock);
-        this.search = new NodeSearch(cluster, failures, nodes, connections, clock, agenda);
+        this.search = new NodeSearch(cluster, failures, nodes, connections, clock, scheduler);
         this.connections = connections;
         this.clock = clock;
         this.timeout = timeout;

@@ -63,7 +63,7 @@ public final class LeaseRenewal implements RenewalSender.Result {
 
     /** Starts the renewal, or checks it again because a limit has changed. Any thread. */
     public void checkSoon() {
-        watchdog.agenda().soon(this::check);
+        watchdog.scheduler().soon(this::check);
     }
 
     /** Cancels the planned check, so that nothing refers to an ended lease. Any thread. */
@@ -92,7 +92,7 @@ public final class LeaseRenewal implements RenewalSender.Result {
         }
         long toNext = isSent ? deadline - now : Math.min(deadline - now, dueNanos - now);
         cancelCheck.run();
-        cancelCheck = watchdog.agenda().after(Math.max(0, Math.min(toNext, toLimit)), this::check);
+        cancelCheck = watchdog.scheduler().after(Math.max(0, Math.min(toNext, toLimit)), this::check);
         if (callback.isEnded()) {
             stop(); // the thread that ended it may have cancelled the check before this one
         }

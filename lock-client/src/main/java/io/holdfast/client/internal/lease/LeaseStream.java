@@ -9,8 +9,8 @@ import io.holdfast.client.internal.connect.AddressList;
 import io.holdfast.client.internal.connect.Race;
 import io.holdfast.client.internal.connect.Router;
 import io.holdfast.client.internal.protocol.CallFailure;
-import io.holdfast.client.spi.Agenda;
 import io.holdfast.client.spi.ClientClock;
+import io.holdfast.client.spi.RenewalScheduler;
 import io.holdfast.v1.KeepAliveRequest;
 import io.holdfast.v1.KeepAliveResponse;
 import io.holdfast.v1.RenewLeasesResponse;
@@ -51,9 +51,9 @@ public final class LeaseStream implements RenewalSender {
 
     private final Router router;
     private final ClientClock clock;
-    private final Agenda agenda;
+    private final RenewalScheduler scheduler;
     private final ClientObserver observer;
-    private final Reports reports;
+    private final CallbackExecutor reports;
 
     private final List<Due> waiting = new ArrayList<>();
     private int maxLeases = RenewalBatch.MAX_LEASES;
@@ -68,19 +68,28 @@ public final class LeaseStream implements RenewalSender {
     private long sendAtNanos;
     private Runnable cancelSending = () -> {};
 
-    public LeaseStream(Router router, ClientClock clock, Agenda agenda, ClientObserver observer, Reports reports) {
+    public LeaseStream(
+            Router router,
+            ClientClock clock,
+            RenewalScheduler scheduler,
+            ClientObserver observer,
+            CallbackExecutor reports) {
         this.router = router;
         this.clock = clock;
-        this.agenda = agenda;
+        this.scheduler = scheduler;
         this.observer = observer;
         this.reports = reports;
     }
 
     /** Creates a sender with two streams: one for leases with a TTL below 2 s, and one for all others. */
     public static RenewalSender forAll(
-            Router router, ClientClock clock, Agenda agenda, ClientObserver observer, Reports reports) {
-        LeaseStream usual = new LeaseStream(router, clock, agenda, observer, reports);
-        LeaseStream fast = new LeaseStream(router, clock, agenda, observer, reports);
+            Router router,
+            ClientClock clock,
+            RenewalScheduler scheduler,
+            ClientObserver observer,
+            CallbackExecutor reports) {
+        LeaseStream usual = new LeaseStream(router, clock, scheduler, observer, reports);
+        LeaseStream fast = new LeaseStream(router, clock, scheduler, observer, reports);
         return due -> (due.limitNanos() < SHORT_LIMIT_NANOS ? fast : usual).renew(due);
     }
 
@@ -105,7 +114,7 @@ public final class LeaseStream implements RenewalSender {
         isPlanned = true;
         sendAtNanos = at;
         cancelSending.run();
-        cancelSending = agenda.after(delay, () -> {
+        cancelSending = scheduler.after(delay, () -> {
             isPlanned = false;
             send();
         });
@@ -192,7 +201,7 @@ public final class LeaseStream implements RenewalSender {
         Renewal(RenewalBatch batch) {
             this.batch = batch;
             this.race = router.search().newRace(batch.limitNanos() * LeaseRenewal.LIMITS_PER_TTL, this);
-            this.cancelWarning = agenda.after(batch.limitNanos(), this::reportDelay);
+            this.cancelWarning = scheduler.after(batch.limitNanos(), this::reportDelay);
         }
 
         @Override
@@ -316,7 +325,7 @@ public final class LeaseStream implements RenewalSender {
             message.renewal.batch.extendLeases(leases);
             router.cluster().learn(leases.getHeader());
             long tookNanos = clock.nanoTime() - message.sentNanos;
-            agenda.soon(() -> {
+            scheduler.soon(() -> {
                 if (message.attempt.isOpen()) {
                     message.attempt.win();
                     message.renewal.end();
@@ -333,7 +342,7 @@ public final class LeaseStream implements RenewalSender {
             StatusRuntimeException why = failure instanceof StatusRuntimeException status
                     ? status
                     : Status.fromThrowable(failure).asRuntimeException();
-            agenda.soon(() -> {
+            scheduler.soon(() -> {
                 if (stream == this) {
                     stream = null;
                     cancel();

@@ -8,9 +8,9 @@ import io.holdfast.client.Acquisition;
 import io.holdfast.client.FakeCluster;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.LockRequest;
-import io.holdfast.client.spi.Agenda;
 import io.holdfast.client.spi.ClientClock;
 import io.holdfast.client.spi.ClientPorts;
+import io.holdfast.client.spi.RenewalScheduler;
 import io.holdfast.v1.AcquireAllRequest;
 import io.holdfast.v1.GetLockRequest;
 import io.holdfast.v1.HoldfastProto;
@@ -84,7 +84,7 @@ class NamespaceTest {
         try (HoldfastClient client = HoldfastClient.builder()
                 .endpoints(List.of("n1:1"))
                 .namespace("shop")
-                .ports(new ClientPorts(ClientClock.SYSTEM, Agenda.thread(), cluster, Runnable::run))
+                .ports(new ClientPorts(ClientClock.SYSTEM, RenewalScheduler.thread(), cluster, Runnable::run))
                 .build()) {
             Acquisition.Granted granted = (Acquisition.Granted) client.acquire(LockRequest.of("orders/42"));
             var unused = client.release(granted.grant());

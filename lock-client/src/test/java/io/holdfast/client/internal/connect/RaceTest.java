@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.Channel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.holdfast.client.FakeAgenda;
 import io.holdfast.client.FakeClock;
 import io.holdfast.client.FakeMembers;
+import io.holdfast.client.FakeRenewalScheduler;
 import io.holdfast.client.spi.Endpoints;
 import io.holdfast.v1.GetNodeStatusResponse;
 import java.util.ArrayList;
@@ -21,9 +21,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 class RaceTest implements Endpoints, Race.Request {
     private static final long MILLI = 1_000_000;
 
-    private final FakeAgenda agenda = new FakeAgenda(new FakeClock());
+    private final FakeRenewalScheduler scheduler = new FakeRenewalScheduler(new FakeClock());
     private final AddressList addresses = new AddressList(List.of("shared:1"), this);
-    private final Race race = new Race(addresses, this, agenda, 250 * MILLI, this);
+    private final Race race = new Race(addresses, this, scheduler, 250 * MILLI, this);
     private final List<Race.Attempt> attempts = new ArrayList<>();
     private final List<String> reconnected = new ArrayList<>();
     private final List<String> cancelled = new ArrayList<>();
@@ -43,12 +43,12 @@ class RaceTest implements Endpoints, Race.Request {
     @Test
     void each_silent_address_costs_one_delay_and_calls_follow_the_winner() {
         race.start();
-        agenda.passMillis(749);
+        scheduler.passMillis(749);
         assertThat(attempts).map(Race.Attempt::address).containsExactly("shared:1", "shared:1#1", "n1:1");
         assertThat(cancelled).isEmpty();
 
         attempts.get(1).win();
-        agenda.passMillis(10_000);
+        scheduler.passMillis(10_000);
 
         assertThat(addresses.first()).isEqualTo("shared:1#1");
         assertThat(cancelled).containsExactly("shared:1", "n1:1");
@@ -59,7 +59,7 @@ class RaceTest implements Endpoints, Race.Request {
     @Test
     void a_shared_address_is_asked_again_on_a_new_connection_and_a_silent_member_is_not() {
         race.start();
-        agenda.passMillis(1_999);
+        scheduler.passMillis(1_999);
 
         assertThat(reconnected).containsExactly("shared:1#1", "n1:1", "n2:1", "shared:1", "shared:1#1");
     }
@@ -69,7 +69,7 @@ class RaceTest implements Endpoints, Race.Request {
         hasLeader = false;
 
         race.start();
-        agenda.passMillis(3_000);
+        scheduler.passMillis(3_000);
 
         assertThat(isLost).isTrue();
         assertThat(attempts).hasSize(4 + Race.STEPS - 1);
@@ -88,7 +88,7 @@ class RaceTest implements Endpoints, Race.Request {
         race.start();
 
         for (int step = 1; step <= 8; step++) {
-            agenda.passMillis(250);
+            scheduler.passMillis(250);
             for (int i = 0; i < attempts.size(); i++) {
                 if (attempts.get(i).address().startsWith("n")) {
                     attempts.get(i).fail(Status.UNAVAILABLE.asRuntimeException());
@@ -116,7 +116,7 @@ class RaceTest implements Endpoints, Race.Request {
     public Runnable send(Race.Attempt attempt) {
         attempts.add(attempt);
         if (!hasLeader) {
-            agenda.soon(() -> attempt.fail(Status.UNAVAILABLE.asRuntimeException()));
+            scheduler.soon(() -> attempt.fail(Status.UNAVAILABLE.asRuntimeException()));
         }
         return () -> cancelled.add(attempt.address());
     }

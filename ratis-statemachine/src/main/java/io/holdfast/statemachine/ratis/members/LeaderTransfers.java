@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Makes another member the leader. Ratis accepts no log entry during a transfer, so one begins only if its target has
- * passed an {@link Examination}. Thread safe.
+ * passed an {@link SuccessorProbe}. Thread safe.
  */
 public final class LeaderTransfers {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderTransfers.class);
@@ -63,8 +63,8 @@ public final class LeaderTransfers {
         try {
             RaftServer.Division self = server.getDivision(groupId);
             if (self.getInfo().isLeader() && !nodeId.equals(server.getId().toString())) {
-                try (Examination target =
-                        Examination.start(nodeId, self, followers, check, CurrentFollowers.MAX_WAIT)) {
+                try (SuccessorProbe target =
+                        SuccessorProbe.start(nodeId, self, followers, check, CurrentFollowers.MAX_WAIT)) {
                     target.await(CurrentFollowers.MAX_WAIT.plus(LAST_ATTEMPT));
                     if (!target.hasPassed()) {
                         return TransferResult.refused(nodeId + " cannot become the leader now: " + target.whyNot());
@@ -88,12 +88,12 @@ public final class LeaderTransfers {
      * @param timeout the longest time for the transfer, to all members together
      */
     public TransferResult toBest(Duration maxChoice, Runnable afterChoice, Duration timeout) {
-        List<Examination> ranked = new ArrayList<>();
+        List<SuccessorProbe> ranked = new ArrayList<>();
         try {
             RaftServer.Division self = server.getDivision(groupId);
-            ranked(self).forEach(id -> ranked.add(Examination.start(id, self, followers, check, maxChoice)));
+            ranked(self).forEach(id -> ranked.add(SuccessorProbe.start(id, self, followers, check, maxChoice)));
             if (!awaitChoice(ranked, maxChoice)) {
-                String why = ranked.stream().map(Examination::whyNot).collect(Collectors.joining(", and "));
+                String why = ranked.stream().map(SuccessorProbe::whyNot).collect(Collectors.joining(", and "));
                 return TransferResult.refused("no other member can become the leader now: "
                         + (why.isEmpty() ? "node " + server.getId() + " has no follower" : why));
             }
@@ -106,28 +106,28 @@ public final class LeaderTransfers {
             Thread.currentThread().interrupt();
             return stopping();
         } finally {
-            ranked.forEach(Examination::close);
+            ranked.forEach(SuccessorProbe::close);
         }
     }
 
     /** {@return whether a member has passed} The best one has a third of the time before another is accepted. */
-    private static boolean awaitChoice(List<Examination> ranked, Duration timeout) throws InterruptedException {
+    private static boolean awaitChoice(List<SuccessorProbe> ranked, Duration timeout) throws InterruptedException {
         long endNanos = System.nanoTime() + timeout.toNanos();
         if (!ranked.isEmpty()) {
             ranked.getFirst().await(timeout.dividedBy(3));
         }
-        while (ranked.stream().noneMatch(Examination::hasPassed)
-                && !ranked.stream().allMatch(Examination::hasEnded)
+        while (ranked.stream().noneMatch(SuccessorProbe::hasPassed)
+                && !ranked.stream().allMatch(SuccessorProbe::hasEnded)
                 && System.nanoTime() - endNanos < 0) {
             Thread.sleep(POLL);
         }
-        return ranked.stream().anyMatch(Examination::hasPassed);
+        return ranked.stream().anyMatch(SuccessorProbe::hasPassed);
     }
 
-    private TransferResult transferToFirst(List<Examination> ranked, Duration timeout) throws IOException {
+    private TransferResult transferToFirst(List<SuccessorProbe> ranked, Duration timeout) throws IOException {
         long endNanos = System.nanoTime() + timeout.toNanos();
         TransferResult result = TransferResult.refused("no time is left for the transfer");
-        for (Examination member : ranked) {
+        for (SuccessorProbe member : ranked) {
             Duration left = Duration.ofNanos(endNanos - System.nanoTime());
             if (!result.isDone() && member.hasPassed() && left.toMillis() > 0) {
                 result = transfer(member.nodeId, left);

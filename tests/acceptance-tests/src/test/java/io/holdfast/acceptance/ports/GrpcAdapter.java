@@ -18,10 +18,10 @@ import io.holdfast.client.Watch;
 import io.holdfast.client.WatchListener;
 import io.holdfast.client.WatchRequest;
 import io.holdfast.client.internal.connect.Channels;
-import io.holdfast.client.spi.Agenda;
 import io.holdfast.client.spi.ClientClock;
 import io.holdfast.client.spi.ClientPorts;
 import io.holdfast.client.spi.Endpoints;
+import io.holdfast.client.spi.RenewalScheduler;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -69,7 +69,7 @@ final class GrpcAdapter implements PortAdapter {
                     login.principal().isEmpty() ? Optional.empty() : Optional.of(login::token));
             builder.ports(new ClientPorts(
                     ClientClock.SYSTEM,
-                    Agenda.thread(),
+                    RenewalScheduler.thread(),
                     new OneAddress(channels, login.address()),
                     Thread::startVirtualThread));
         } else if (!login.principal().isEmpty()) {

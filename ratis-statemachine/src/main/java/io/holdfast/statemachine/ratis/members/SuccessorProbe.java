@@ -13,7 +13,7 @@ import org.apache.ratis.server.RaftServer;
  * Examines one follower as the next leader, on a thread of its own, until it passes or the time is over. It must be
  * {@linkplain CurrentFollowers current}, and pass the {@link SuccessorCheck}. Thread safe.
  */
-final class Examination implements AutoCloseable {
+final class SuccessorProbe implements AutoCloseable {
     private static final Duration PAUSE = Duration.ofMillis(100);
 
     final String nodeId;
@@ -32,7 +32,7 @@ final class Examination implements AutoCloseable {
 
     private volatile boolean wasCurrent;
 
-    private Examination(
+    private SuccessorProbe(
             String nodeId,
             RaftServer.Division leader,
             CurrentFollowers followers,
@@ -48,14 +48,14 @@ final class Examination implements AutoCloseable {
     }
 
     /** {@return a running examination, which begins no attempt after the timeout} */
-    static Examination start(
+    static SuccessorProbe start(
             String nodeId,
             RaftServer.Division leader,
             CurrentFollowers followers,
             SuccessorCheck check,
             Duration timeout) {
-        Examination examination =
-                new Examination(nodeId, leader, followers, check, System.nanoTime() + timeout.toNanos());
+        SuccessorProbe examination =
+                new SuccessorProbe(nodeId, leader, followers, check, System.nanoTime() + timeout.toNanos());
         examination.thread.start();
         return examination;
     }

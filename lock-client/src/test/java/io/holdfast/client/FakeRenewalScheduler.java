@@ -1,17 +1,17 @@
 package io.holdfast.client;
 
+import io.holdfast.client.internal.lease.CallbackExecutor;
 import io.holdfast.client.internal.lease.HoldRegistry;
 import io.holdfast.client.internal.lease.RenewalSender;
-import io.holdfast.client.internal.lease.Reports;
 import io.holdfast.client.internal.lease.Watchdog;
-import io.holdfast.client.spi.Agenda;
+import io.holdfast.client.spi.RenewalScheduler;
 import java.util.Comparator;
 import java.util.Objects;
 import java.util.TreeSet;
 import java.util.concurrent.Executor;
 
-/** An agenda in the thread of the test. When the test lets time pass, the steps that are due run in order. */
-public final class FakeAgenda implements Agenda {
+/** A scheduler in the thread of the test. When the test lets time pass, the steps that are due run in order. */
+public final class FakeRenewalScheduler implements RenewalScheduler {
     private final FakeClock clock;
     private final TreeSet<Entry> entries =
             new TreeSet<>(Comparator.comparingLong(Entry::atNanos).thenComparingLong(Entry::number));
@@ -19,7 +19,7 @@ public final class FakeAgenda implements Agenda {
 
     private record Entry(long atNanos, long number, Runnable step) {}
 
-    public FakeAgenda(FakeClock clock) {
+    public FakeRenewalScheduler(FakeClock clock) {
         this.clock = clock;
     }
 
@@ -44,12 +44,12 @@ public final class FakeAgenda implements Agenda {
         clock.pass(Math.max(0, end - clock.nanoTime()));
     }
 
-    /** Creates a watchdog with this agenda and its clock. */
+    /** Creates a watchdog with this scheduler and its clock. */
     Watchdog watchdog(Executor listeners, RenewalSender renewals) {
         return new Watchdog(
                 clock,
                 this,
-                new Reports(listeners, listeners),
+                new CallbackExecutor(listeners, listeners),
                 renewals,
                 ClientObserver.NONE,
                 new HoldRegistry(clock, () -> ""));

@@ -9,26 +9,26 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-class AgendaThreadTest {
+class RenewalThreadTest {
     @Test
     void steps_run_in_the_order_of_their_times_unless_they_are_cancelled() throws InterruptedException {
         List<String> ran = new CopyOnWriteArrayList<>();
         CountDownLatch done = new CountDownLatch(1);
-        try (Agenda agenda = Agenda.thread()) {
+        try (RenewalScheduler scheduler = RenewalScheduler.thread()) {
             // From a step, so that none of them can run before all are planned.
-            agenda.soon(() -> {
-                var unusedNever = agenda.after(Long.MAX_VALUE, () -> ran.add("never"));
-                Runnable cancel = agenda.after(20_000_000, () -> ran.add("cancelled"));
-                agenda.soon(() -> ran.add("first"));
-                agenda.soon(cancel);
-                agenda.soon(() -> {
+            scheduler.soon(() -> {
+                var unusedNever = scheduler.after(Long.MAX_VALUE, () -> ran.add("never"));
+                Runnable cancel = scheduler.after(20_000_000, () -> ran.add("cancelled"));
+                scheduler.soon(() -> ran.add("first"));
+                scheduler.soon(cancel);
+                scheduler.soon(() -> {
                     throw new IllegalStateException("a bug in a step");
                 });
-                var unused = agenda.after(40_000_000, () -> {
+                var unused = scheduler.after(40_000_000, () -> {
                     ran.add("last");
                     done.countDown();
                 });
-                agenda.after(0, () -> ran.add("cancelled at once")).run();
+                scheduler.after(0, () -> ran.add("cancelled at once")).run();
                 cancel.run();
             });
 
@@ -41,8 +41,8 @@ class AgendaThreadTest {
     @Test
     void no_step_of_concurrent_threads_is_lost() throws InterruptedException {
         CountDownLatch left = new CountDownLatch(50_000);
-        try (Agenda agenda = Agenda.thread()) {
-            IntStream.range(0, 50_000).parallel().forEach(i -> agenda.soon(left::countDown));
+        try (RenewalScheduler scheduler = RenewalScheduler.thread()) {
+            IntStream.range(0, 50_000).parallel().forEach(i -> scheduler.soon(left::countDown));
 
             assertThat(left.await(1, TimeUnit.MINUTES)).isTrue();
         }

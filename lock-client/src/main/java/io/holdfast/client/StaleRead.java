@@ -13,4 +13,4 @@ import java.util.Optional;
  * @param age how old the answer can be; empty if the node does not know. This is not a guarantee: if a node can reach
  *     only a former leader, it takes that one for the present leader
  */
-public record Seen<T>(T value, String node, long appliedIndex, Optional<Duration> age) {}
+public record StaleRead<T>(T value, String node, long appliedIndex, Optional<Duration> age) {}

@@ -1,7 +1,7 @@
 package io.holdfast.client.spi;
 
 /** Runs the steps that renew a client's leases, all in one thread. Thread safe. The steps do not block. */
-public interface Agenda extends AutoCloseable {
+public interface RenewalScheduler extends AutoCloseable {
     /**
      * Runs a step as soon as possible. After {@link #close}, no step runs.
      *
@@ -24,11 +24,11 @@ public interface Agenda extends AutoCloseable {
     void close();
 
     /**
-     * Creates an agenda with a thread of its own.
+     * Creates a scheduler with a thread of its own.
      *
      * @return its thread ends when it is idle, and does not keep the process alive
      */
-    static Agenda thread() {
-        return new AgendaThread();
+    static RenewalScheduler thread() {
+        return new RenewalThread();
     }
 }

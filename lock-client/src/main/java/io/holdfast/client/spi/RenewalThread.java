@@ -11,10 +11,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * An agenda whose thread shares no lock with other threads. Each acquire and release plans or cancels a step, so a
+ * A scheduler whose thread shares no lock with other threads. Each acquire and release plans or cancels a step, so a
  * crowd of callers would block the one lock of a {@code ScheduledThreadPoolExecutor}, and with it all renewals.
  */
-final class AgendaThread implements Agenda {
+final class RenewalThread implements RenewalScheduler {
     /** The thread ends after this time without a step. It also removes cancelled steps at least this often. */
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -26,7 +26,7 @@ final class AgendaThread implements Agenda {
     private final AtomicBoolean hasThread = new AtomicBoolean();
     private volatile @Nullable Thread sleeper;
     private volatile boolean isClosed;
-    // Only for the thread of the agenda.
+    // Only for the thread of the scheduler.
     private final NavigableSet<Step> planned = new TreeSet<>((one, two) -> one.dueNanos == two.dueNanos
             ? Long.compare(one.number, two.number)
             : Long.signum(one.dueNanos - two.dueNanos));
@@ -128,7 +128,8 @@ final class AgendaThread implements Agenda {
                 action.run();
             }
         } catch (RuntimeException | Error e) {
-            LoggerFactory.getLogger(Agenda.class).error("A step of the renewal failed; other leases continue", e);
+            LoggerFactory.getLogger(RenewalScheduler.class)
+                    .error("A step of the renewal failed; other leases continue", e);
         }
     }
 

@@ -6,7 +6,7 @@ import java.util.concurrent.Executor;
  * Takes work away from the thread that renews leases, if that work can block: listeners, futures, observers and log
  * lines. None of them waits for another one (invariants I10 and I11). Thread safe.
  */
-public final class Reports {
+public final class CallbackExecutor {
     private final Executor threads;
     private final Executor listeners;
     private final ListenerNotifier records;
@@ -17,7 +17,7 @@ public final class Reports {
      * @param threads starts each task at once, and is not used for calls of the application
      * @param listeners calls the listeners; can be an executor of the application
      */
-    public Reports(Executor threads, Executor listeners) {
+    public CallbackExecutor(Executor threads, Executor listeners) {
         this.threads = threads;
         this.listeners = listeners;
         this.records = new ListenerNotifier("log lines and observers", threads, threads);

@@ -3,7 +3,7 @@ package io.holdfast.server.overload;
 import io.holdfast.core.keyspace.Budget;
 
 /** Converts what a request costs into the one unit by which clients are compared, that of {@link Budget}. */
-public final class Work {
+public final class RequestCost {
     /** The work that is assumed of a client or a kind of request before its first one has run. */
     public static final long UNKNOWN = 50_000;
 
@@ -12,7 +12,7 @@ public final class Work {
 
     private static final long NANOS_PER_UNIT = 20;
 
-    private Work() {}
+    private RequestCost() {}
 
     /** {@return the work of passing on a request of this size} */
     public static long ofRequest(long bytes) {
