@@ -107,6 +107,7 @@
     <proto-google-common-protos.version>2.64.1</proto-google-common-protos.version>
     <jackson.version>2.23.1</jackson.version>
     <snakeyaml.version>2.7</snakeyaml.version>
+    <nimbus-jose-jwt.version>10.10</nimbus-jose-jwt.version>
     <cron-utils.version>9.2.1</cron-utils.version>
     <picocli.version>4.7.7</picocli.version>
     <progressbar.version>0.10.2</progressbar.version>
@@ -408,6 +409,11 @@
         <groupId>org.yaml</groupId>
         <artifactId>snakeyaml</artifactId>
         <version>${snakeyaml.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.nimbusds</groupId>
+        <artifactId>nimbus-jose-jwt</artifactId>
+        <version>${nimbus-jose-jwt.version}</version>
       </dependency>
       <dependency>
         <groupId>com.cronutils</groupId>

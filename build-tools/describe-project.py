@@ -72,6 +72,8 @@ def name_go_module(url: str) -> None:
     replace(f"{folder}/go.mod", "module holdfast\n", f"module {path}\n")
     for place in (" v", " =>"):
         replace(f"{folder}/tests/go.mod", f"\tholdfast{place}", f"\t{path}{place}")
+        replace(f"{folder}/otelholdfast/go.mod", f"holdfast{place}", f"{path}{place}")
+    replace(f"{folder}/otelholdfast/go.mod", "module holdfast/", f"module {path}/")
     for file in folder.glob("**/*.go"):
         text = re.sub(r'^(\t|import )"holdfast(/[\w/]+)?"$', rf'\1"{path}\2"', file.read_text("utf-8"), flags=re.MULTILINE)
         file.write_text(text, "utf-8")

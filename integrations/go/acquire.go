@@ -5,6 +5,7 @@ import (
 	"context"
 	"time"
 
+	"holdfast/internal/hook"
 	"holdfast/internal/wire"
 )
 
@@ -21,6 +22,7 @@ type acquisition struct {
 	holder     string
 	queue      *localQueue // nil if the call does not wait
 	place      place
+	observed   hook.Wait // nil unless the program traces its locks
 }
 
 // acquire returns the answer with the grant. After an error, the request is neither in a queue nor granted, unless
@@ -29,9 +31,19 @@ func (r *request) acquire(ctx context.Context) (*answer, *Error) {
 	start := time.Now()
 	a := &acquisition{request: r, nodes: r.client.nodes, start: start, end: start.Add(r.maxWait), body: r.acquireBody()}
 	a.deadline, _ = ctx.Deadline()
+	if observer := hook.Observing.Load(); observer != nil {
+		a.observed = (*observer).BeginWait(ctx, r.names)
+		a.body.Traceparent = a.observed.Traceparent()
+	}
 	grant, err := a.run(ctx)
 	if err == nil {
+		if a.observed != nil {
+			a.observed.Granted(grant.Granted.Token)
+		}
 		return grant, nil
+	}
+	if a.observed != nil {
+		a.observed.Failed(err.Reason, err)
 	}
 	// The wait ends a little before the deadline, but the caller expects the error of its context or of MaxWait.
 	if err.Reason == "TIMED_OUT" && a.isCutShort && time.Until(a.end) > 0 && !sleep(ctx, time.Until(a.end)) {
@@ -115,6 +127,9 @@ func (a *acquisition) step(ctx context.Context) (*answer, *Error) {
 	result, wasOpen, err := a.ask(ctx)
 	if err != nil {
 		return nil, a.onError(ctx, err)
+	}
+	if a.observed != nil && result.HolderTraceparent != "" {
+		a.observed.MetHolder(result.HolderTraceparent)
 	}
 	a.isQueued = result.Granted != nil || result.Waiting != nil
 	switch {

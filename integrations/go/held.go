@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"holdfast/internal/hook"
 	"holdfast/internal/wire"
 )
 
@@ -23,6 +24,7 @@ type Held struct {
 	revoking chan struct{}
 	granted  instant
 	renewal  renewalState
+	endSpan  func(loss error) // nil unless the program traces its locks
 
 	mu           sync.Mutex
 	renewed      instant       // when the last successful request was sent
@@ -40,6 +42,9 @@ type Held struct {
 func newHeld(ctx context.Context, r *request, grant *answer, hasWork bool) *Held {
 	h := &Held{request: r, token: grant.Granted.Token, cluster: grant.cluster, hasWork: hasWork,
 		revoking: make(chan struct{}), released: make(chan struct{}), granted: now(), progressedAt: time.Now()}
+	if observer := hook.Observing.Load(); observer != nil {
+		h.endSpan = (*observer).BeginHold(ctx, r.names, h.token)
+	}
 	lockCtx, endLock := context.WithCancelCause(context.WithoutCancel(ctx))
 	h.lockCtx, h.endLock = heldContext{lockCtx, h}, endLock
 	h.ctx, h.cancel = h.lockCtx, endLock
@@ -139,6 +144,9 @@ func (h *Held) startRelease() {
 			h.mu.Unlock()
 		}
 		r.client.holds.remove(h)
+		if h.endSpan != nil && loss == nil {
+			h.endSpan(asError(h.loss)) // only this goroutine still writes it
+		}
 	})
 }
 
@@ -240,8 +248,12 @@ func (h *Held) loseByClose() {
 }
 
 func (h *Held) loseLocked(loss *Error) {
+	isFirstEnd := h.ended == nil
 	h.endLocked(loss)
 	h.request.client.holds.remove(h)
+	if h.endSpan != nil && isFirstEnd {
+		h.request.client.tasks.start(func() { h.endSpan(loss) })
+	}
 }
 
 func (h *Held) endLocked(cause *Error) {

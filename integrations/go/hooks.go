@@ -9,17 +9,21 @@ import (
 
 func init() {
 	hook.NewClient = newClientInMemory
+	hook.NewPlainClient = func(endpoint string) any { return newClient(plainSettings(endpoint), nil) }
 	hook.IsShared = func(held any) bool {
 		h, ok := held.(*Held)
 		return ok && h.request.terms.Mode != wire.Exclusive
 	}
 }
 
+func plainSettings(endpoint string) settings {
+	token, _ := newTokenSource("", "")
+	return settings{Config: Config{Endpoints: []string{endpoint}, Timeout: defaultTimeout}, token: token}
+}
+
 // newClientInMemory also checks each new lock, because a test can end it between its grant and its registration.
 func newClientInMemory(cluster hook.Cluster) (client any, checkAll func()) {
-	token, _ := newTokenSource("", "")
-	s := settings{Config: Config{Endpoints: []string{"memory:"}, Timeout: defaultTimeout}, token: token}
-	c := newClient(s, func(int, int) http.RoundTripper { return cluster })
+	c := newClient(plainSettings("memory:"), func(int, int) http.RoundTripper { return cluster })
 	c.afterGrant = func(h *Held) { h.updateFrom(cluster) }
 	return c, func() {
 		for h := range c.holds.snapshot() {

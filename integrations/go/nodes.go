@@ -290,6 +290,9 @@ func (n *nodes) request(ctx context.Context, a address, path string, body *wire.
 	if token := n.config.token.get(); token != "" {
 		request.Header.Set("Authorization", "Bearer "+token)
 	}
+	if body != nil && body.Traceparent != "" {
+		request.Header.Set("Traceparent", body.Traceparent)
+	}
 	if id := n.cluster().id; id != "" {
 		request.Header.Set("Holdfast-Cluster-Id", id)
 	}

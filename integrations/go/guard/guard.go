@@ -43,6 +43,14 @@ func (e *StaleError) Error() string {
 
 func (e *StaleError) Unwrap() error { return ErrStale }
 
+// refuse returns the error for a stale token, and reports it to the observer.
+func refuse(ctx context.Context, resource string, token, newest int64) error {
+	if observer := hook.Observing.Load(); observer != nil {
+		(*observer).Refused(ctx, resource, token, newest)
+	}
+	return &StaleError{Resource: resource, Token: token, Newest: newest}
+}
+
 // Dialect is the kind of a database.
 type Dialect int
 

@@ -71,7 +71,7 @@ func callFunction(ctx context.Context, tx Handle, _ Dialect, token int64, resour
 			return err
 		}
 		if newest[0] != 0 {
-			return &StaleError{Resource: name, Token: token, Newest: newest[0]}
+			return refuse(ctx, name, token, newest[0])
 		}
 	}
 	return nil
@@ -95,7 +95,7 @@ func writeTable(ctx context.Context, tx Handle, dialect Dialect, token int64, re
 	}
 	newest, err := queryNumbers(ctx, tx, title, read)
 	if err == nil && newest[0] != token {
-		return &StaleError{Resource: title, Token: token, Newest: newest[0]}
+		return refuse(ctx, title, token, newest[0])
 	}
 	return err
 }

@@ -189,7 +189,7 @@ func (u *update) checkRow(ctx context.Context, into Into) (int64, error) {
 		return 0, &holdfast.Error{Err: ErrNoRow, Reason: "MISSING",
 			Message: fmt.Sprintf("%s has no row with the given %s", u.Name, keys)}
 	case tokens[0] > token || u.once && tokens[0] == token:
-		return 0, &StaleError{Resource: u.Name, Token: token, Newest: tokens[0]}
+		return 0, refuse(ctx, u.Name, token, tokens[0])
 	case u.needsClaim && tokens[0] != token:
 		return 0, misuse(false, "nothing was written: token %d has not claimed the row of %s. Call Claim before you read"+
 			" the row. If the write depends on no read, call Overwrite. guard.Transaction needs neither", token, u.Name)

@@ -2,6 +2,8 @@
 //
 // Its clients are real ones, but use no network and ignore the environment. They also work in testing/synctest, where
 // leases and waits take no real time.
+//
+// For a test with a real node, call [StartNode].
 package holdfasttest
 
 import (

@@ -10,6 +10,7 @@ import type { Answer, Body, Transport } from "./nodes.js";
 import { MAX_POLLS, OpenWaits } from "./open-waits.js";
 import { Queue } from "./queue.js";
 import { Request, abandon, newId, type Terms } from "./request.js";
+import { beginWait, type Wait } from "./telemetry.js";
 import * as timing from "./timing.js";
 import { inTurn, onAbort } from "./turns.js";
 import { pendingReleases } from "./until-leases.js";
@@ -84,6 +85,8 @@ export class Acquire {
   readonly limits: HoldLimits;
   /** Is set for a call with `until`. */
   transaction?: { readonly id: string; readonly hasLocks: boolean };
+  /** Is set if the call is traced. */
+  wait?: Wait;
   readonly #cancelled = new AbortController();
   readonly #body: Record<string, unknown>;
   /** Ends the present pause of a call that waits in this process. */
@@ -219,6 +222,8 @@ export class Acquire {
     try {
       const reused = reuse && (await reuse());
       if (reused) return reused;
+      this.wait = beginWait(this.request.names);
+      if (this.wait?.traceparent) this.#body.traceparent = this.wait.traceparent;
       const releases = this.#end === Infinity ? [] : pendingReleases(this.request.names);
       await (releases.length > 0 && this.#awaitReleases(releases));
       this.checkCancelled();
@@ -226,9 +231,13 @@ export class Acquire {
       for (;;) {
         const grant = await this.#step();
         this.checkCancelled();
-        if (grant) return keep(grant);
+        if (!grant) continue;
+        const kept = keep(grant);
+        this.wait?.granted(grant.body.granted!.token);
+        return kept;
       }
     } catch (error) {
+      this.wait?.failed(error);
       // A cancellation or an unknown outcome can have left the request in the queue, or even granted it.
       const isUnknown = this.#cancelled.signal.aborted || !(error instanceof HoldfastError) || error.mayHaveHappened;
       const [{ title }, holder] = [this.request, this.#queue?.holder];
@@ -279,6 +288,7 @@ export class Acquire {
       open.endRequest(this);
     }
     const { granted, notGranted, ended, waiting } = answer.body;
+    this.wait?.link(answer.body.holderTraceparent);
     this.#isQueued = Boolean(waiting ?? granted);
     if (granted) return this.#onGranted(answer);
     if (notGranted) throw this.#refusal(notGranted);

@@ -18,4 +18,6 @@ export { claim, fencedUpdate, overwrite, type Claim, type FencedUpdate, type Ove
 export { Held } from "./held.js";
 export type { Notice } from "./lease.js";
 export type { Settings } from "./nodes.js";
+export { enableOpenTelemetry, type OpenTelemetryApi } from "./telemetry.js";
 export { InMemoryCluster } from "./testing/index.js";
+export { RealNode, startNode } from "./testing/node.js";

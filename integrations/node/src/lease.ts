@@ -4,6 +4,7 @@ import { LockLost } from "./errors.js";
 import { forgetGrant, releaseAtExit } from "./exit.js";
 import type { Answer, Transport, WireNotice } from "./nodes.js";
 import { release, warn, type Request } from "./request.js";
+import type { Wait } from "./telemetry.js";
 import * as timing from "./timing.js";
 import { beginWaiting, endWaiting, isWaiting } from "./until-leases.js";
 
@@ -67,6 +68,7 @@ export class Lease {
   progressedAt = performance.now();
   refusedAt?: number;
   readonly #clusterId: string;
+  readonly #endSpan?: (causeOfLoss?: string) => void;
   readonly #uses = new Set<Use>();
   /** The uses that the program has to end. The others end with their transaction. */
   readonly #running = new Set<Use>();
@@ -83,9 +85,11 @@ export class Lease {
     readonly leases: LeaseGroup,
     readonly request: Request,
     { body, sent, clusterId }: Answer,
+    wait?: Wait,
   ) {
     const granted = body.granted!;
     [this.token, this.#clusterId, this.#sent] = [granted.token, clusterId, sent];
+    this.#endSpan = wait?.beginHold(this.token);
     releaseAtExit(request, leases.nodes, () => this.#endAtExit());
     this.extend(
       sent,
@@ -163,6 +167,7 @@ export class Lease {
     if (!wasWaiting) forgetGrant(this.request);
     this.#stop();
     endUses([...this.#uses], cause, true);
+    this.#endSpan?.(cause);
     if (wasWaiting) void this.#free();
   }
 
@@ -261,6 +266,7 @@ export class Lease {
     this.leases.releases.delete(answer);
     forgetGrant(this.request);
     endWaiting(this);
+    this.#endSpan?.(wasKnown ? undefined : "the cluster has ended it");
     if (!wasKnown && isUnawaited) this.#warnOfLoss("the cluster has ended it");
     return wasKnown;
   }

@@ -52,7 +52,7 @@ export class LockCalls {
 
   /** Asks the cluster, unless `reuse` gives a result. */
   #ask(acquire: Acquire, use: (lease: Lease) => LeaseUse, reuse?: () => Promise<LeaseUse | undefined>) {
-    return acquire.run((grant) => use(new Lease(this.leases, acquire.request, grant)), reuse);
+    return acquire.run((grant) => use(new Lease(this.leases, acquire.request, grant, acquire.wait)), reuse);
   }
 
   #forBlock(acquire: Acquire): Promise<LeaseUse> {

@@ -39,6 +39,7 @@ export interface Body {
   waiting?: { holder?: Hold };
   notGranted?: { reason: string; holder?: Hold; name?: string; capacity?: number; cycle?: { name: string }[] };
   ended?: { how: string };
+  holderTraceparent?: string;
   notHeld?: object;
   goneHolds?: number[];
   revoking?: { hold?: number; notice?: WireNotice }[];

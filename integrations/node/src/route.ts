@@ -57,7 +57,7 @@ export class Route {
   }
 
   /** Sends a GET, or a POST with a body. The caller must destroy the request if it leaves. */
-  request(address: Address, path: string, text?: string): http.ClientRequest {
+  request(address: Address, path: string, text?: string, traceparent?: string): http.ClientRequest {
     const { url, slot } = address;
     const agent = this.#agents.getOrInsertComputed(address, () => {
       const pool = { keepAlive: true, maxFreeSockets: MAX_OPEN_WAITS, lookup: this.names.lookupFrom(slot) };
@@ -67,6 +67,7 @@ export class Route {
     const headers = ["Host", url.host];
     for (const [name, value] of Object.entries(this.headers())) headers.push(name, value);
     if (text !== undefined) headers.push("Content-Length", String(Buffer.byteLength(text)));
+    if (traceparent) headers.push("traceparent", traceparent);
     const options = {
       method: text === undefined ? "GET" : "POST",
       host: url.hostname.replace(/^\[|]$/g, ""),
@@ -89,7 +90,10 @@ export class Route {
   exchange(address: Address, path: string, data: object | null, ms: number, signal?: AbortSignal) {
     return new Promise<{ status: number; body: object; roundTripMs: number }>((resolve, reject) => {
       signal?.throwIfAborted();
-      const request = this.request(address, path, data ? JSON.stringify(data) : undefined);
+      // The span is sent as a header, because a node of 0.8.0 refuses an unknown field.
+      const { traceparent } = (data ?? {}) as { traceparent?: string };
+      const text = data ? JSON.stringify(traceparent ? { ...data, traceparent: undefined } : data) : undefined;
+      const request = this.request(address, path, text, traceparent);
       if (signal) destroyOnAbort(request, signal);
       // A blocked event loop counts as one tick however long it lasts, so the timeout measures the node.
       let ticks = TICKS_PER_TIMEOUT;

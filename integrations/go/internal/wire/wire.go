@@ -22,6 +22,8 @@ type Request struct {
 	WaitMillis int64     `json:"waitMs,omitempty"`  // -1 has no limit
 	OpenMillis int64     `json:"blockMs,omitempty"` // how long the node may delay its answer
 	Holds      []Renewal `json:"holds,omitempty"`
+
+	Traceparent string `json:"-"` // is sent as a header, because a node of 0.8.0 refuses an unknown field
 }
 
 type Want struct {
@@ -63,6 +65,8 @@ type Answer struct {
 	Revoking   []Revoking `json:"revoking,omitempty"`
 	Current    *Hold      `json:"current,omitempty"`
 	Lock       *Lock      `json:"lock,omitempty"`
+
+	HolderTraceparent string `json:"holderTraceparent,omitempty"`
 }
 
 // Status describes a node. Its answer must not be read as an Answer, because its field "waiting" has another type.

@@ -2,6 +2,7 @@
 import { inspect } from "node:util";
 import { HoldEnded, InvalidArgument, StaleToken, UsageError } from "../errors.js";
 import { Held } from "../held.js";
+import { reportRefusal } from "../telemetry.js";
 import type { LeaseUse } from "../lease-use.js";
 import { describes, type Adapter } from "./handles.js";
 
@@ -39,6 +40,7 @@ export class Fence {
     const cause =
       newest === token ? "has claimed it or has written already" : `is stale, and the newest one is ${newest}`;
     const message = `the write to ${resource} was refused: token ${token} ${cause}`;
+    reportRefusal(resource, token, newest);
     return new StaleToken(message, "STALE", false, token, newest);
   }
 

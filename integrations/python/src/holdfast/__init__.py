@@ -14,6 +14,7 @@ from ._errors import (
 )
 from ._held import Held
 from ._leases import Notice
+from ._telemetry import enable_opentelemetry
 
 __version__ = "1.0.0.dev0"
 
@@ -35,4 +36,5 @@ __all__ = [
     "Unavailable",
     "UsageError",
     "connect",
+    "enable_opentelemetry",
 ]

@@ -19,6 +19,7 @@ from ._holds import Hold
 from ._leases import NO_LIMITS, Lease, Leases, Limits, Request, new_id
 from ._nodes import Answer, Json, Nodes
 from ._open_waits import OpenWaits
+from ._telemetry import Wait, begin_wait
 from ._threads import Pool, Signal
 from ._timing import now
 from ._until import Ask, Transaction, UntilLocks
@@ -200,6 +201,7 @@ class Acquire:
         """Whether the call has been in the queue of the cluster, perhaps with an earlier tag."""
         self._pause, self._pause_ends_with = 0.0, self._cancelled
         self._holder = ""
+        self._wait: Wait | None = None
         wants: list[Json] = [{"name": name, "terms": terms} for name in names]
         self._body: Json = {
             **(wants[0] if len(wants) == 1 else {"wants": wants}),
@@ -233,6 +235,9 @@ class Acquire:
         if self.hold:
             yield
             return
+        self._wait = begin_wait(self.request.names)
+        if self._wait and self._wait.traceparent:
+            self._body["traceparent"] = self._wait.traceparent
         with process.lock:
             queue = process.queues.setdefault(key, OrderedDict())
             queue[self] = None
@@ -242,6 +247,13 @@ class Acquire:
                 self.begin_turn(position == 1)
             self._overtake_for_transaction()
             yield
+        except BaseException as e:
+            if self._wait:
+                self._wait.failed(e)
+            raise
+        else:
+            if self._wait and self.hold:
+                self._wait.granted(self.hold.lease.token)
         finally:
             process.open_waits.end_call(self)
             with process.lock:
@@ -333,6 +345,8 @@ class Acquire:
             self._on_error(e)
             return
         body = answer.body
+        if self._wait:
+            self._wait.link(body.get("holderTraceparent"))
         self._is_queued = "waiting" in body or "granted" in body
         if "granted" in body:
             self._on_granted(answer)
@@ -394,6 +408,8 @@ class Acquire:
                 process.open.add(lease)
         if self._is_renewed:
             process.renew(lease)
+            if self._wait:
+                lease.trace(self._wait.begin_hold(lease.token))
             hold.begin()
 
     def _on_waiting(self, waiting: Json) -> None:

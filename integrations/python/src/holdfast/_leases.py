@@ -20,6 +20,7 @@ from typing import NamedTuple
 from . import _timing as timing
 from ._errors import HoldfastError, LockLost, Unavailable
 from ._nodes import Answer, Json, Nodes, Route
+from ._telemetry import Holding
 from ._threads import Poller, Pool, Signal
 from ._timing import now
 from ._workers import log
@@ -159,6 +160,7 @@ class Lease(Ending):
         self._is_settling = False
         self._releasing = threading.Lock()
         self._was_known: bool | None = None
+        self._holding: Holding | None = None
         self.extend(grant.sent, [it["notice"] for it in granted.get("holds", [granted]) if "notice" in it])
 
     def extend(self, sent: float, notices: list[Json]) -> None:
@@ -218,6 +220,18 @@ class Lease(Ending):
         self._end(cause)
         if self.cause != RELEASED:
             self.leases.open.discard(self)
+            if self._holding:
+                self.leases.log_later(self._end_trace)  # an exporter can block
+
+    def trace(self, holding: Holding) -> None:
+        self._holding = holding
+        if self.cause:  # it has ended before its span began
+            self._end_trace()
+
+    def _end_trace(self) -> None:
+        if self._holding:
+            in_cluster = "the cluster has ended it" if self._was_known is False else ""
+            self._holding.end(in_cluster if self.cause == RELEASED else self.cause)
 
     def _end(self, cause: str) -> None:
         self._set_cause(cause)
@@ -245,6 +259,7 @@ class Lease(Ending):
             if self._was_known is None:
                 self._was_known = self.leases.release(self.request, self.token)
                 self.leases.open.discard(self)
+                self._end_trace()
             return self._was_known
 
 

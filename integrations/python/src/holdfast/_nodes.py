@@ -378,6 +378,9 @@ class Nodes:
         """Sends a request once. With `patience`, it raises `_Slow` if the response has not begun by then."""
         route.check_process()
         headers = _header_lines(self._token.get(), self.cluster_id, os.getpid())
+        if body and "traceparent" in body:  # as a header, because a node of 0.8.0 refuses an unknown field
+            body = dict(body)
+            headers += f"traceparent: {body.pop('traceparent')}\r\n"
         data = None if body is None else json.dumps(body).encode()
         try:
             connection = route.idle.setdefault(address, []).pop()

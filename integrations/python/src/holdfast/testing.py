@@ -1,4 +1,4 @@
-"""A cluster in memory for unit tests. Its clients are the real ones, and need no node and no network."""
+"""Clusters for tests: one in memory, whose clients are the real ones but need no network, and a real node."""
 
 from __future__ import annotations
 
@@ -11,10 +11,11 @@ from ._acquire import Seconds, seconds
 from ._client import Client
 from ._leases import Lease
 from ._memory import MemoryNodes, MemoryTable
+from ._real_node import RealNode
 from ._timing import now
 from .guard._handles import test_transactions
 
-__all__ = ["InMemoryCluster", "rolling_back"]
+__all__ = ["InMemoryCluster", "RealNode", "rolling_back"]
 
 
 @contextmanager

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from .._errors import HoldEnded, InvalidArgument, StaleToken, UsageError
 from .._held import HeldState
+from .._telemetry import report_refusal
 from ._drivers import has_code
 from ._sql import Dialect, Query, Statement, Steps
 
@@ -46,6 +47,7 @@ class Fence:
         cause = "has claimed it or has written already" if is_own else f"is stale, and the newest one is {newest}"
         error = StaleToken(f"the write to {resource} was refused: token {self.token} {cause}", "STALE")
         error.token, error.newest = self.token, newest
+        report_refusal(resource, self.token, newest)
         return error
 
     def resources(self, resource: str | None) -> list[str]:

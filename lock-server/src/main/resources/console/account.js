@@ -1,17 +1,60 @@
 // Who is signed in, and the form for an access token.
 
 import { callerName, forgetCaller } from './access.js'
-import { hasAccessToken, signIn, signOut } from './api.js'
+import { forgetAccessToken, hasAccessToken, signIn } from './api.js'
+import { cluster, consoleOf } from './cluster.js'
 import { errorNote, field, h } from './ui.js'
 
-export function account() {
+const SIGN_OUT = '#/sign-out'
+const SIGNED_OUT = 'holdfast-signed-out'
+
+/** Whether this page was loaded by a sign-out. */
+let hasSignedOut = Boolean(sessionStorage.getItem(SIGNED_OUT))
+sessionStorage.removeItem(SIGNED_OUT)
+
+function signOut() {
+  forgetAccessToken()
+  sessionStorage.setItem(SIGNED_OUT, 'true')
+  if (location.hash === SIGN_OUT) history.replaceState(null, '', '#/')
+  location.reload()
+}
+
+if (location.hash === SIGN_OUT) signOut()
+
+// Back can show a page again without loading it, with all that it had read before the token was removed.
+addEventListener('pageshow', event => event.persisted && !hasAccessToken() && location.reload())
+
+/** @param askForToken shows the form */
+export function account(askForToken) {
   const name = callerName()
   return [
     name && h('a', { href: '#/principals', title: 'Show my permissions' }, name),
-    hasAccessToken()
-      ? h('button', { onclick: signOut }, 'Sign out')
-      : name && h('small', null, 'by certificate; close the browser to sign out'),
+    name && !hasAccessToken() && h('small', null, 'by certificate; close the browser to sign out'),
+    hasAccessToken() ? h('button', { onclick: signOut }, 'Sign out') : h('button', { onclick: askForToken }, 'Use a token'),
   ]
+}
+
+/** The browser keeps a token for each node. A tab that moves to another console signs out here, so that none stays behind. */
+export const consoleLink = (nodeId, text) => h('a', {
+  href: consoleOf(nodeId),
+  onclick: event => { if (!(event.ctrlKey || event.metaKey || event.shiftKey)) forgetAccessToken() },
+}, text)
+
+const OTHER_CONSOLES = 'holdfast-other-consoles'
+
+/** After a sign-out, the cluster no longer names its members. */
+cluster.addEventListener('change', () => {
+  const others = cluster.members.map(it => it.member.nodeId).filter(id => id !== cluster.own && consoleOf(id))
+  if (hasAccessToken() && others.length > 0) {
+    sessionStorage.setItem(OTHER_CONSOLES, JSON.stringify(others.map(id => [id, new URL(SIGN_OUT, consoleOf(id)).href])))
+  }
+})
+
+export function signedOutNote() {
+  const others = JSON.parse(sessionStorage.getItem(OTHER_CONSOLES) ?? '[]')
+  return hasSignedOut && h('p', { class: 'note' }, 'You are signed out at this node.', others.length > 0 && [
+    ' If this tab has signed in at another one, it can still be signed in there: ',
+    others.map(([id, href], i) => [i > 0 && ', ', h('a', { href }, `sign out at ${id}`)]), '.'])
 }
 
 /** @param signedIn runs after the node has accepted a token */
@@ -24,6 +67,7 @@ export function tokenForm(signedIn) {
       problem.replaceChildren()
       try {
         await signIn(event.target.elements.token.value.trim())
+        hasSignedOut = false
         forgetCaller()
         signedIn()
       } catch (e) {

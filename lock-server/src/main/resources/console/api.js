@@ -52,10 +52,7 @@ export async function signIn(token) {
   report(0, false)
 }
 
-export function signOut() {
-  sessionStorage.removeItem(TOKEN)
-  location.reload()
-}
+export const forgetAccessToken = () => sessionStorage.removeItem(TOKEN)
 
 async function send(path, options, timeoutMs) {
   const timeout = AbortSignal.timeout(timeoutMs || TIMEOUT_MS)

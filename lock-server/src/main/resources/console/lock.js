@@ -153,6 +153,13 @@ async function sessionText(name, hold) {
   }
 }
 
+/** A field limits only the number of characters, and accepts spaces as a text. */
+function checkText(what, text, mostBytes) {
+  const bytes = new TextEncoder().encode(text.trim()).length
+  if (bytes === 0) throw new Error(`${what} has only spaces`)
+  if (bytes > mostBytes) throw new Error(`${what} has ${number(bytes)} bytes in UTF-8, and the limit is ${mostBytes}. Shorten it`)
+}
+
 async function revoke(name, hold) {
   const who = ownerText(hold.owner, hold.ownerLabel, hold.origin)
   const { seconds, hint } = graceOf(hold)
@@ -171,8 +178,10 @@ async function revoke(name, hold) {
     ],
     button: 'Revoke the lock',
     run: async ({ reason, by, grace }) => {
+      checkText('The reason', reason, 512)
+      if (by) checkText('Your name', by, 256)
       const path = hasSession ? '/v1/lock/revoke-with-session' : '/v1/lock/revoke'
-      const answer = await post(path, { name, ifToken: hold.token, graceMs: String(grace * 1000), reason, by: by || callerName() })
+      const answer = await post(path, { name, ifToken: hold.token, graceMs: String(grace * 1000), reason: reason.trim(), by: by.trim() || callerName() })
         .catch(problem => problem.answer?.notHeld ? problem.answer : Promise.reject(problem))
       if (answer.notHeld) return `${who} did not hold the lock any more. Nothing was changed.`
       return answer.revoked ? `The lock was taken from ${who}.` : `${who} must release the lock within ${duration(answer.revoking.notice.remainingMs)}.`

@@ -1,7 +1,7 @@
 // Starts the console: header, navigation, search, and one view at a time.
 
 import { listLocks, may } from './access.js'
-import { account, tokenForm } from './account.js'
+import { account, consoleLink, signedOutNote, tokenForm } from './account.js'
 import { connection, get } from './api.js'
 import { clients } from './clients.js'
 import { cluster, consoleOf, follow, health } from './cluster.js'
@@ -100,27 +100,46 @@ function showState() {
   update(state, { good: 'Healthy', warn: 'Needs attention', bad: 'Problem', unknown: 'Unknown' }[level])
   state.title = title
   update(document.getElementById('cluster'), cluster.members.find(it => it.status)?.status.cluster || '')
-  update(document.getElementById('account'), account())
+  update(document.getElementById('account'), account(toggleTokenForm))
 }
 
 function otherConsoles() {
   const links = cluster.members.map(it => it.member.nodeId).filter(id => id !== cluster.own && consoleOf(id))
-    .map((id, i) => [i > 0 && ' or ', h('a', { href: consoleOf(id) }, id)])
+    .map((id, i) => [i > 0 && ' or ', consoleLink(id, id)])
   return links.length > 0 && [' Open the console of ', links, '.']
 }
 
-connection.addEventListener('status', ({ detail }) => {
-  if (detail.before && !connection.lostSince) announce(`Connected again, after ${duration(Date.now() - detail.before)}.`)
+/** Whether the user has asked for the form, although the node accepts the certificate or needs no credentials. */
+let wantsToken = false
+
+function toggleTokenForm() {
+  wantsToken = !wantsToken
+  showBanner()
+  document.querySelector('#connection input')?.focus()
+}
+
+function signedIn() {
+  wantsToken = false
+  showBanner()
+  show()
+}
+
+function showBanner() {
   const banner = document.getElementById('connection')
-  if (connection.needsToken) {
-    if (!banner.querySelector('form')) banner.replaceChildren(tokenForm(show))
+  if (connection.needsToken || wantsToken) {
+    if (!banner.querySelector('form')) banner.replaceChildren(...[signedOutNote(), tokenForm(signedIn)].filter(Boolean))
   } else if (connection.lostSince) {
     update(banner, h('p', { class: 'note bad' },
       `The node that serves this page has not answered since ${time(connection.lostSince)}. The page tries again every second and shows what it knew before.`,
       otherConsoles()))
   } else {
-    banner.replaceChildren()
+    update(banner, signedOutNote())
   }
+}
+
+connection.addEventListener('status', ({ detail }) => {
+  if (detail.before && !connection.lostSince) announce(`Connected again, after ${duration(Date.now() - detail.before)}.`)
+  showBanner()
   showState()
 })
 
@@ -131,4 +150,5 @@ document.querySelector('.skip').addEventListener('click', event => {
   main.focus()
 })
 follow()
+showBanner()
 show()

@@ -1,6 +1,7 @@
 // The nodes of the cluster, its members and limits.
 
 import { isLimited, may } from './access.js'
+import { consoleLink } from './account.js'
 import { connection, post } from './api.js'
 import { cluster, consoleOf } from './cluster.js'
 import { confirm, date, duration, errorNote, field, h, number, table, update } from './ui.js'
@@ -52,7 +53,7 @@ const fullest = limit => limit.fullestNamespace || limit.fullestPrincipal
 export function nodes(root) {
   const actions = ({ nodeId }, status) => [
     status && nodeId !== cluster.leader && h('button', { onclick: () => transfer(nodeId) }, 'Make leader…'),
-    status && nodeId !== cluster.own && consoleOf(nodeId) && h('a', { href: consoleOf(nodeId) }, 'Its console'),
+    status && nodeId !== cluster.own && consoleOf(nodeId) && consoleLink(nodeId, 'Its console'),
     nodeId === cluster.own && h('button', { onclick: () => snapshot(nodeId) }, 'Take snapshot…'),
     cluster.members.length > 1 && h('button', { onclick: () => remove(nodeId) }, 'Remove…'),
   ]

@@ -33,7 +33,7 @@ export function sessions(root, { contains = '' }) {
       h('form', { class: 'choice', onsubmit: search }, h('input', {
         type: 'search', name: 'contains', value: contains, 'aria-label': 'Client, id or metadata', placeholder: 'Client, id or metadata',
       }))),
-    all.length === 0 && empty(contains ? 'No session matches.' : 'No session is open.', 'A session is one lease for many locks. Clients that take single locks need none. ZooKeeper sessions and etcd leases are under Clients.'),
+    all.length === 0 && empty(contains ? 'No session matches.' : 'No session is open.', 'A session is one lease for many locks. Clients that take single locks need none. To end a ZooKeeper session or an etcd lease, revoke one of its locks.'),
     all.length > 0 && table('Sessions', ['Client', 'Session', { text: 'Locks', class: 'number' }, { text: 'Waits', class: 'number' }, 'Lease', 'Namespace', 'Metadata'],
       all.map(it => h('tr', { 'data-key': it.handle },
         h('td', null, h('bdi', { class: 'owner' }, visible(it.ownerLabel) || 'no name')),
@@ -81,12 +81,25 @@ async function close(sessionId) {
     button: 'Close the session',
     run: async () => {
       const { session: last, holds } = await get('/v1/session', { sessionId })
-      // The history would otherwise say that the holder has released them. A hold that is not revoked ends with the session.
-      await Promise.allSettled(holds.map(({ name, token }) =>
-        post('/v1/lock/revoke', { name, ifToken: token, graceMs: '0', reason: 'its session was closed in the console', by: callerName() })))
+      await revokeAll(sessionId, holds, last.holds)
       await post('/v1/session/close', { sessionId })
       location.hash = '#/sessions'
       return `The session of ${nameOf(last)} is closed. It held ${plural(last.holds, 'lock')}.`
     },
   })
+}
+
+/**
+ * Revokes the holds of a session, because the history would otherwise say that the holder has released them. An answer has
+ * only the first holds. One that is not revoked ends with the session.
+ */
+async function revokeAll(sessionId, firstHolds, count) {
+  const revoke = ({ name, token }) =>
+    post('/v1/lock/revoke', { name, ifToken: token, graceMs: '0', reason: 'its session was closed in the console', by: callerName() })
+  // The count ends the loop, also if the client acquires further locks.
+  for (let holds = firstHolds, left = count; holds.length > 0 && left > 0;) {
+    await Promise.allSettled(holds.map(revoke))
+    left -= holds.length
+    if (left > 0) holds = (await get('/v1/session', { sessionId })).holds
+  }
 }

@@ -34,6 +34,11 @@ public final class AccessAdmin {
         this.router = router;
     }
 
+    /** {@return the logins with tokens of OpenID providers} */
+    public Logins logins() {
+        return new Logins(router);
+    }
+
     /**
      * The identity of a client, as the cluster sees it.
      *

@@ -209,7 +209,7 @@ public final class ClientBuilder {
      * Sends an access token with each request, for nodes that require one (access.tokens). For a node on another host,
      * it needs {@link #tls} or {@link #allowUnencryptedToken}.
      *
-     * @param token 16 to 256 visible ASCII characters
+     * @param token 16 to 4096 visible ASCII characters
      * @return this
      */
     public ClientBuilder accessToken(String token) {
@@ -222,7 +222,7 @@ public final class ClientBuilder {
                             + InvisibleCharacters.findIn(plain)
                                     .map(it -> ", one of them " + it)
                                     .orElse("")
-                            + "; it must have 16 to 256 visible ASCII characters");
+                            + "; it must have 16 to 4096 visible ASCII characters");
         }
         accessToken = Optional.of(() -> plain);
         return this;

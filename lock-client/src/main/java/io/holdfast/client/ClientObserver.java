@@ -2,6 +2,7 @@ package io.holdfast.client;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Observes what a client does, to measure or trace it; see the package {@code io.holdfast.client.observe}. The threads
@@ -27,6 +28,27 @@ public interface ClientObserver {
      * @param name the lock, or the first of several
      */
     default void held(String name) {}
+
+    /**
+     * Called together with {@link #held}, for an observer that follows each hold to its end.
+     *
+     * @param names the locks
+     * @param token the fencing token
+     * @return receives the end, once, in any thread
+     */
+    default Holding holding(List<String> names, long token) {
+        return Holding.UNSEEN;
+    }
+
+    /**
+     * Called when a storage guard refuses a stale token. Guards belong to no client, so each observer of an open client
+     * receives each refusal of this process once.
+     *
+     * @param resource the name of the resource, as the guard uses it
+     * @param token the token that was refused
+     * @param newest the newest token that the resource has seen
+     */
+    default void writeRefused(String resource, long token, long newest) {}
 
     /**
      * Called when the client stops to renew a lock, because it was closed or lost.
@@ -59,10 +81,35 @@ public interface ClientObserver {
      */
     default void notRenewed(int leases) {}
 
+    /** Receives the end of a hold. */
+    interface Holding {
+        /** Ignores it. */
+        Holding UNSEEN = loss -> {};
+
+        /**
+         * Called when the client stops to renew the lock.
+         *
+         * @param loss the reason if the lock was lost
+         */
+        void ended(Optional<Loss> loss);
+    }
+
     /** Receives the result of a request for a lock. */
     interface Asked {
         /** Ignores everything. */
         Asked UNSEEN = new Asked() {};
+
+        /** {@return the span of this request as a W3C {@code traceparent}, for later waiters; empty if it has none} */
+        default String traceparent() {
+            return "";
+        }
+
+        /**
+         * Called when the request has met a holder with a span, if it has a span itself. Can be repeated.
+         *
+         * @param traceparent the span with which that holder has asked for the lock
+         */
+        default void metHolder(String traceparent) {}
 
         /**
          * Called if the lock was granted.

@@ -3,6 +3,7 @@ package io.holdfast.client;
 import com.google.errorprone.annotations.CheckReturnValue;
 import io.holdfast.client.internal.acquire.HoldCalls;
 import io.holdfast.client.internal.acquire.LockAcquirer;
+import io.holdfast.client.internal.acquire.ObserverGroup;
 import io.holdfast.client.internal.admin.ClusterSurvey;
 import io.holdfast.client.internal.connect.RequestTags;
 import io.holdfast.client.internal.connect.Router;
@@ -89,6 +90,9 @@ public final class HoldfastClient implements AutoCloseable {
         this.sessions = new Sessions(router, clock, drift, watchdog);
         this.transactions = new TransactionLocks();
         this.locks = new Locks(this, watchdog, transactions);
+        if (observer instanceof ObserverGroup group) {
+            group.listenToGuards();
+        }
     }
 
     /**
@@ -526,5 +530,8 @@ public final class HoldfastClient implements AutoCloseable {
         watchdog.holds().close();
         watchdog.agenda().close();
         router.close();
+        if (watchdog.observer() instanceof ObserverGroup group) {
+            group.stopListening();
+        }
     }
 }

@@ -49,6 +49,8 @@ public final class KeepAlive implements AutoCloseable {
     // When the application last reported progress. Written by any thread.
     private volatile long progressNanos;
 
+    private volatile ClientObserver.Holding holding = ClientObserver.Holding.UNSEEN;
+
     // Guards the two fields below.
     private final Object ending = new Object();
     private boolean isClosed;
@@ -85,7 +87,10 @@ public final class KeepAlive implements AutoCloseable {
     }
 
     private KeepAlive started() {
-        observer.held(grant.name());
+        if (observer != ClientObserver.NONE) {
+            observer.held(grant.name());
+            holding = observer.holding(grant.set().stream().map(LocalHold::name).toList(), grant.token());
+        }
         keeper.start();
         return this;
     }
@@ -158,11 +163,12 @@ public final class KeepAlive implements AutoCloseable {
             isClosed = true;
         }
         if (keeper.stop()) {
-            reportEnd();
+            reportEnd(Optional.empty());
         }
     }
 
-    private void reportEnd() {
+    private void reportEnd(Optional<Loss> reason) {
+        holding.ended(reason);
         observer.heldNoMore(grant.name(), Duration.ofNanos(clock.nanoTime() - startNanos));
     }
 
@@ -211,12 +217,12 @@ public final class KeepAlive implements AutoCloseable {
         @Override
         public void ended(HoldEnd end) {
             if (end.kind() == HoldEnd.Kind.RELEASED) {
-                reportEnd();
+                reportEnd(Optional.empty());
                 return;
             }
             announce(end);
             Runnable record = () -> {
-                reportEnd();
+                reportEnd(Optional.of(end.reason()));
                 observer.lost(grant.name(), end.reason());
                 logLoss();
             };

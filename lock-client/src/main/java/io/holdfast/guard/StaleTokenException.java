@@ -1,5 +1,6 @@
 package io.holdfast.guard;
 
+import io.holdfast.guard.internal.GuardRefusals;
 import java.util.OptionalLong;
 
 /**
@@ -18,6 +19,7 @@ public final class StaleTokenException extends RuntimeException {
         this.resource = resource;
         this.token = token;
         this.newest = newest;
+        GuardRefusals.report(resource, token, newest);
     }
 
     /** {@return the name of the resource, as the guard uses it} */

@@ -37,6 +37,7 @@ import picocli.CommandLine.Parameters;
             AuthCommand.AddToken.class,
             AuthCommand.RemoveToken.class,
             ApplicationEndpoints.class,
+            LoginCommand.class,
             AuthCommand.Delete.class,
             AuthCommand.ListPrincipals.class,
             AuthCommand.WhoAmI.class,

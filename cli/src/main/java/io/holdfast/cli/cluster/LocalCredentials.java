@@ -135,7 +135,9 @@ record LocalCredentials(Path root) {
                 + browserFile(ADMIN)
                         .map(it -> "\nbrowser    import " + it + " (password " + BrowserCertificate.PASSWORD
                                 + "), and trust " + folder().resolve("ca.pem"))
-                        .orElse("");
+                        .orElse("")
+                + "\nsign in    with that certificate, or press \"Use a token\" and paste that of "
+                + file(ADMIN, ".token");
     }
 
     /** {@return the file for browsers; empty if an earlier version made the cluster} */

@@ -36,11 +36,7 @@ final class Year {
             year.replaceTokenOfOperator();
             year.changeAuthority();
             assertThat(held.isHeld()).isTrue();
-            assertThat(succeeds(hosts.as(
-                                    year.app,
-                                    "check",
-                                    "year/job",
-                                    "" + held.token()))
+            assertThat(succeeds(hosts.as(year.app, "check", "year/job", "" + held.token()))
                             .out())
                     .contains("CURRENT");
         }

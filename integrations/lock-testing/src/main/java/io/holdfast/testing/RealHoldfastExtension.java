@@ -1,7 +1,7 @@
 package io.holdfast.testing;
 
 import io.holdfast.client.HoldfastClient;
-import java.util.Objects;
+import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
 import org.junit.jupiter.api.extension.ParameterContext;
@@ -11,6 +11,8 @@ import org.junit.jupiter.api.extension.ParameterResolver;
  * Gives test methods a {@link RealHoldfast} and its client as parameters. It starts when a test needs it. All tests of
  * the run share it, so each test should use its own names.
  *
+ * <p>If the test class has a Spring context, the properties {@code holdfast.*} of that context lead to this node.
+ *
  * <pre>{@code
  * @ExtendWith(RealHoldfastExtension.class)
  * class CheckoutIT {
@@ -19,7 +21,7 @@ import org.junit.jupiter.api.extension.ParameterResolver;
  * }
  * }</pre>
  */
-public final class RealHoldfastExtension implements ParameterResolver {
+public final class RealHoldfastExtension implements ParameterResolver, BeforeAllCallback {
     private static final Namespace NAMESPACE = Namespace.create(RealHoldfastExtension.class);
 
     /** Used by JUnit. */
@@ -33,11 +35,16 @@ public final class RealHoldfastExtension implements ParameterResolver {
 
     @Override
     @SuppressWarnings("deprecation") // applications can have JUnit 5, which lacks the newer method
-    public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
+    public void beforeAll(ExtensionContext context) {
         // JUnit closes the values of the root store at the end of the run.
-        RealHoldfast holdfast = Objects.requireNonNull(context.getRoot()
-                .getStore(NAMESPACE)
-                .getOrComputeIfAbsent(RealHoldfast.class, key -> RealHoldfast.start(), RealHoldfast.class));
+        var unused = context.getRoot().getStore(NAMESPACE).getOrComputeIfAbsent(SharedNode.class, key ->
+                (AutoCloseable) SharedNode::stop);
+    }
+
+    @Override
+    public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
+        beforeAll(context); // JUnit does not call it for an extension of a single method
+        RealHoldfast holdfast = SharedNode.get();
         return parameter.getParameter().getType() == HoldfastClient.class ? holdfast.client() : holdfast;
     }
 }

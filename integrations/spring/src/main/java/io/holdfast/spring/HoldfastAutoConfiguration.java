@@ -6,13 +6,18 @@ import io.holdfast.client.ClientTls;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.RenewalTerms;
 import io.holdfast.client.observe.MicrometerObserver;
+import io.holdfast.client.observe.OpenTelemetryObserver;
 import io.holdfast.shedlock.HoldfastLockProvider;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.opentelemetry.api.GlobalOpenTelemetry;
+import io.opentelemetry.api.OpenTelemetry;
+import io.opentelemetry.api.metrics.MeterProvider;
 import java.util.Optional;
 import java.util.UUID;
 import net.javacrumbs.shedlock.core.LockProvider;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.beans.factory.config.BeanPostProcessor;
@@ -110,6 +115,21 @@ public final class HoldfastAutoConfiguration {
         @ConditionalOnMissingBean
         MicrometerObserver holdfastMetrics(MeterRegistry registry) {
             return new MicrometerObserver(registry);
+        }
+    }
+
+    /** For applications with OpenTelemetry. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(OpenTelemetry.class)
+    static class Traces {
+        /** Without a bean, it uses the global instance, which the Java agent sets. Micrometer keeps the metrics. */
+        @Bean
+        @ConditionalOnMissingBean
+        OpenTelemetryObserver holdfastTraces(ObjectProvider<OpenTelemetry> beans, ListableBeanFactory factory) {
+            OpenTelemetry telemetry = beans.getIfUnique(GlobalOpenTelemetry::getOrNoop);
+            boolean isMeasured = factory.getBeanNamesForType(MicrometerObserver.class).length > 0;
+            return new OpenTelemetryObserver(
+                    telemetry.getTracerProvider(), isMeasured ? MeterProvider.noop() : telemetry.getMeterProvider());
         }
     }
 

@@ -25,6 +25,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * <tr><td>{@code holdfast.client.held}</td><td>timer of how long locks were held</td></tr>
  * <tr><td>{@code holdfast.client.holds}</td><td>gauge of locks that are held now</td></tr>
  * <tr><td>{@code holdfast.client.lost}</td><td>counter of lost locks, with a {@code reason}</td></tr>
+ * <tr><td>{@code holdfast.client.refused}</td><td>counter of writes that a guard has refused</td></tr>
  * <tr><td>{@code holdfast.client.renewal}</td><td>timer of messages with renewals; a message can renew many
  *     leases</td></tr>
  * <tr><td>{@code holdfast.client.renewals}</td><td>counter of renewed leases, or of failed renewals with {@code
@@ -95,6 +96,11 @@ public final class MicrometerObserver implements ClientObserver {
     @Override
     public void lost(String name, Loss reason) {
         registry.counter("holdfast.client.lost", "reason", text(reason)).increment();
+    }
+
+    @Override
+    public void writeRefused(String resource, long token, long newest) {
+        registry.counter("holdfast.client.refused").increment();
     }
 
     @Override

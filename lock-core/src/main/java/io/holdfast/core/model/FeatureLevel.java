@@ -17,5 +17,8 @@ public final class FeatureLevel {
     /** From this feature level on, the replicated state has the keys of the members, and all access tokens. */
     public static final int ACCESS_ONLY_IN_STATE = 14;
 
+    /** From this feature level on, the token of an OpenID provider can stand for a principal. */
+    public static final int PROVIDER_LOGINS = 14;
+
     private FeatureLevel() {}
 }

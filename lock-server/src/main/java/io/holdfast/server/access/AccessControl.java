@@ -14,6 +14,7 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.MetadataUtils;
 import io.holdfast.core.LockTable;
 import io.holdfast.server.error.ApiException;
+import io.holdfast.server.login.TokenVerifier;
 import io.holdfast.server.net.ClientLimits;
 import io.holdfast.server.tls.KnownHosts;
 import io.holdfast.server.tls.NodeCertificates;
@@ -71,6 +72,7 @@ public final class AccessControl {
     private final boolean identifiesMembers;
     private final boolean areMembersAdministrators;
     private final TokenUses uses = new TokenUses();
+    private final TokenVerifier logins = new TokenVerifier(System::nanoTime);
     private final AuditLog audit;
     private final Set<CheckedCall<?, ?>> streams = ConcurrentHashMap.newKeySet();
 
@@ -325,6 +327,9 @@ public final class AccessControl {
             // A node that forwards a request sends its own token, which is no use by a client.
             return bearer(authorization)
                     .flatMap(token -> byToken(token, now, !headers.containsKey(FORWARDED_BY)))
+                    .or(() -> bearer(authorization)
+                            .filter(TokenVerifier::isJwt)
+                            .map(token -> PrincipalLogins.identify(logins, token, now, wallClock.getAsLong())))
                     .orElseThrow(() -> denied("the access token of the request "
                             + bearer(authorization)
                                     .map(it -> whyRefused(it, now))
@@ -530,6 +535,7 @@ public final class AccessControl {
     /** Ends the streams whose callers have lost their permission. Must be called regularly, by one thread at a time. */
     public void recheckStreams() {
         AccessPolicy now = policy();
+        logins.refresh(now.logins());
         Object content = tokens.<Object>map(AccessTokens::content).orElse("");
         KnownHosts hosts = knownHosts();
         // The check also records that a stream still uses its token.

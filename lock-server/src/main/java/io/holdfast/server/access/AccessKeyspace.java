@@ -283,6 +283,8 @@ public final class AccessKeyspace implements HostedKeyspace {
                 addToken(change.getAddToken().getName(), change.getAddToken().getSha256(), Long.parseLong(parts[0]), 0);
             case ADD_EXPIRING_TOKEN -> addExpiringToken(change.getAddExpiringToken(), Long.parseLong(parts[0]));
             case REMOVE_TOKEN -> removeToken(change.getRemoveToken());
+            case ADD_LOGIN -> changeLogin(change.getAddLogin(), true);
+            case REMOVE_LOGIN -> changeLogin(change.getRemoveLogin(), false);
             case IS_REQUIRED -> require(change.getIsRequired());
             case ARE_IDS_BOUND -> bindIds(change.getAreIdsBound());
             case RESUME -> hasAccessOnlyInState() ? suspendAll(false) : UNKNOWN_CHANGE;
@@ -316,7 +318,7 @@ public final class AccessKeyspace implements HostedKeyspace {
     private void chargeNewPolicy(Budget budget) {
         long elements = times.ids().size() + members.all().size();
         for (Principal principal : principals.values()) {
-            elements += 1L + principal.getTokensCount() + principal.getPermissionsCount();
+            elements += 1L + principal.getTokensCount() + principal.getPermissionsCount() + principal.getLoginsCount();
         }
         budget.chargeWork(Math.min(WORK_PER_ELEMENT * elements, Budget.MAX_WORK));
     }
@@ -597,6 +599,12 @@ public final class AccessKeyspace implements HostedKeyspace {
                 .build());
     }
 
+    private String changeLogin(ChangeAccessRequest.LoginChange request, boolean adds) {
+        return locks.featureLevel() < FeatureLevel.PROVIDER_LOGINS
+                ? UNKNOWN_CHANGE
+                : PrincipalLogins.change(request, adds, principals, this::replace);
+    }
+
     private String require(boolean isRequiredNow) {
         boolean before = isRequired;
         isRequired = isRequiredNow;
@@ -648,6 +656,7 @@ public final class AccessKeyspace implements HostedKeyspace {
                 ? 0
                 : PRINCIPAL_BYTES
                         + (long) PART_BYTES * (principal.getPermissionsCount() + principal.getTokensCount())
+                        + 2L * PART_BYTES * principal.getLoginsCount()
                         + 2L * principal.getSerializedSize();
     }
 

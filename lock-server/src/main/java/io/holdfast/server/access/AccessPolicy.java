@@ -2,6 +2,7 @@ package io.holdfast.server.access;
 
 import com.google.protobuf.ByteString;
 import io.holdfast.core.keyspace.LeaseRights;
+import io.holdfast.server.login.Bindings;
 import io.holdfast.v1.AccessRule;
 import io.holdfast.v1.Principal;
 import io.holdfast.v1.PrincipalToken;
@@ -41,6 +42,8 @@ public final class AccessPolicy {
     /** The names of the suspended principals by the hashes of their tokens. The other maps lack them. */
     private final Map<ByteString, String> suspendedTokens;
 
+    private final Bindings logins;
+
     private final Set<String> suspended;
     private final Settings settings;
     private final ClusterRecords cluster;
@@ -77,6 +80,7 @@ public final class AccessPolicy {
                 }
             }
         }
+        this.logins = PrincipalLogins.of(principals);
         this.settings = settings;
         this.cluster = cluster;
         this.expiredUpTo = 0;
@@ -88,6 +92,7 @@ public final class AccessPolicy {
         this.byEnd = stored.byEnd;
         this.suspendedTokens = stored.suspendedTokens;
         this.suspended = stored.suspended;
+        this.logins = stored.logins;
         this.settings = stored.settings;
         this.cluster = stored.cluster;
         this.expiredUpTo = expiredUpTo;
@@ -150,6 +155,11 @@ public final class AccessPolicy {
     /** {@return the names of the principals that a restore has suspended} */
     public Set<String> suspended() {
         return Collections.unmodifiableSet(suspended);
+    }
+
+    /** {@return the tokens of OpenID providers that stand for principals} */
+    Bindings logins() {
+        return logins;
     }
 
     /** {@return whether there are no principals} */

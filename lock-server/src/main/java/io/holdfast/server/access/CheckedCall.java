@@ -108,7 +108,8 @@ final class CheckedCall<Q, A> extends SimpleForwardingServerCall<Q, A> implement
         try {
             return access.identify(headers, getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
         } catch (RuntimeException e) {
-            throw StatusMapper.of(e, getMethodDescriptor().getFullMethodName());
+            throw StatusMapper.of(
+                    PrincipalLogins.duringCall(e), getMethodDescriptor().getFullMethodName());
         }
     }
 

@@ -9,6 +9,7 @@ import io.holdfast.core.model.LockName;
 import io.holdfast.server.access.AccessKeyspace;
 import io.holdfast.server.access.CallProperties;
 import io.holdfast.server.access.Caller;
+import io.holdfast.server.api.convert.LoginChecks;
 import io.holdfast.server.api.convert.RequestValidator;
 import io.holdfast.server.api.convert.ResponseMapper;
 import io.holdfast.server.config.Names;
@@ -101,6 +102,8 @@ final class AccessEndpoint extends AccessServiceGrpc.AccessServiceImplBase {
             case REMOVE_TOKEN -> check(fields, "remove_token", request.getRemoveToken());
             case RECOVER_ADMINISTRATOR -> check(fields, "recover_administrator", request.getRecoverAdministrator());
             case RESUME -> fields.require(request.getResume(), "resume", "false", "true");
+            case ADD_LOGIN -> LoginChecks.check(fields, request.getAddLogin());
+            case REMOVE_LOGIN -> LoginChecks.check(fields, request.getRemoveLogin());
             case IS_REQUIRED, ARE_IDS_BOUND -> {}
             case CHANGE_NOT_SET -> fields.require(false, "change", "missing", "one of the fields of the request");
         }

@@ -87,6 +87,7 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
     private final CommandMapper commands;
     private final ResponseMapper responses;
     private final GrpcConfig limits;
+    private final HolderTraces traces = new HolderTraces();
 
     LockEndpoint(
             ReplicatedStore store,
@@ -115,7 +116,11 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
                         request.getTtlMs(),
                         request.getWaitMs(),
                         request.getBlockMs(),
-                        responses::acquired));
+                        request.getTraceparent(),
+                        responses::acquired,
+                        (response, holder) -> response.toBuilder()
+                                .setHolderTraceparent(holder)
+                                .build()));
     }
 
     @Override
@@ -130,7 +135,11 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
                         request.getTtlMs(),
                         request.getWaitMs(),
                         request.getBlockMs(),
-                        responses::acquiredAll));
+                        request.getTraceparent(),
+                        responses::acquiredAll,
+                        (response, holder) -> response.toBuilder()
+                                .setHolderTraceparent(holder)
+                                .build()));
     }
 
     private <A> Operation<A> acquire(
@@ -139,7 +148,9 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
             long ttlMillis,
             long waitMillis,
             long blockMillis,
-            Function<Answer<Outcome>, A> toResponse) {
+            String traceparent,
+            Function<Answer<Outcome>, A> toResponse,
+            BiFunction<A, String, A> withHolderTrace) {
         Duration most = waitMillis == 0
                 ? Duration.ZERO
                 : Duration.ofNanos(ttl(acquire.owner(), ttlMillis).toNanos() / REQUESTS_PER_TTL);
@@ -147,11 +158,20 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
         if (!wait.isZero()) {
             admitWaiter(acquire, properties.classification().memory());
         }
-        return new Operation<>(
-                Repetition.WITHOUT_EFFECT,
-                wait,
-                limit -> store.acquire(router.fromCaller(acquire, properties), limit, properties.classification())
-                        .thenApply(toResponse));
+        boolean isTraced = HolderTraces.isValid(traceparent);
+        return new Operation<>(Repetition.WITHOUT_EFFECT, wait, limit -> {
+            Optional<String> before = isTraced && !wait.isZero() ? traces.ahead(acquire, store) : Optional.empty();
+            return store.acquire(router.fromCaller(acquire, properties), limit, properties.classification())
+                    .thenApply(answer -> {
+                        A response = toResponse.apply(answer);
+                        return isTraced
+                                ? traces.note(answer.value(), traceparent)
+                                        .or(() -> before)
+                                        .map(holder -> withHolderTrace.apply(response, holder))
+                                        .orElse(response)
+                                : response;
+                    });
+        });
     }
 
     /**
@@ -243,7 +263,12 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
     @Override
     public void release(ReleaseRequest request, StreamObserver<ReleaseResponse> out) {
         if (request.hasOwner() || request.getToken() == 0) {
-            router.submit(LockServiceGrpc.getReleaseMethod(), request, out, commands::release, responses::released);
+            router.submit(
+                    LockServiceGrpc.getReleaseMethod(),
+                    request,
+                    out,
+                    commands::release,
+                    answer -> released(request, answer));
             return;
         }
         router.route(
@@ -257,14 +282,18 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
                         request.getToken(),
                         owner -> commands.release(
                                 request.toBuilder().setOwner(owner).build()),
-                        responses::released));
+                        answer -> released(request, answer)));
     }
 
     @Override
     public void releaseAll(ReleaseAllRequest request, StreamObserver<ReleaseAllResponse> out) {
         if (request.hasOwner() || request.getToken() == 0) {
             router.submit(
-                    LockServiceGrpc.getReleaseAllMethod(), request, out, commands::releaseAll, responses::releasedAll);
+                    LockServiceGrpc.getReleaseAllMethod(),
+                    request,
+                    out,
+                    commands::releaseAll,
+                    answer -> released(request, answer));
             return;
         }
         router.route(
@@ -278,7 +307,17 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
                         request.getToken(),
                         owner -> commands.releaseAll(
                                 request.toBuilder().setOwner(owner).build()),
-                        responses::releasedAll));
+                        answer -> released(request, answer)));
+    }
+
+    private ReleaseResponse released(ReleaseRequest request, Answer<Outcome> answer) {
+        traces.noteRelease(List.of(request.getName()), answer.value());
+        return responses.released(answer);
+    }
+
+    private ReleaseAllResponse released(ReleaseAllRequest request, Answer<Outcome> answer) {
+        traces.noteRelease(request.getNamesList(), answer.value());
+        return responses.releasedAll(answer);
     }
 
     @Override
@@ -304,7 +343,7 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
     @Override
     public void revoke(RevokeRequest request, StreamObserver<RevokeResponse> out) {
         router.route(LockServiceGrpc.getRevokeMethod(), request, out, properties -> {
-            Command.Revoke command = commands.revoke(request);
+            Command.Revoke command = commands.revoke(request, properties);
             return Operation.write(() -> store.read(
                             table -> table.keysOfSession(command.name(), command.token())
                                     .isEmpty(),
@@ -325,12 +364,10 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
 
     @Override
     public void revokeWithSession(RevokeRequest request, StreamObserver<RevokeResponse> out) {
-        router.submit(
-                LockServiceGrpc.getRevokeWithSessionMethod(),
-                request,
-                out,
-                commands::revokeWithSession,
-                responses::revoked);
+        router.route(LockServiceGrpc.getRevokeWithSessionMethod(), request, out, properties -> {
+            Command command = commands.revokeWithSession(request, properties);
+            return Operation.write(() -> router.submitHere(command, properties).thenApply(responses::revoked));
+        });
     }
 
     @Override

@@ -63,7 +63,7 @@ public final class ApiException extends RuntimeException {
         return violations;
     }
 
-    Map<String, String> metadata() {
+    public Map<String, String> metadata() {
         return metadata;
     }
 }

@@ -29,6 +29,9 @@ import java.util.concurrent.Executor;
 
 /** Turns the requests of a connection into calls of the API. */
 record ApiRequests(HttpSite site, HttpConnection connection) {
+    /** The name of a header, and of the field that it fills. */
+    private static final String TRACEPARENT = "traceparent";
+
     void answer(FullHttpRequest request, QueryStringDecoder uri, HttpRoute route) {
         if (!request.method().equals(route.method())) {
             connection.refuseMethod(request, route.method());
@@ -132,6 +135,10 @@ record ApiRequests(HttpSite site, HttpConnection connection) {
         }
         if (route.rpc() == ClusterServiceGrpc.getBackupMethod()) {
             return new BackupDownload(connection, client, method);
+        }
+        FieldDescriptor span = message.getDescriptorForType().findFieldByName(TRACEPARENT);
+        if (span != null && !message.hasField(span) && headers.contains(TRACEPARENT)) {
+            message.setField(span, headers.get(TRACEPARENT));
         }
         Optional<String> key = IdempotencyKey.apply(route.path(), message, headers.get(IdempotencyKey.HEADER, ""));
         return new ApiExchange.Single(

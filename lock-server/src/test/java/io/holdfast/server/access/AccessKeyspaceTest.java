@@ -24,6 +24,7 @@ import io.holdfast.v1.ChangeAccessRequest.SetPermissions;
 import io.holdfast.v1.ChangeAccessRequest.TokenChange;
 import io.holdfast.v1.ErrorReason;
 import io.holdfast.v1.Principal;
+import io.holdfast.v1.PrincipalLogin;
 import io.holdfast.v1.PrincipalToken;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -308,6 +309,59 @@ class AccessKeyspaceTest {
                         .setName(principal)
                         .setSha256(hash)
                         .setExpiresWallTimeMs(endMillis));
+    }
+
+    private static ChangeAccessRequest.Builder login(String principal, String issuer, String subject) {
+        return ChangeAccessRequest.newBuilder()
+                .setAddLogin(ChangeAccessRequest.LoginChange.newBuilder()
+                        .setName(principal)
+                        .setLogin(PrincipalLogin.newBuilder()
+                                .setIssuer(issuer)
+                                .setAudience("a")
+                                .setSubject(subject)));
+    }
+
+    @Test
+    void logins_have_limits_and_stay_through_other_changes_and_a_snapshot() {
+        assertThat(change(login("a", "i0", "s"), "5ec2e7")).isEqualTo(ErrorReason.NO_SUCH_PRINCIPAL);
+        assertThat(change(rules("a", Permission.READ, ""), "5ec2e7")).isNull();
+        for (int i = 0; i < PrincipalLogins.MAX_PER_PRINCIPAL; i++) {
+            assertThat(change(login("a", "i" + i % PrincipalLogins.MAX_ISSUERS, "s" + i), "5ec2e7"))
+                    .isNull();
+        }
+        assertThat(change(login("a", "i0", "s0"), "5ec2e7")).as("a retry").isNull();
+        assertThat(change(login("a", "i0", "one more"), "5ec2e7")).isEqualTo(ErrorReason.LIMIT_REACHED);
+        assertThat(change(rules("b", Permission.READ, ""), "5ec2e7")).isNull();
+        assertThat(change(login("b", "one more", "s"), "5ec2e7")).isEqualTo(ErrorReason.LIMIT_REACHED);
+        assertThat(change(login("b", "i0", "s0"), "5ec2e7")).isEqualTo(ErrorReason.INVALID_FIELD);
+        assertThat(change(rules("a", Permission.ACQUIRE, ""), "5ec2e7")).isNull();
+        Changes changes = table.takeChanges();
+
+        LockTable restored = LockTable.restore(Limits.DEFAULT, changes.store(), changes.present(), NodeKeyspaces.ALL);
+
+        assertThat(AccessKeyspace.of(restored).principals())
+                .map(it -> it.getLoginsCount())
+                .containsExactly(PrincipalLogins.MAX_PER_PRINCIPAL, 0);
+    }
+
+    @Test
+    void a_login_is_an_unknown_change_as_long_as_an_older_node_can_be_a_member() {
+        LockTable older = new LockTable(Limits.DEFAULT, NodeKeyspaces.ALL);
+        List<Command> commands = List.of(
+                new Command.RaiseFeatureLevel(FeatureLevel.PROVIDER_LOGINS - 1),
+                new Command.OnKeyspace(
+                        "access",
+                        AccessKeyspace.encode(rules("a", Permission.READ, "").build(), 1, "5e")),
+                new Command.OnKeyspace(
+                        "access", AccessKeyspace.encode(login("a", "i", "s").build(), 1, "5e")));
+
+        commands.forEach(it -> {
+            var unused = older.apply(new Position(older.appliedIndex() + 1, 0, 0), List.of(it));
+        });
+
+        assertThat(AccessKeyspace.of(older).principals())
+                .map(it -> it.getLoginsCount())
+                .containsExactly(0);
     }
 
     @Test

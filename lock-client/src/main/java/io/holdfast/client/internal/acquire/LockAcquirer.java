@@ -19,6 +19,7 @@ import io.holdfast.v1.AcquireRequest;
 import io.holdfast.v1.GetLockRequest;
 import io.holdfast.v1.JobTerms;
 import io.holdfast.v1.LockServiceGrpc;
+import io.holdfast.v1.RequestTag;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -118,8 +119,8 @@ public final class LockAcquirer {
         List<String> names = List.of(request.name());
         WaitReport report = WaitReport.begin(names, router.cluster()::failures);
         boolean givesUpLater = isManaged && request.requestId().isEmpty();
-        return observed(names, request.requestId(), search, report, tag -> {
-            AcquireCalls one = new OneLockCalls(router, request, more, tag);
+        return observed(names, request.requestId(), search, report, (tag, asked) -> {
+            AcquireCalls one = new OneLockCalls(router, request, more, tag, asked);
             return new Attempt(one, request.owner(), names, request.ttl(), request.maxWait(), search, report)
                     .run(onWaiting, givesUpLater);
         });
@@ -133,27 +134,27 @@ public final class LockAcquirer {
                 request.wants().stream().map(LockSetRequest.Want::name).toList();
         WaitReport report = WaitReport.begin(names, router.cluster()::failures);
         boolean givesUpLater = isManaged && request.requestId().isEmpty();
-        return observed(names, request.requestId(), search, report, tag -> {
-            AcquireCalls set = new LockSetCalls(router, request, transactionId, tag);
+        return observed(names, request.requestId(), search, report, (tag, asked) -> {
+            AcquireCalls set = new LockSetCalls(router, request, transactionId, tag, asked);
             return new Attempt(set, request.owner(), names, request.ttl(), request.maxWait(), search, report)
                     .run(onWaiting, givesUpLater);
         });
     }
 
+    private interface ObservedAttempt {
+        Result run(RequestTag tag, ClientObserver.Asked asked) throws InterruptedException;
+    }
+
     /** Runs an attempt with a request tag, and tells the observer how it ends. */
     private Result observed(
-            List<String> names,
-            Optional<String> requestId,
-            Duration search,
-            WaitReport report,
-            RequestTags.Tagged<Result> attempt)
+            List<String> names, Optional<String> requestId, Duration search, WaitReport report, ObservedAttempt attempt)
             throws InterruptedException {
         ClientObserver.Asked asked = observer.asked(names);
         Result result;
         running.incrementAndGet();
         try {
             router.requireOpen();
-            result = tags.with(requestId, search, attempt);
+            result = tags.with(requestId, search, tag -> attempt.run(tag, asked));
         } catch (InterruptedException e) {
             InterruptedException explained = new InterruptedException("interrupted " + report.describe());
             explained.setStackTrace(e.getStackTrace());

@@ -1,5 +1,6 @@
 package io.holdfast.client.internal.acquire;
 
+import io.holdfast.client.ClientObserver;
 import io.holdfast.client.LockSetRequest;
 import io.holdfast.client.internal.connect.Router;
 import io.holdfast.client.internal.protocol.ProcessLabel;
@@ -22,11 +23,13 @@ import java.util.Optional;
 /** Acquires several locks, all or none. */
 final class LockSetCalls implements AcquireCalls {
     private final Router router;
+    private final ClientObserver.Asked asked;
     private final List<String> names;
     private final AcquireAllRequest request;
 
-    LockSetCalls(Router router, LockSetRequest wanted, long transactionId, RequestTag tag) {
+    LockSetCalls(Router router, LockSetRequest wanted, long transactionId, RequestTag tag, ClientObserver.Asked asked) {
         this.router = router;
+        this.asked = asked;
         this.names = wanted.wants().stream().map(LockSetRequest.Want::name).toList();
         AcquireAllRequest.Builder message = AcquireAllRequest.newBuilder()
                 .setOwner(RequestFields.owner(wanted.owner()))
@@ -34,6 +37,7 @@ final class LockSetCalls implements AcquireCalls {
                 .setTtlMs(LockAcquirer.ttlMillis(wanted.owner(), wanted.ttl()))
                 .setWaitMs(LockAcquirer.waitMillis(wanted.maxWait()))
                 .setOwnerLabel(ProcessLabel.or(wanted.label()))
+                .setTraceparent(asked.traceparent())
                 .setAllowDeadlock(wanted.allowsDeadlock())
                 .setTransactionId(transactionId);
         for (LockSetRequest.Want want : wanted.wants()) {
@@ -48,6 +52,9 @@ final class LockSetCalls implements AcquireCalls {
     public Reply send(Sender sender, long blockMillis) throws InterruptedException {
         AcquireAllRequest message = request.toBuilder().setBlockMs(blockMillis).build();
         AcquireAllResponse response = sender.call(LockServiceGrpc.getAcquireAllMethod(), message);
+        if (response.hasHolderTraceparent()) {
+            asked.metHolder(response.getHolderTraceparent());
+        }
         AnswerHeader header = response.getHeader();
         return switch (response.getResultCase()) {
             case GRANTED -> held(header, response.getGranted(), false);

@@ -3,9 +3,11 @@ package io.holdfast.client.internal.acquire;
 import io.holdfast.client.Acquisition;
 import io.holdfast.client.ClientObserver;
 import io.holdfast.client.Loss;
+import io.holdfast.guard.internal.GuardRefusals;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -13,6 +15,9 @@ import org.slf4j.LoggerFactory;
 /** Passes each call on to several observers. What they throw is logged, and does not affect a lock. */
 public record ObserverGroup(List<ClientObserver> observers) implements ClientObserver {
     private static final Logger LOG = LoggerFactory.getLogger(ObserverGroup.class);
+
+    /** The groups of all open clients. */
+    private static final List<ObserverGroup> LISTENING = new CopyOnWriteArrayList<>();
 
     private static <T> void each(List<T> observers, Consumer<T> call) {
         for (T observer : observers) {
@@ -29,6 +34,18 @@ public record ObserverGroup(List<ClientObserver> observers) implements ClientObs
         List<Asked> asked = new ArrayList<>();
         each(observers, it -> asked.add(it.asked(names)));
         return new Asked() {
+            @Override
+            public String traceparent() {
+                List<String> spans = new ArrayList<>();
+                each(asked, it -> spans.add(it.traceparent()));
+                return spans.stream().filter(it -> !it.isEmpty()).findFirst().orElse("");
+            }
+
+            @Override
+            public void metHolder(String traceparent) {
+                each(asked, it -> it.metHolder(traceparent));
+            }
+
             @Override
             public void granted(long token) {
                 each(asked, it -> it.granted(token));
@@ -49,6 +66,29 @@ public record ObserverGroup(List<ClientObserver> observers) implements ClientObs
     @Override
     public void held(String name) {
         each(observers, it -> it.held(name));
+    }
+
+    @Override
+    public Holding holding(List<String> names, long token) {
+        List<Holding> holdings = new ArrayList<>();
+        each(observers, it -> holdings.add(it.holding(names, token)));
+        return loss -> each(holdings, it -> it.ended(loss));
+    }
+
+    /** Passes the refusals of guards on to these observers, until {@link #stopListening} is called. */
+    public void listenToGuards() {
+        LISTENING.add(this);
+        GuardRefusals.reportTo((resource, token, newest) -> each(
+                LISTENING.stream()
+                        .flatMap(it -> it.observers.stream())
+                        .distinct()
+                        .toList(),
+                it -> it.writeRefused(resource, token, newest)));
+    }
+
+    /** Ends {@link #listenToGuards}. */
+    public void stopListening() {
+        LISTENING.remove(this); // removes only one of several equal groups
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.holdfast.client.internal.acquire;
 
+import io.holdfast.client.ClientObserver;
 import io.holdfast.client.LockRequest;
 import io.holdfast.client.internal.connect.Router;
 import io.holdfast.client.internal.protocol.ProcessLabel;
@@ -21,17 +22,20 @@ import java.util.Optional;
 /** Acquires one lock. */
 final class OneLockCalls implements AcquireCalls {
     private final Router router;
+    private final ClientObserver.Asked asked;
     private final AcquireRequest request;
 
     /** The message {@code more} has the fields that a {@link LockRequest} does not have. */
-    OneLockCalls(Router router, LockRequest wanted, AcquireRequest more, RequestTag tag) {
+    OneLockCalls(Router router, LockRequest wanted, AcquireRequest more, RequestTag tag, ClientObserver.Asked asked) {
         this.router = router;
+        this.asked = asked;
         this.request = more.toBuilder()
                 .setOwner(RequestFields.owner(wanted.owner()))
                 .setTag(tag)
                 .setTtlMs(LockAcquirer.ttlMillis(wanted.owner(), wanted.ttl()))
                 .setWaitMs(LockAcquirer.waitMillis(wanted.maxWait()))
                 .setOwnerLabel(ProcessLabel.or(wanted.label()))
+                .setTraceparent(asked.traceparent())
                 .setAllowDeadlock(wanted.allowsDeadlock())
                 .setName(RequestFields.text("name", wanted.name()))
                 .setTerms(RequestFields.terms(wanted.terms()))
@@ -42,6 +46,9 @@ final class OneLockCalls implements AcquireCalls {
     public Reply send(Sender sender, long blockMillis) throws InterruptedException {
         AcquireRequest message = request.toBuilder().setBlockMs(blockMillis).build();
         AcquireResponse response = sender.call(LockServiceGrpc.getAcquireMethod(), message);
+        if (response.hasHolderTraceparent()) {
+            asked.metHolder(response.getHolderTraceparent());
+        }
         AnswerHeader header = response.getHeader();
         return switch (response.getResultCase()) {
             case GRANTED -> held(header, response.getGranted(), false);

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 /** The first access token in a file. Reads the file again when it has changed. Thread safe. */
 public final class TokenFile implements Supplier<String> {
     /** Matches every valid access token. */
-    public static final Pattern FORM = Pattern.compile("[!-~]{16,256}");
+    public static final Pattern FORM = Pattern.compile("[!-~]{16,4096}");
 
     private static final Logger LOG = LoggerFactory.getLogger(TokenFile.class);
     private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);

@@ -208,15 +208,15 @@ public final class CommandMapper {
                 request.getToLabel());
     }
 
-    public Command.Revoke revoke(RevokeRequest request) {
-        return revoke(request, false);
+    public Command.Revoke revoke(RevokeRequest request, RequestProperties from) {
+        return revoke(request, from, false);
     }
 
-    public Command.Revoke revokeWithSession(RevokeRequest request) {
-        return revoke(request, true);
+    public Command.Revoke revokeWithSession(RevokeRequest request, RequestProperties from) {
+        return revoke(request, from, true);
     }
 
-    private Command.Revoke revoke(RevokeRequest request, boolean endsSession) {
+    private Command.Revoke revoke(RevokeRequest request, RequestProperties from, boolean endsSession) {
         RequestValidator fields = new RequestValidator();
         fields.bound("name", Bounds.name(request.getName()));
         fields.bound("if_token", Bounds.token(request.getIfToken()));
@@ -231,8 +231,24 @@ public final class CommandMapper {
                 identified(request.getTag()),
                 request.getGraceMs() * NANOS_PER_MILLI,
                 request.getReason(),
-                request.getBy(),
+                revoker(request.getBy(), from.caller().principal()),
                 endsSession);
+    }
+
+    /** Anybody can type any name, so the principal follows it. A name that leaves no room for that is shortened. */
+    private static String revoker(String typed, String principal) {
+        if (principal.isEmpty() || typed.equals(principal)) {
+            return typed;
+        }
+        if (typed.isBlank()) {
+            return principal;
+        }
+        String proof = " (principal " + principal + ")";
+        String name = typed;
+        while (Bounds.utf8Length(name) + proof.length() > Bounds.MAX_LABEL_BYTES) {
+            name = name.substring(0, name.offsetByCodePoints(name.length(), -1));
+        }
+        return name + proof;
     }
 
     public Command.RenewHold renew(RenewRequest request) {

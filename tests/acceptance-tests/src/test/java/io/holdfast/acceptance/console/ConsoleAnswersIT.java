@@ -7,12 +7,14 @@ import io.holdfast.acceptance.ports.ProtectedCluster;
 import io.holdfast.client.Acquisition;
 import io.holdfast.client.Grant;
 import io.holdfast.client.HoldfastClient;
+import io.holdfast.client.JobStart;
 import io.holdfast.client.LockRequest;
 import io.holdfast.client.LockSetRequest;
 import io.holdfast.client.Owner;
 import io.holdfast.client.SessionInfo;
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RealCluster;
+import io.holdfast.support.Checkout;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -97,6 +99,135 @@ final class ConsoleAnswersIT {
 
         awaitText("released, after a revocation by night-shift: it blocks the night run");
         open("#/events", "told to release by night-shift: it blocks the night run, token " + grant.token());
+    }
+
+    @Test
+    void a_revocation_needs_a_reason_that_fits_and_has_the_principal_beside_the_typed_name() throws Exception {
+        var unused = acquire(LockRequest.of("reports/named"));
+        open(lockPage("reports/named"), "Held by");
+
+        revoke("   ", 0);
+        awaitText("The reason has only spaces.");
+        browser.executeScript("document.querySelector('[name=reason]').value = '\\u{1F512}'.repeat(200)");
+        browser.findElement(By.name("by")).sendKeys("admin", Keys.ENTER);
+        awaitText("The reason has 800 bytes in UTF-8, and the limit is 512.");
+        browser.findElement(By.name("reason")).clear();
+        browser.findElement(By.name("reason")).sendKeys("stuck", Keys.ENTER);
+
+        awaitText("revoked by admin (principal night-shift): stuck");
+    }
+
+    @Test
+    void a_tab_stays_signed_in_at_no_console_that_it_has_left() {
+        open("#/nodes", "Its console");
+        click("Its console");
+        awaitText("Access token");
+        enterToken(token);
+        awaitText("Its console");
+        click("Sign out");
+        awaitText("You are signed out at this node.");
+
+        browser.navigate().back();
+
+        await().atMost(PATIENCE)
+                .until(() -> Objects.toString(browser.getCurrentUrl()).contains(serving.httpAddress()));
+        awaitText("Access token");
+        assertThat(text()).doesNotContain("night-shift");
+    }
+
+    @Test
+    void signing_out_leads_to_a_console_that_the_tab_has_reached_by_its_address() {
+        NodeProcess other = cluster.nodes().nodes().stream()
+                .filter(it -> !it.id().equals(serving.id()))
+                .findFirst()
+                .orElseThrow();
+        browser.get("http://" + other.httpAddress() + "/errors");
+        browser.executeScript("sessionStorage.setItem('holdfast-access-token', arguments[0])", token);
+        open("#/nodes", "Its console");
+        await().atMost(PATIENCE).until(() -> links("Its console").size() == 2);
+        awaitScript("return JSON.parse(sessionStorage.getItem('holdfast-other-consoles'))?.length === 2");
+
+        click("Sign out");
+        click("sign out at " + other.id());
+
+        await().atMost(PATIENCE)
+                .until(() -> Objects.toString(browser.getCurrentUrl()).endsWith(other.httpAddress() + "/#/"));
+        awaitText("Access token");
+        assertThat(browser.executeScript("return sessionStorage.getItem('holdfast-access-token')"))
+                .isNull();
+    }
+
+    @Test
+    void a_job_that_runs_again_shows_its_failure_is_no_election_and_warns_before_it_is_forgotten() throws Exception {
+        JobStart failing =
+                client.jobs().start("night/" + "long-name-".repeat(20), "host".repeat(60), Duration.ofDays(1));
+        LockRequest request = LockRequest.of("night/" + "long-name-".repeat(20)).withTtl(HOUR);
+        Grant first = ((Acquisition.Granted) failing.acquire(request, _ -> {})).grant();
+        var unusedRevocation = client.holds().revoke(request.name(), first.token(), Duration.ZERO, "it hangs", "");
+        var again = client.jobs()
+                .start(request.name(), "host".repeat(60), Duration.ofDays(1))
+                .acquire(LockRequest.of(request.name()).withTtl(HOUR), _ -> {});
+        assertThat(again).isInstanceOf(Acquisition.Granted.class);
+        Path file = Files.writeString(folder.resolve("token"), token);
+        ProcessBuilder periodic = new ProcessBuilder(
+                        Checkout.file("holdfast").toString(),
+                        "run",
+                        "daily",
+                        "--once-per",
+                        "1d",
+                        "--timeout",
+                        "1m",
+                        "--endpoints",
+                        serving.address().endpoint(),
+                        "--access-token-file",
+                        file.toString(),
+                        "true")
+                .inheritIO();
+        periodic.environment().put("HOLDFAST_BUILD", "never");
+        assertThat(periodic.start().waitFor()).isZero();
+
+        open("#/elections", "No leader is elected.");
+        open("#/jobs", "running since");
+        assertThat(text()).containsPattern("failed\\s+running since").contains("every 1 d");
+        awaitScript("const it = document.querySelector('.table'); return it.scrollWidth <= it.clientWidth");
+        click(request.name());
+        click("Forget…");
+        awaitText("It is running now, so the end of that run creates a new record");
+        var unused = client.jobs().forget(request.name());
+        click("Forget the job");
+        awaitText("was no longer recorded");
+        awaitScript("return document.activeElement.id === 'main'");
+    }
+
+    @Test
+    void the_places_of_a_queue_are_readable_on_a_phone() throws Exception {
+        var unused = acquire(LockRequest.of("queue/phone"));
+        var waiter = client.async()
+                .acquire(LockRequest.of("queue/phone").withTtl(HOUR).withMaxWait(HOUR));
+        setWidth(390);
+
+        open(lockPage("queue/phone"), "Queue (1)");
+
+        assertThat(browser.executeScript(
+                        "return document.querySelector('td.place').getBoundingClientRect().width > 30"))
+                .isEqualTo(true);
+        waiter.cancel(true);
+    }
+
+    @Test
+    void closing_a_session_records_the_reason_for_more_locks_than_one_answer_names() throws Exception {
+        SessionInfo session = client.sessions().open(HOUR, "importer");
+        String[] names = IntStream.range(100, 205).mapToObj(i -> "many/" + i).toArray(String[]::new);
+        var unused = client.acquireAll(LockSetRequest.of(names).withOwner(new Owner.Session(session.id())));
+        open("#/sessions?contains=importer", "importer");
+        click(session.id());
+
+        click("Close the session…");
+        click("Close the session");
+
+        awaitText("is closed. It held 105 locks.");
+        open(lockPage("many/204"), "its session was closed in the console");
+        open("#/sessions?contains=importer", "To end a ZooKeeper session or an etcd lease, revoke one of its locks.");
     }
 
     @Test
@@ -294,6 +425,15 @@ final class ConsoleAnswersIT {
             awaitText("The cluster");
             awaitText("by certificate; close the browser to sign out");
             assertThat(text()).contains(RealCluster.CLIENT_NAME).doesNotContain("Access token");
+            setWidth(1_280);
+            awaitScript(
+                    "return document.getElementById('state').offsetTop < document.querySelector('nav').offsetHeight");
+
+            click("Use a token");
+            enterToken(secure.createPrincipal("ops2", "admin"));
+            awaitText("ops2");
+            click("Sign out");
+            awaitText("by certificate");
         } finally {
             if (!browser.equals(usual)) {
                 browser.quit();
@@ -355,6 +495,10 @@ final class ConsoleAnswersIT {
                 .pollInterval(Duration.ofMillis(50))
                 .ignoreExceptionsInstanceOf(WebDriverException.class) // the page can be loading
                 .untilAsserted(() -> assertThat(text()).contains(text));
+    }
+
+    private static void awaitScript(String condition) {
+        await(condition).atMost(PATIENCE).until(() -> Objects.equals(true, browser.executeScript(condition)));
     }
 
     private static String text() {

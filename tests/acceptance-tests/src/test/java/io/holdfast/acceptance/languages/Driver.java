@@ -55,8 +55,14 @@ final class Driver implements AutoCloseable {
      * @param wrapper a command that prepares the process, and then replaces itself by its further arguments
      */
     Driver(Kind kind, String name, List<String> wrapper, Map<String, String> variables) {
-        ProcessBuilder builder =
-                process(Stream.concat(wrapper.stream(), command(kind).stream()).toList(), variables);
+        this(
+                kind,
+                name,
+                process(Stream.concat(wrapper.stream(), command(kind).stream()).toList(), variables));
+    }
+
+    /** Starts any program that answers each line with one line. */
+    Driver(Kind kind, String name, ProcessBuilder builder) {
         this.kind = kind;
         this.name = name;
         try {
