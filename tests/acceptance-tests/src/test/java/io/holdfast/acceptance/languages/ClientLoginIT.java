@@ -9,6 +9,7 @@ import io.holdfast.acceptance.ports.ProtectedCluster;
 import io.holdfast.cli.CommandInThisJvm;
 import io.holdfast.client.ClientTls;
 import io.holdfast.client.EventStream;
+import io.holdfast.client.HeldLock;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.client.LockRequest;
@@ -86,11 +87,13 @@ class ClientLoginIT {
         String next = issuer.token("other", "web", LATER);
 
         // Streams that begin now outlive their token. It is not shorter than the last one, so it counts as complete.
-        Instant end = Instant.now().plusSeconds(10);
+        Instant end = Instant.now().plusSeconds(15);
         replace(file, issuer.token("first", "web", end));
         try (HoldfastClient watcher = client(file);
                 EventStream events = watcher.watches().events(WatchRequest.ofName("shop/last"))) {
             events.begin();
+            HeldLock own = watcher.locks().hold(LockRequest.of("shop/own").withTtl(Duration.ofSeconds(TTL_SECONDS)));
+            Thread.sleep(Duration.ofSeconds(TTL_SECONDS / 2)); // each holder renews with this token
             issuer.publish("first", "other");
             replace(file, next);
             for (NodeProcess node : cluster.nodes().nodes()) {
@@ -109,6 +112,7 @@ class ClientLoginIT {
 
             drivers.forEach(
                     it -> assertThat(it.call("held shop/held*")).as("%s", it).isEqualToIgnoringCase("true"));
+            assertThat(own.isHeld()).isTrue();
             var unused = watcher.acquire(LockRequest.of("shop/last"));
             assertThat(events.next().name()).isEqualTo("shop/last");
             assertThat(holdfast(0, file, "auth whoami")).contains("shop");
