@@ -35,22 +35,34 @@ final class AuthorityChange {
 
     /** The steps, each with what the operator must do after it besides the setup of the hosts. */
     enum Step {
-        TRUST_BOTH("Step 1 of 3: everybody trusts the old and the new authority. Give tls/ca.pem to each application"
-                + " as its ca.pem, and the folder monitoring to Prometheus. Then repeat this command."),
-        NEW_CERTIFICATES("Step 2 of 3: the hosts have new keys and certificates. If applications have certificates,"
-                + " renew their folders with 'holdfast auth token NAME --dir DIR'. Then repeat this command."),
-        TRUST_ONLY_NEW("Step 3 of 3: only the new authority counts. Give tls/ca.pem to each application again, and the"
-                + " folder monitoring to Prometheus. Then restart the nodes one at a time, because open connections are"
-                + " not checked again.");
+        TRUST_BOTH(
+                1,
+                "everybody trusts the old and the new authority. Give tls/ca.pem to each application"
+                        + " as its ca.pem, and the folder monitoring to Prometheus. Then repeat this command."),
+        NEW_CERTIFICATES(
+                2,
+                "the hosts have new keys and certificates. If applications have certificates,"
+                        + " renew their folders with 'holdfast auth token NAME --dir DIR'. Then repeat this command."),
+        TRUST_ONLY_NEW(
+                3,
+                "only the new authority counts. Give tls/ca.pem to each application again, and the"
+                        + " folder monitoring to Prometheus. Then restart the nodes one at a time, because open connections are"
+                        + " not checked again.");
 
+        private final int number;
         private final String advice;
 
-        Step(String advice) {
+        Step(int number, String advice) {
+            this.number = number;
             this.advice = advice;
         }
 
+        int number() {
+            return number;
+        }
+
         String advice() {
-            return advice;
+            return "Step " + number + " of 3: " + advice;
         }
     }
 

@@ -141,7 +141,7 @@ public final class InitCommand implements Callable<ExitCode> {
                 .put("removed", result.removedIds())
                 .put(
                         "authorityStep",
-                        result.authorityStep().map(it -> it.ordinal() + 1).orElse(0))
+                        result.authorityStep().map(AuthorityChange.Step::number).orElse(0))
                 .put("outdated", result.outdated().stream().map(Path::toString).toList());
     }
 

@@ -13,6 +13,7 @@ import io.holdfast.statemachine.disk.Folders;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Objects;
 
 /**
  * A year with a cluster of three hosts, in which a holder keeps its lock until the restore at its end. It needs the
@@ -30,7 +31,8 @@ final class Year {
     static void liveThrough(TestHosts hosts) throws Exception {
         Year year = new Year(hosts);
         try (HoldfastClient client = hosts.client(year.app);
-                HeldLock held = client.tryLock(LockRequest.of("year/job").withTtl(Duration.ofMinutes(1)))) {
+                HeldLock held = Objects.requireNonNull(
+                        client.tryLock(LockRequest.of("year/job").withTtl(Duration.ofMinutes(1))))) {
             year.replaceDeadHost();
             year.growWhileOneIsDown();
             year.replaceTokenOfOperator();

@@ -316,7 +316,7 @@ public final class AccessKeyspace implements HostedKeyspace {
      * the budget, because an administrator must always be able to withdraw a token.
      */
     private void chargeNewPolicy(Budget budget) {
-        long elements = times.ids().size() + members.all().size();
+        long elements = (long) times.ids().size() + members.all().size();
         for (Principal principal : principals.values()) {
             elements += 1L + principal.getTokensCount() + principal.getPermissionsCount() + principal.getLoginsCount();
         }

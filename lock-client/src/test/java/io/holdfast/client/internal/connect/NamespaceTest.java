@@ -36,6 +36,7 @@ class NamespaceTest {
             "blocker_label",
             "by",
             "description",
+            "key",
             "keys",
             "kind",
             "cluster",
