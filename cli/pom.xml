@@ -196,7 +196,7 @@
           </execution>
           <!-- One training for all tests that start the command, here and in later modules. -->
           <execution>
-            <id>command-cache</id>
+            <id>caches</id>
             <phase>pre-integration-test</phase>
             <goals>
               <goal>exec</goal>
@@ -205,12 +205,12 @@
               <skip>${skipITs}</skip>
               <executable>${project.basedir}/../holdfast</executable>
               <arguments>
-                <argument>--version</argument>
+                <argument>make-caches</argument>
+                <argument>--quick</argument>
               </arguments>
               <environmentVariables>
                 <HOLDFAST_BUILD>never</HOLDFAST_BUILD>
                 <HOLDFAST_JAVA_HOME>${java.home}</HOLDFAST_JAVA_HOME>
-                <HOLDFAST_WAIT_FOR_ARCHIVES>true</HOLDFAST_WAIT_FOR_ARCHIVES>
               </environmentVariables>
             </configuration>
           </execution>

@@ -249,8 +249,6 @@ spec:
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }
             - { name: HOLDFAST_SERVER_OPTS, value: "-Xmx512m" }
-            # The first start of each version creates the AOT cache on the volume, before the node starts.
-            - { name: HOLDFAST_WAIT_FOR_ARCHIVES, value: "true" }
             # For "kubectl exec".
             - { name: HOLDFAST_ENDPOINTS, value: "holdfast-0.holdfast.holdfast.svc.cluster.local:7401,holdfast-1.holdfast.holdfast.svc.cluster.local:7401,holdfast-2.holdfast.holdfast.svc.cluster.local:7401" }
             - { name: HOLDFAST_TLS_CA, value: /etc/holdfast/tls/ca.crt }

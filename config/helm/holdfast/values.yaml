@@ -60,10 +60,6 @@ resources:
   requests: { cpu: 500m, memory: 1Gi }
   limits: { memory: 1Gi }
 
-# Whether a pod creates the AOT cache, which makes a node faster after each start. This delays the first start of each
-# version by about a minute.
-aotCache: true
-
 # The format of the log: text or json.
 logFormat: text
 

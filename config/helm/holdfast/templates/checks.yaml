@@ -23,7 +23,7 @@
 {{- end }}
 {{- end }}
 
-{{- $valueFor := dict "HOLDFAST_SERVER_OPTS" "javaOptions" "HOLDFAST_LOG_FORMAT" "logFormat" "HOLDFAST_WAIT_FOR_ARCHIVES" "aotCache" }}
+{{- $valueFor := dict "HOLDFAST_SERVER_OPTS" "javaOptions" "HOLDFAST_LOG_FORMAT" "logFormat" }}
 {{- $own := list "POD_NAME" "JOB" "HOLDFAST_ENDPOINTS" "HOLDFAST_TLS_CA" "HOLDFAST_TLS_CERTIFICATE" "HOLDFAST_TLS_KEY" "HOLDFAST_ACCESS_TOKEN_FILE" }}
 {{- range .Values.extraEnv }}
 {{- if hasKey $valueFor .name }}

@@ -38,10 +38,6 @@ spec:
             {{- if eq (toString .Values.logFormat) "json" }}
             - { name: HOLDFAST_LOG_FORMAT, value: json }
             {{- end }}
-            {{- if .Values.aotCache }}
-            # The first start of each version creates the AOT cache on the volume, before the node starts.
-            - { name: HOLDFAST_WAIT_FOR_ARCHIVES, value: "true" }
-            {{- end }}
             # For "kubectl exec".
             {{- include "holdfast.variables" . | nindent 12 }}
           ports:

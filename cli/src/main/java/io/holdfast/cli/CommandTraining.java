@@ -7,18 +7,18 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Runs the most common commands once, while the JVM records what they need for the {@link CommandCache}. */
+/** Runs the most common commands once, while the JVM records what they need for one of the {@link Caches}. */
 final class CommandTraining {
     private static final List<String> ON_A_CLUSTER = List.of(
-            "acquire a --owner me --ttl 10m",
-            "acquire b --wait 1s --ttl 10m",
-            "renew a --owner me",
-            "get a",
-            "why a",
+            "acquire NAME --owner me --ttl 10m",
+            "acquire NAME-held --wait 1s --ttl 10m",
+            "renew NAME --owner me",
+            "get NAME",
+            "why NAME",
             "list",
-            "list a",
-            "release a --owner me",
-            "history a",
+            "list NAME",
+            "release NAME --owner me",
+            "history NAME",
             "jobs",
             "cluster status");
 
@@ -27,43 +27,44 @@ final class CommandTraining {
     /**
      * Exits with 0 if all commands have succeeded.
      *
-     * @param arguments the endpoints of a cluster without TLS; those of one with TLS; the folder with the files for
-     *     that one; the program for {@code run}, which gets the last words of this process. Without arguments, it runs
-     *     only what needs no cluster
+     * @param arguments the name of the cache; the endpoints of a cluster without TLS; those of one with TLS; the folder
+     *     with the files for that one; the program for {@code run}, which gets the last words of this process
      */
     public static void main(String[] arguments) {
         Optional<JobWatchdog> watchdog = JobWatchdog.current();
         HostZone.use();
-        run("--version", List.of());
-        run("--help", List.of());
-        if (arguments.length == 0) {
+        String cache = arguments[0];
+        if (cache.equals("small")) {
+            run("--version", List.of());
+            run("--help", List.of());
             Subreaper.train();
             System.exit(0);
         }
-        List<String> plain = List.of("--endpoints", arguments[0], "--timeout", "2m");
-        List<String> secure = List.of(
-                "--endpoints=" + arguments[1],
-                "--timeout=2m",
-                "--tls-ca=" + arguments[2] + "/ca.pem",
-                "--tls-certificate=" + arguments[2] + "/node.pem",
-                "--tls-key=" + arguments[2] + "/node.key",
-                "--access-token-file=" + arguments[2] + "/token");
-
-        run("acquire --help", List.of());
+        List<String> plain = List.of("--endpoints", arguments[1], "--timeout", "2m");
         for (String command : ON_A_CLUSTER) {
-            run(command, plain);
-            run(command + " -o json", secure);
+            run(command.replace("NAME", cache), plain);
         }
-        for (String endpoint : arguments[0].split(",", -1)) { // some are followers
-            run("acquire " + endpoint + " --timeout 2m --endpoints " + endpoint, List.of());
+        for (String endpoint : arguments[1].split(",", -1)) { // some are followers
+            run("acquire " + cache + endpoint + " --timeout 2m -o json --endpoints " + endpoint, List.of());
         }
-        run("list -o json", plain);
-        run("list", secure);
-        run("acquire b", plain, 1); // the lock is held
+        run("acquire " + cache + "-held", plain, 1);
+        if (cache.equals("full")) {
+            List<String> secure = List.of(
+                    "--endpoints=" + arguments[2],
+                    "--timeout=2m",
+                    "--tls-ca=" + arguments[3] + "/ca.pem",
+                    "--tls-certificate=" + arguments[3] + "/node.pem",
+                    "--tls-key=" + arguments[3] + "/node.key",
+                    "--access-token-file=" + arguments[3] + "/token");
+            for (String command : ON_A_CLUSTER) {
+                run(command + " -o json", secure);
+            }
+            run("acquire --help", List.of());
+        }
         if (watchdog.isPresent()) {
             run(
                     "run job --schedule @daily --max-time 2h -E 0",
-                    Stream.concat(plain.stream(), Stream.of(arguments[3])).toList());
+                    Stream.concat(plain.stream(), Stream.of(arguments[4])).toList());
             watchdog.get().exit(0);
         }
         System.exit(0);

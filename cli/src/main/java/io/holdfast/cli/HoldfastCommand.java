@@ -61,7 +61,7 @@ final class HoldfastCommand {
     private static final List<String> OWN_OPTIONS = List.of("--help", "-h", "--version", "-V");
 
     /** The subcommands, in the order in which the help shows them. */
-    private static final List<Map.Entry<String, Class<?>>> SUBCOMMANDS = List.of(
+    static final List<Map.Entry<String, Class<?>>> SUBCOMMANDS = List.of(
             Map.entry("server", ServerCommand.class),
             Map.entry("up", UpCommand.class),
             Map.entry("down", DownCommand.class),
@@ -100,6 +100,8 @@ final class HoldfastCommand {
             Map.entry("restore", RestoreCommand.class),
             Map.entry("guard", GuardCommand.class),
             Map.entry("completion", CompletionCommand.class),
+            Map.entry("make-caches", MakeCachesCommand.class),
+            Map.entry("make-package", MakePackageCommand.class),
             Map.entry(ConnectionCommand.NAME, ConnectionCommand.class));
 
     /** {@return the names of all subcommands} */

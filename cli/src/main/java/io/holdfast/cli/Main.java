@@ -64,10 +64,7 @@ public final class Main {
             if (ownsJvm) {
                 TransportStart.beginFor(words);
             }
-            CommandLine line = commandLine(words);
-            line.setExecutionExceptionHandler((e, command, parsed) -> report(e, wantsJson(words)));
-            line.setParameterExceptionHandler((e, args) -> report(e, wantsJson(words)));
-            return line.execute(WordOrder.subcommandSecond(line, words).toArray(String[]::new));
+            return execute(words);
         } catch (CommandFailure e) {
             return report(e, wantsJson(List.of(arguments)));
         } catch (Error e) { // picocli handles only exceptions; without this, the exit code would be 1, "not obtained"
@@ -79,19 +76,34 @@ public final class Main {
         CommandLine line = new CommandLine(new HoldfastCommand());
         HoldfastCommand.addSubcommands(line, words);
         HelpText.use(line);
-        line.setCaseInsensitiveEnumValuesAllowed(true)
-                .setExpandAtFiles(false) // names and arguments of CMD can begin with @
+        return withParserSettings(line)
                 .setOut(new PrintWriter(Printer.out(), true, StandardCharsets.UTF_8))
                 .setErr(new PrintWriter(Printer.err(), true, StandardCharsets.UTF_8));
-        line.setExitCodeExceptionMapper(e -> ExitCode.INTERNAL.code());
-        line.setExecutionStrategy(parsed -> exitCode(new CommandLine.RunLast(), parsed));
-        return line;
     }
 
-    private static int exitCode(CommandLine.RunLast strategy, ParseResult parsed) {
-        int code = strategy.execute(parsed);
-        Object result = parsed.asCommandLineList().getLast().getExecutionResult();
-        return result instanceof ExitCode exit ? exit.code() : code;
+    /** Applies to the subcommands that have been added. */
+    static CommandLine withParserSettings(CommandLine line) {
+        return line.setCaseInsensitiveEnumValuesAllowed(true)
+                .setExpandAtFiles(false); // names and arguments of CMD can begin with @
+    }
+
+    static ParseResult parse(CommandLine line, List<String> words) {
+        return line.parseArgs(WordOrder.subcommandSecond(line, words).toArray(String[]::new));
+    }
+
+    private static int execute(List<String> words) {
+        try {
+            ParseResult parsed = StoredModels.parse(words).orElseGet(() -> parse(commandLine(words), words));
+            int code = new CommandLine.RunLast().execute(parsed);
+            Object result = parsed.asCommandLineList().getLast().getExecutionResult();
+            return result instanceof ExitCode exit ? exit.code() : code;
+        } catch (ParameterException e) {
+            return report(e, wantsJson(words));
+        } catch (CommandLine.ExecutionException e) {
+            return report(e.getCause() instanceof Exception cause ? cause : e, wantsJson(words));
+        } catch (RuntimeException e) {
+            return report(e, wantsJson(words));
+        }
     }
 
     private static int report(Exception e, boolean json) {

@@ -5,11 +5,9 @@ import io.holdfast.server.config.HostPort;
 import io.holdfast.server.config.MemberConfig;
 import io.holdfast.server.node.ForegroundNode;
 import io.holdfast.statemachine.port.Ports;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -38,16 +36,15 @@ final class TrainingNodes {
     /**
      * Starts nodes, runs a load, and stops them.
      *
-     * @param configurations the text for each node, by the name of its file in the folder
+     * @param configurations the file of each node
      * @return the highest exit code of the nodes
      */
-    static int run(Path folder, Map<String, String> configurations, Work load) throws Exception {
+    static int run(List<Path> configurations, Work load) throws Exception {
         List<Consumer<String>> signalHandlers = new CopyOnWriteArrayList<>();
         List<Future<Integer>> codes = new ArrayList<>();
         try (ExecutorService nodes = Executors.newCachedThreadPool()) {
             try {
-                for (Map.Entry<String, String> node : configurations.entrySet()) {
-                    Path config = Files.writeString(folder.resolve(node.getKey() + ".yaml"), node.getValue());
+                for (Path config : configurations) {
                     codes.add(
                             nodes.submit(() -> ForegroundNode.run(config, false, Printer.err(), signalHandlers::add)));
                 }

@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
@@ -81,10 +82,11 @@ public record CommandLineRun(int code, String out, String err) {
         List<String> line = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "@" + ClassPaths.LIB.resolve("command.options"),
-                "-XX:AOTCache=" + ClassPaths.CACHE,
                 "-cp",
                 classPath,
                 Main.class.getName()));
+        ClassPaths.CACHES.ifPresent(
+                it -> line.addAll(2, List.of("-XX:AOTCache=" + it.resolve("full.aot"), "-Dholdfast.caches=" + it)));
         line.addAll(List.of(arguments));
         return new ProcessBuilder(line).start();
     }
@@ -97,9 +99,18 @@ public record CommandLineRun(int code, String out, String err) {
         static final Path LIB = Path.of("target/holdfast/lib").toAbsolutePath();
         static final String CLIENT = entries(SERVER.asPredicate().negate());
         static final String ALL = entries(jar -> true) + File.pathSeparator + LIB.resolve("certificates/*");
-        static final Path CACHE = LIB.resolveSibling("command-" + System.getProperty("java.version") + "-"
-                        + lines("build-id").getFirst().split(" ", 2)[0])
-                .resolve("main.aot");
+        static final Optional<Path> CACHES = caches();
+
+        private static Optional<Path> caches() {
+            try {
+                Path caches = new Installation(LIB.resolve("..").normalize(), Path.of("")).caches();
+                return Optional.of(caches)
+                        .filter(it -> it.resolve("full.aot").toFile().lastModified()
+                                >= LIB.toFile().lastModified());
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
 
         /** Starts with the jars for which the cache was created. */
         private static String entries(Predicate<String> isNeeded) {

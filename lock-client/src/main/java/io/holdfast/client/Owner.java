@@ -1,6 +1,7 @@
 package io.holdfast.client;
 
 import java.util.Locale;
+import java.util.Objects;
 import java.util.UUID;
 
 /** The owner that holds a lock or waits for it. */
@@ -10,7 +11,18 @@ public sealed interface Owner {
      *
      * @param id 1 to 256 bytes of UTF-8 without control characters; two processes must not use the same id
      */
-    record OneShot(String id) implements Owner {}
+    record OneShot(String id) implements Owner {
+        // For its own versions of these two methods, the JVM would generate classes in each short command.
+        @Override
+        public boolean equals(Object other) {
+            return other instanceof OneShot it && Objects.equals(id, it.id);
+        }
+
+        @Override
+        public int hashCode() {
+            return Objects.hashCode(id);
+        }
+    }
 
     /**
      * A session: all its locks and places in queues have one lease.

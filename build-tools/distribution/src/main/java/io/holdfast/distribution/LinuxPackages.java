@@ -14,6 +14,7 @@ import com.google.cloud.tools.jib.api.buildplan.Port;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -28,8 +29,8 @@ import java.util.spi.ToolProvider;
 import java.util.stream.Stream;
 
 /**
- * Builds the Debian package and the container image from the files of the archive. Both contain a Java runtime with the
- * modules that Holdfast needs.
+ * Builds the Debian packages and the container image from the files of the archive. Each contains a Java runtime with
+ * the modules that it needs, and the AOT caches for that runtime.
  *
  * <p>This needs Debian or Ubuntu: the image has no base image, and gets the C library and the shell of this machine.
  */
@@ -46,7 +47,7 @@ final class LinuxPackages {
     private static final List<String> SYSTEM_PACKAGES =
             List.of("libc6", "libgcc-s1", "libstdc++6", "dash", "coreutils");
 
-    /** The programs of coreutils with which the launcher creates and finds the AOT cache of a node. */
+    /** The programs of coreutils that the scripts of the Helm chart and people in a container can use. */
     private static final List<String> TOOLS = List.of("cat", "cksum", "mkdir", "mv", "nice", "rm", "sync");
 
     /**
@@ -74,7 +75,7 @@ final class LinuxPackages {
     }
 
     /**
-     * Builds both packages in the folder {@code target} of this module.
+     * Builds the packages in the folder {@code target} of this module.
      *
      * @param arguments the folder of this module; the version; the time that all files in the packages get
      */
@@ -83,8 +84,10 @@ final class LinuxPackages {
         String architecture = packages.run("dpkg", "--print-architecture").strip();
         packages.layOutFiles();
         packages.buildRuntime();
-        packages.buildDebianPackage(architecture);
-        packages.buildImage(architecture);
+        Path caches = packages.createCaches();
+        packages.buildDebianPackage("holdfast", packages.root, architecture);
+        packages.buildDebianPackage("holdfast-jobs", packages.layOutFilesForJobs(), architecture);
+        packages.buildImage(architecture, caches);
     }
 
     /** Copies the files of the archive to the places where Debian expects them. */
@@ -129,14 +132,47 @@ final class LinuxPackages {
         if (code != 0) {
             throw new IllegalStateException("jlink failed with code " + code + ": " + output);
         }
-        // Class archives shorten each start without an AOT cache: one for commands, and one for the object headers of
-        // nodes.
-        String java = runtime.resolve("bin/java").toString();
-        run(java, "-Xshare:dump");
-        run(java, "-Xshare:dump", "-XX:+UseCompactObjectHeaders");
+        // Without its class archive, the JVM would be very slow with options that do not fit the AOT caches.
+        run(runtime.resolve("bin/java").toString(), "-Xshare:dump");
     }
 
-    private void buildDebianPackage(String architecture) throws IOException, InterruptedException {
+    /** {@return the folder with the AOT caches} */
+    private Path createCaches() throws IOException, InterruptedException {
+        Path app = root.resolve("usr/lib/holdfast");
+        // The JVM can refuse a cache if the jars have other times than during the training.
+        run("find", app.resolve("lib").toString(), "-exec", "touch", "--date=@" + time.getEpochSecond(), "{}", "+");
+        run("env", "-i", "PATH=/usr/bin:/bin", root + "/usr/bin/holdfast", "make-caches");
+        Files.delete(app.resolve("caches.lock"));
+        try (DirectoryStream<Path> folders = Files.newDirectoryStream(app, "caches-*")) {
+            return folders.iterator().next();
+        }
+    }
+
+    /** {@return the root of the package for hosts that only run jobs} */
+    private Path layOutFilesForJobs() throws IOException, InterruptedException {
+        Path jobs = target.resolve("linux-jobs");
+        run("rm", "-rf", jobs.toString());
+        copy(module.resolve("src/main/deb-jobs"), jobs);
+        for (String folder : List.of("usr/bin", "usr/share/man", "usr/share/bash-completion")) {
+            copy(root.resolve(folder), jobs.resolve(folder));
+        }
+        for (String file : List.of("copyright", "NOTICE", "THIRD-PARTY.txt")) {
+            copy(root.resolve("usr/share/doc/holdfast/" + file), jobs.resolve("usr/share/doc/holdfast-jobs/" + file));
+        }
+        run(
+                "env",
+                "-i",
+                "PATH=/usr/bin:/bin",
+                "HOLDFAST_JAVA_HOME=" + System.getProperty("java.home"), // it has jlink
+                root + "/usr/bin/holdfast",
+                "make-package",
+                "--jobs-only",
+                jobs + "/usr/lib/holdfast");
+        return jobs;
+    }
+
+    private void buildDebianPackage(String name, Path root, String architecture)
+            throws IOException, InterruptedException {
         String debianVersion = version.replace('-', '~'); // so a snapshot or candidate sorts before its release
         Path control = root.resolve("DEBIAN/control");
         long kibibytes;
@@ -152,25 +188,23 @@ final class LinuxPackages {
         Files.delete(control); // it is a link to the source
         Files.writeString(control, fields);
         // The download commands of the manual use the same version for all files.
-        String name = "holdfast_" + version + "_" + architecture + ".deb";
+        String file = name + "_" + version + "_" + architecture + ".deb";
         run(
                 "dpkg-deb",
                 "--root-owner-group",
                 "-Zgzip",
                 "--build",
                 root.toString(),
-                target.resolve(name).toString());
+                target.resolve(file).toString());
     }
 
-    private void buildImage(String architecture) throws Exception {
+    private void buildImage(String architecture, Path caches) throws Exception {
         Path system = target.resolve("image");
         run("rm", "-rf", system.toString());
         copySystemFiles(system);
         copy(module.resolve("src/main/image"), system);
         Files.createDirectories(system.resolve("tmp"));
         Files.createDirectories(system.resolve(DATA.substring(1)));
-
-        Path cache = createCommandCache();
 
         Path file = target.resolve("holdfast-" + version + "-image.tar");
         Files.deleteIfExists(file);
@@ -183,19 +217,11 @@ final class LinuxPackages {
                 .addFileEntriesLayer(
                         layer("runtime", root.resolve("usr/lib/holdfast/runtime"), "/usr/lib/holdfast/runtime"))
                 .addFileEntriesLayer(layer("libraries", root.resolve("usr/lib/holdfast/lib"), "/usr/lib/holdfast/lib"))
-                .addFileEntriesLayer(layer("cache", cache, "/usr/lib/holdfast/" + cache.getFileName()))
+                .addFileEntriesLayer(layer("caches", caches, "/usr/lib/holdfast/" + caches.getFileName()))
                 .addFileEntriesLayer(layer("command", root.resolve("usr/bin"), "/usr/bin"))
                 .addFileEntriesLayer(
                         layer("licenses", root.resolve("usr/share/doc/holdfast"), "/usr/share/doc/holdfast"))
-                .setEnvironment(Map.of(
-                        "PATH",
-                        "/usr/bin:/bin",
-                        "LC_ALL",
-                        "C.UTF-8",
-                        "HOME",
-                        DATA,
-                        "HOLDFAST_CACHE",
-                        DATA + "/aot-cache"))
+                .setEnvironment(Map.of("PATH", "/usr/bin:/bin", "LC_ALL", "C.UTF-8", "HOME", DATA))
                 .setUser(IMAGE_USER)
                 .setWorkingDirectory(AbsoluteUnixPath.get(DATA))
                 .setVolumes(AbsoluteUnixPath.get(DATA))
@@ -207,28 +233,6 @@ final class LinuxPackages {
                         .setBaseImageLayersCache(target.resolve("jib"))
                         .setApplicationLayersCache(target.resolve("jib")));
         addDockerIndex(file, tag);
-    }
-
-    /**
-     * {@return the folder with the AOT cache of commands}, which the image contains because a container is short-lived.
-     */
-    private Path createCommandCache() throws IOException, InterruptedException {
-        Path app = root.resolve("usr/lib/holdfast");
-        // The JVM can refuse a cache if the jars have other times than during the training.
-        run("find", app.resolve("lib").toString(), "-exec", "touch", "--date=@" + time.getEpochSecond(), "{}", "+");
-        run(
-                "env",
-                "-i",
-                "PATH=/usr/bin:/bin",
-                "HOLDFAST_WAIT_FOR_ARCHIVES=true",
-                root + "/usr/bin/holdfast",
-                "--version");
-        try (Stream<Path> folders = Files.list(app)) {
-            return folders.filter(it -> Files.exists(it.resolve("complete")))
-                    .findFirst()
-                    .orElseThrow(() ->
-                            new IOException("the AOT cache was not created; see " + app + "/command-*/attempt-*/log"));
-        }
     }
 
     /** Adds the index that {@code docker load} needs before Docker 29. The image specification allows more files. */

@@ -23,16 +23,11 @@ import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.ResourceLock;
-import org.junit.jupiter.api.parallel.Resources;
 
 /** The packages, unpacked and used outside the checkout. */
 @Tag("extended") // CI has InstallIT for the launcher outside a checkout
 class PackagesIT {
     private static final Path TARGET = Path.of("target").toAbsolutePath();
-
-    /** Otherwise the first command would train an AOT cache beyond the end of the test. */
-    private static final String NO_CACHE = "-Xshare:auto";
 
     private static final int PORT_IN_USE = 2;
     private static final int MAX_STARTS = 5;
@@ -66,17 +61,27 @@ class PackagesIT {
         run("dpkg-deb", "-x", built("holdfast_*.deb"), folder.toString());
         Path command = folder.resolve("usr/bin/holdfast");
 
+        assertThat(run("env", "-i", "PATH=/usr/bin:/bin", "sh", "-x", command.toString(), "--version"))
+                .contains(folder + "/usr/lib/holdfast/runtime/bin/java");
+        assertThat(run("env", "HOLDFAST_SERVER_OPTS=-Xlog:class+load", command.toString(), "server", "--help"))
+                .contains("io.holdfast.etcd.server.LockCall source: shared");
+        tryCluster(command, "HOME=" + folder);
+    }
+
+    @Test
+    void the_package_for_jobs_has_its_own_java_and_its_aot_cache() throws Exception {
+        run("dpkg-deb", "-x", built("holdfast-jobs_*.deb"), folder.toString());
+
         assertThat(run(
                         "env",
                         "-i",
                         "PATH=/usr/bin:/bin",
-                        "HOLDFAST_COMMAND_OPTS=" + NO_CACHE,
-                        "sh",
-                        "-x",
-                        command.toString(),
-                        "--version"))
-                .contains(folder + "/usr/lib/holdfast/runtime/bin/java");
-        tryCluster(command, "HOME=" + folder);
+                        "HOLDFAST_COMMAND_OPTS=-Xlog:class+load",
+                        folder + "/usr/bin/holdfast",
+                        "run",
+                        "--help"))
+                .contains("io.holdfast.cli.lock.RunCommand source: shared", "Usage: holdfast run");
+        assertThat(folder.resolve("usr/lib/holdfast/lib")).isDirectoryNotContaining("glob:**/{rocksdb,ratis,netty}*");
     }
 
     @Test
@@ -137,11 +142,9 @@ class PackagesIT {
     }
 
     @Test
-    @Tag("nightly") // trains for a minute
-    @ResourceLock(Resources.GLOBAL) // the training has the lowest priority, so other tests would starve it
-    void the_image_creates_its_aot_cache() throws Exception {
-        assertThat(checkInImage(List.of("HOLDFAST_WAIT_FOR_ARCHIVES=true", "HOLDFAST_SERVER_OPTS=-Xlog:class+load")))
-                .contains("creating the AOT cache", "io.holdfast.etcd.server.LockCall source: shared", "is valid");
+    void a_node_in_the_image_starts_from_its_aot_cache() throws Exception {
+        assertThat(checkInImage(List.of("HOLDFAST_SERVER_OPTS=-Xlog:class+load")))
+                .contains("io.holdfast.etcd.server.LockCall source: shared", "is valid");
     }
 
     private String checkInImage(List<String> variables) throws Exception {
@@ -176,16 +179,7 @@ class PackagesIT {
 
     /** Starts a node, and acquires and releases a lock. */
     private void tryCluster(Path command, String variable) throws Exception {
-        // Otherwise `up` would train an AOT cache beyond the end of the test.
-        String noCache = "HOLDFAST_SERVER_OPTS=-XX:TieredStopAtLevel=1";
-        List<String> holdfast = List.of(
-                "env",
-                "-i",
-                "PATH=/usr/bin:/bin",
-                noCache,
-                "HOLDFAST_COMMAND_OPTS=" + NO_CACHE,
-                variable,
-                command.toString());
+        List<String> holdfast = List.of("env", "-i", "PATH=/usr/bin:/bin", variable, command.toString());
         String data = folder.resolve("cluster").toString();
         String port = "";
         int code = PORT_IN_USE;
@@ -256,7 +250,6 @@ class PackagesIT {
     private Process start(String... command) throws Exception {
         ProcessBuilder builder =
                 new ProcessBuilder(command).directory(folder.toFile()).redirectErrorStream(true);
-        builder.environment().put("HOLDFAST_COMMAND_OPTS", NO_CACHE);
         Process process = builder.start();
         process.getOutputStream().close();
         return process;

@@ -248,7 +248,6 @@ class ThreeHostsIT {
                 "-i",
                 "PATH=/usr/bin:/bin",
                 "HOME=" + folder,
-                "HOLDFAST_COMMAND_OPTS=-Xshare:auto", // no training of an AOT cache beyond the end of the test
                 "HOLDFAST_ENDPOINTS=" + endpoints(),
                 "HOLDFAST_TLS_CA=" + folder.resolve("ca.pem"),
                 "HOLDFAST_TLS_CERTIFICATE=" + folder.resolve("client.pem"),

@@ -43,11 +43,10 @@ record LocalNode(Path folder, String id, int clientPort, int raftPort, int httpP
 
     private static final String HOST = "127.0.0.1";
 
-    /** The launcher sets it, so that these nodes run with the same options as 'holdfast server'. */
-    private static final String OPTIONS_PROPERTY = "holdfast.server.options";
+    /** Only for a process that the launcher has not started. */
+    private static final List<String> DEFAULT_OPTIONS =
+            List.of("-Xmx512m", "-XX:+ExitOnOutOfMemoryError", "--enable-native-access=ALL-UNNAMED");
 
-    private static final String DEFAULT_OPTIONS =
-            "-Xmx512m -XX:+ExitOnOutOfMemoryError --enable-native-access=ALL-UNNAMED";
     private static final int HIGHEST_PORT = 65_535;
     private static final int TAIL_BYTES = 16_384;
     private static final int CONNECT_TIMEOUT_MILLIS = 200;
@@ -210,13 +209,9 @@ record LocalNode(Path folder, String id, int clientPort, int raftPort, int httpP
         List<String> session = Executables.ownSession()
                 .or(() -> Executables.find("nohup").map(nohup -> List.of(nohup.toString())))
                 .orElse(List.of());
-        List<String> options = Arrays.asList(
-                System.getProperty(OPTIONS_PROPERTY, DEFAULT_OPTIONS).strip().split("\\s+", -1));
-        ProcessBuilder node = JavaProcess.builder(
-                session, options, "io.holdfast.cli.Main", List.of("server", "--config", config().toString()));
-        // Netty would load Bouncy Castle, which the launcher has put last.
-        node.environment()
-                .computeIfPresent("CLASSPATH", (_, jars) -> jars.replaceAll(":[^:]*/lib/certificates/[^:/]*", ""));
+        List<String> arguments = List.of("server", "--config", config().toString());
+        ProcessBuilder node = JavaProcess.launcher(session, arguments)
+                .orElseGet(() -> JavaProcess.builder(session, DEFAULT_OPTIONS, "io.holdfast.cli.Main", arguments));
         Process process = node.directory(folder.toFile())
                 .redirectInput(new File("/dev/null"))
                 .redirectErrorStream(true)

@@ -5,6 +5,7 @@ import io.holdfast.cli.output.Printer;
 import io.holdfast.cli.process.Signals;
 import io.holdfast.server.node.ForegroundNode;
 import io.holdfast.server.output.ProcessOutput;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -83,6 +84,8 @@ public final class ServerCommand implements Callable<Integer> {
             return ForegroundNode.prepareRejoin(config, Printer.err());
         }
         ProcessOutput.install();
+        // Ratis needs this later, and it takes a tenth of the start.
+        Thread.ofPlatform().daemon().name("holdfast-warm-up").start(ManagementFactory::getPlatformMBeanServer);
         NodeResolver.enable();
         return ForegroundNode.run(
                 config, isRejoining, System.err, handler -> Signals.handle(List.of("TERM", "INT", "HUP"), handler));

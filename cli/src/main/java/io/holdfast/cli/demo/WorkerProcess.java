@@ -34,8 +34,7 @@ final class WorkerProcess implements AutoCloseable {
                         "-XX:TieredStopAtLevel=1",
                         "-XX:+UseSerialGC",
                         "-XX:-UsePerfData",
-                        "-Dslf4j.internal.verbosity=ERROR",
-                        "-Dlogback.configurationFile=io/holdfast/cli/demo/no-log.xml"),
+                        "-Dslf4j.internal.verbosity=ERROR"),
                 WorkerProcess.class.getName(),
                 List.of(endpoints, Long.toString(ttl.toMillis()), label, Boolean.toString(isGuarded)));
         builder.environment().put(ADDRESS, stockAddress);

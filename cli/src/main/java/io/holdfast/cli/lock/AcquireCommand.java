@@ -71,16 +71,15 @@ public final class AcquireCommand extends TokenCommand {
                 terms.terms(),
                 options.allowsDeadlock());
         WaitingLine waiting = new WaitingLine(name);
-        return switch (GracefulStop.run(() -> client.acquire(request, waiting::show))) {
-            case Acquisition.Granted it -> print(it.grant());
-            case Acquisition.NotGranted no -> {
-                Optional<Grant> own = renewed(client, request, no);
-                if (own.isEmpty()) {
-                    throw LockText.notGranted(name, waiting.withHolder(client, no));
-                }
-                yield print(own.get());
+        Acquisition result = GracefulStop.run(() -> client.acquire(request, waiting::show));
+        if (result instanceof Acquisition.NotGranted no) {
+            Optional<Grant> own = renewed(client, request, no);
+            if (own.isEmpty()) {
+                throw LockText.notGranted(name, waiting.withHolder(client, no));
             }
-        };
+            return print(own.get());
+        }
+        return print(((Acquisition.Granted) result).grant());
     }
 
     /**

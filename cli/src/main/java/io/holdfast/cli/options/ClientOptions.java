@@ -120,7 +120,6 @@ public final class ClientOptions {
     }
 
     public HoldfastClient client() {
-        TransportStart.await();
         List<String> nodes = nodes();
         boolean isOnThisMachine = EndpointList.areLoopback(nodes);
         if (!isOnThisMachine) {
@@ -135,6 +134,9 @@ public final class ClientOptions {
                     "tls-ca",
                     "the cluster on this machine needs credentials: load them with '. " + variables
                             + "', or from admin.env in the same folder");
+        }
+        if (usesTls() && authorityFile().isEmpty()) {
+            TransportStart.await();
         }
         ClientBuilder client = HoldfastClient.builder().endpoints(nodes).timeout(timeout);
         read(ClientVariables::clusterIdentity).ifPresent(client::clusterIdentity);

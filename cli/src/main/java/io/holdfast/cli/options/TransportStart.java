@@ -1,5 +1,6 @@
 package io.holdfast.cli.options;
 
+import io.grpc.LoadBalancerRegistry;
 import java.security.GeneralSecurityException;
 import java.security.KeyPairGenerator;
 import java.security.spec.ECGenParameterSpec;
@@ -38,8 +39,7 @@ public final class TransportStart {
             "handoff",
             "cluster");
 
-    private static final List<String> CLASSES =
-            List.of("io.grpc.okhttp.internal.Platform", "io.grpc.okhttp.OkHttpChannelBuilder");
+    private static final String TLS_PLATFORM = "io.grpc.okhttp.internal.Platform";
     private static final String TRUST_STORE = "javax.net.ssl.trustStore";
 
     private static volatile CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
@@ -63,14 +63,15 @@ public final class TransportStart {
         done = initialized;
         Thread.ofPlatform().daemon().name("holdfast-transport").start(() -> {
             try {
-                initialize();
+                initializeTls();
             } finally {
                 initialized.complete(null);
             }
-            if (hasTls) {
-                prepareHandshake();
-            }
+            var _ = LoadBalancerRegistry.getDefaultRegistry();
         });
+        if (hasTls) {
+            Thread.ofPlatform().daemon().name("holdfast-handshake").start(TransportStart::prepareHandshake);
+        }
     }
 
     /** Returns when the authorities of the machine are visible again. */
@@ -89,12 +90,10 @@ public final class TransportStart {
         }
     }
 
-    private static void initialize() {
+    private static void initializeTls() {
         String chosen = System.setProperty(TRUST_STORE, "NONE");
         try {
-            for (String name : CLASSES) {
-                Class.forName(name);
-            }
+            Class.forName(TLS_PLATFORM);
         } catch (ClassNotFoundException e) {
             throw new IllegalStateException("this version of gRPC has no " + e.getMessage(), e);
         } finally {

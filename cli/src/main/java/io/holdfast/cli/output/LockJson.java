@@ -25,7 +25,11 @@ public final class LockJson {
                 .put(grant.owner() instanceof Owner.Session ? "session" : "owner", LockText.ownerId(grant.owner()))
                 .put("ttlMs", grant.ttl())
                 .put("remainingMs", grant.remaining());
-        return grant.terms().equals(Terms.PLAIN) ? json : json.putAll(terms(grant.terms()));
+        Terms terms = grant.terms();
+        boolean isPlain = terms.mode() instanceof Mode.Exclusive
+                && terms.value().isEmpty()
+                && terms.lockDelay().isZero();
+        return isPlain ? json : json.putAll(terms(terms));
     }
 
     /** A lock with its holders and its queue. */

@@ -51,10 +51,7 @@ public final class LockText {
 
     /** {@return the id of an owner or session} */
     public static String ownerId(Owner owner) {
-        return switch (owner) {
-            case Owner.Session session -> session.id();
-            case Owner.OneShot one -> one.id();
-        };
+        return owner instanceof Owner.Session session ? session.id() : ((Owner.OneShot) owner).id();
     }
 
     /** A table with one row for each connection. */

@@ -8,9 +8,9 @@ import java.nio.file.Path;
 /** A copy of the {@code holdfast} command that each user can read, with the AOT cache of the build. */
 final class InstalledCommand {
     private static final String INSTALL = """
-            read -r build _ <target/holdfast/lib/build-id && mkdir -p "$0/bin" && cp ../holdfast "$0/bin" &&
-            cp -Rp target/holdfast/lib target/holdfast/command-*-"$build" "$0" && cd "$0" &&
-            chmod -R a+rX bin lib command-* && chmod a+rx .
+            mkdir -p "$0/bin" && cp ../holdfast "$0/bin" && cp -Rp target/holdfast/lib "$0" &&
+            for caches in target/holdfast/caches-*; do [ ! -d "$caches" ] || cp -Rp "$caches" "$0"; done &&
+            cd "$0" && chmod -R a+rX bin lib && chmod a+rx .
             """;
 
     private InstalledCommand() {}

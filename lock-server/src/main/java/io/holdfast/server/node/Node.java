@@ -48,6 +48,7 @@ import io.holdfast.statemachine.ratis.RaftNode;
 import io.holdfast.statemachine.ratis.members.RemovedException;
 import io.holdfast.statemachine.ratis.members.TransferResult;
 import io.holdfast.statemachine.ratis.wire.PeerTls;
+import io.holdfast.statemachine.snapshot.StateStore;
 import io.micrometer.core.instrument.binder.grpc.MetricCollectingServerInterceptor;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
@@ -58,6 +59,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
@@ -289,7 +291,9 @@ public final class Node implements AutoCloseable {
             release(folder);
             throw new StartException(config.file() + ": " + e.getMessage());
         }
+        CompletableFuture<Void> nativeCode = StateStore.beginWarmUp(config.data());
         Node node = new Node(config, folder, security, remembered, fatal);
+        nativeCode.join();
         node.open();
         return node;
     }

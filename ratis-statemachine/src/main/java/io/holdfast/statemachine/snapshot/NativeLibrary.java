@@ -78,8 +78,12 @@ final class NativeLibrary {
         }
     }
 
+    static String name() {
+        return Environment.getJniLibraryFileName("rocksdb");
+    }
+
     private static void unpack(Path file) throws IOException {
-        String name = Environment.getJniLibraryFileName("rocksdb");
+        String name = name();
         try (InputStream in = RocksDB.class.getResourceAsStream("/" + name)) {
             if (in == null) {
                 throw new UnsatisfiedLinkError("the jar of RocksDB does not contain " + name);

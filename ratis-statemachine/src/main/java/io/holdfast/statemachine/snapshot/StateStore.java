@@ -8,6 +8,7 @@ import io.holdfast.statemachine.disk.DamagedDataException;
 import io.holdfast.statemachine.disk.Folders;
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -16,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -178,6 +180,29 @@ public final class StateStore implements AutoCloseable {
      */
     public static void warmUp(Path folder) throws IOException {
         NativeLibrary.load(folder.resolve("native"));
+    }
+
+    /**
+     * Runs {@link #warmUp} on another thread.
+     *
+     * @return completes normally also after a failure, which the first use of a store then reports
+     */
+    public static CompletableFuture<Void> beginWarmUp(Path folder) {
+        return CompletableFuture.runAsync(
+                        () -> {
+                            try {
+                                warmUp(folder);
+                            } catch (IOException e) {
+                                throw new UncheckedIOException(e);
+                            }
+                        },
+                        task -> Thread.ofPlatform().name("holdfast-warm-up").start(task))
+                .exceptionally(_ -> null);
+    }
+
+    /** {@return the name of the native code for this platform in the jar of RocksDB} */
+    public static String nativeLibraryName() {
+        return NativeLibrary.name();
     }
 
     private LiveStore open(Optional<Checkpoint> from) throws IOException {

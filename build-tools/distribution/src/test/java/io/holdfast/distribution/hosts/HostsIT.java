@@ -257,20 +257,13 @@ class HostsIT {
     }
 
     @Test
-    void installation_creates_the_aot_cache() throws IOException {
+    void the_service_starts_from_the_aot_cache() throws IOException {
         bootCluster();
         Machine host = bed.host(1);
 
-        host.run("""
-                sudo rm /etc/apt/apt.conf.d/no-aot /etc/systemd/system/holdfast.service.d/no-aot.conf
-                sudo systemctl stop holdfast
-                sudo apt-get install -y --reinstall ../holdfast.deb
-                sudo systemctl start holdfast
-                """);
-
         assertHealthy(3);
-        assertThat(host.run("sudo grep holdfast/node- /proc/$(systemctl show -P MainPID holdfast)/maps"))
-                .contains(".aot");
+        assertThat(host.run("sudo grep holdfast/caches- /proc/$(systemctl show -P MainPID holdfast)/maps"))
+                .contains("/node.aot");
     }
 
     @Test

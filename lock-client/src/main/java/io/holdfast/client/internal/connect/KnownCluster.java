@@ -3,7 +3,6 @@ package io.holdfast.client.internal.connect;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.client.internal.shared.ClientVariables;
 import io.holdfast.v1.GetNodeStatusResponse;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -68,7 +67,8 @@ public record KnownCluster(String id, String identity, long epoch) {
         }
         Map.Entry<String, GetNodeStatusResponse> newest = named.stream()
                 .filter(it -> !isForeign(it.getValue().getClusterId()))
-                .max(Comparator.comparingLong(it -> it.getValue().getEpoch()))
+                .max((a, b) ->
+                        Long.compare(a.getValue().getEpoch(), b.getValue().getEpoch()))
                 .orElseThrow(() -> refusal(
                         named.getFirst().getKey(), named.getFirst().getValue().getClusterId()));
         KnownCluster chosen =

@@ -13,7 +13,6 @@ import io.holdfast.v1.GetNodeStatusResponse;
 import io.holdfast.v1.Member;
 import java.time.Duration;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -373,7 +372,7 @@ public final class NodeSearch {
         // The best node is the last one: the leader, or else one that serves.
         answers.entrySet().stream()
                 .filter(it -> it.getValue().getClusterId().equals(cluster.clusterId()))
-                .sorted(Comparator.comparing(it -> rank(it.getValue())))
+                .sorted((a, b) -> Integer.compare(rank(a.getValue()), rank(b.getValue())))
                 .forEachOrdered(it -> {
                     cluster.learn(it.getKey(), it.getValue());
                     addresses.moveToFront(it.getKey());

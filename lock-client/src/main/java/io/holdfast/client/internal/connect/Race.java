@@ -166,7 +166,7 @@ public final class Race {
     private void beginAttempt(int latestStep) {
         boolean isFirst = turns.isEmpty();
         String address = addresses.inOrder().stream()
-                .min(Comparator.comparingInt(this::placeOf))
+                .min((a, b) -> Integer.compare(placeOf(a), placeOf(b)))
                 .orElseThrow();
         Turn turn = turnOf(address);
         if (isOver || turn.dueStep > latestStep) {

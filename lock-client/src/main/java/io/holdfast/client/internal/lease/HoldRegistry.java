@@ -51,7 +51,7 @@ public final class HoldRegistry {
 
     private final AdmissionLock lock = new AdmissionLock();
     // The keepers that this client renews. Needs no lock.
-    private final Set<HoldKeeper> renewing = new ConcurrentSkipListSet<>(Comparator.comparingLong(it -> it.number));
+    private final Set<HoldKeeper> renewing = new ConcurrentSkipListSet<>((a, b) -> Long.compare(a.number, b.number));
 
     // Calls of keepers, collected under the lock.
     private final List<Runnable> reports = new ArrayList<>();

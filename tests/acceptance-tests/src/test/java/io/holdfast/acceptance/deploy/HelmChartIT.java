@@ -407,7 +407,7 @@ class HelmChartIT {
                         it.get("name").asText(), local(it.path("value").asText())));
         variables.put("JAVA_TOOL_OPTIONS", "-Djdk.net.hosts.file=" + folder.resolve("hosts"));
         variables.merge("HOLDFAST_COMMAND_OPTS", " " + variables.get("JAVA_TOOL_OPTIONS"), String::concat);
-        // The optimizing compiler and the AOT cache cost more time than they save in a short test.
+        // The optimizing compiler costs more time than it saves in a short test.
         variables.merge("HOLDFAST_SERVER_OPTS", " -XX:TieredStopAtLevel=1", String::concat);
         variables.put("PATH", Programs.ROOT + ":" + System.getenv("PATH"));
         return variables;

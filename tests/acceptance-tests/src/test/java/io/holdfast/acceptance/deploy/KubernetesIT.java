@@ -53,7 +53,6 @@ final class KubernetesIT {
 
     /** Added to the values of the manual, because all pods and the control plane share a few cores. */
     private static final String SLOW_MACHINE = """
-            aotCache: false
             config:
               raft: { election-timeout-min: 1s, election-timeout-max: 1500ms }
             """;

@@ -84,17 +84,25 @@ final class Holdfast
         if (client != null) {
             return; // the clients of several ports share this cluster
         }
+        makeCaches();
         var unusedFirst = up("--fresh");
         var unused = run(List.of("down"));
         for (String node : NODES) {
             Files.writeString(folder.resolve(node).resolve("config.yaml"), settings, StandardOpenOption.APPEND);
         }
-        // After a build, the nodes have their AOT cache only from their second start on.
         JsonNode cluster = up();
         endpoints = StreamSupport.stream(cluster.get("nodes").spliterator(), false)
                 .map(node -> node.get("endpoint").asText())
                 .toArray(String[]::new);
         client = HoldfastClient.connect(endpoints);
+    }
+
+    /** Nodes run as if they were installed. A checkout of version 0.8 lacks this command, and has the variable. */
+    private void makeCaches() throws IOException, InterruptedException {
+        var _ = new ProcessBuilder(launcher.toString(), "make-caches")
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start()
+                .waitFor();
     }
 
     private JsonNode up(String... options) throws IOException, InterruptedException {
@@ -108,8 +116,7 @@ final class Holdfast
         line.addAll(words);
         line.addAll(List.of("--data", folder.toString()));
         ProcessBuilder command = new ProcessBuilder(line).redirectError(ProcessBuilder.Redirect.INHERIT);
-        // The first start after a build creates archives of classes, which would take processor time from the nodes.
-        command.environment().put("HOLDFAST_WAIT_FOR_ARCHIVES", "true");
+        command.environment().put("HOLDFAST_WAIT_FOR_ARCHIVES", "true"); // see makeCaches
         Process process = command.start();
         String result = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         if (process.waitFor() != 0) {
@@ -118,7 +125,7 @@ final class Holdfast
         return result;
     }
 
-    private HoldfastClient client() {
+    HoldfastClient client() {
         return Objects.requireNonNull(client, "not started");
     }
 

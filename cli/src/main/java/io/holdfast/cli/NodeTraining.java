@@ -1,16 +1,20 @@
 package io.holdfast.cli;
 
-import io.holdfast.cli.process.TemporaryFolder;
+import io.holdfast.cli.cluster.CertificateFiles;
 import io.holdfast.cli.training.TrainingClient;
 import io.holdfast.client.Acquisition;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.LockRequest;
 import io.holdfast.port.ProtocolPort;
+import io.holdfast.server.config.ConfigFile;
+import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.ConfigText;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.config.MemberConfig;
 import io.holdfast.server.config.ProtocolPorts;
+import io.holdfast.server.config.ServerConfig;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,11 +33,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Runs a small cluster for a moment, so that the JVM can record which classes a node uses and which methods it runs
- * most. The launcher creates an AOT cache from that, which makes later nodes fast from their start.
+ * Runs temporary nodes, while the JVM records which classes a node uses and which methods it runs most. The nodes first
+ * serve the {@link CommandTraining}, then a load at each port, and are then restarted.
  */
-final class NodeClassRecorder {
+final class NodeTraining {
     private static final List<String> NODES = List.of("n1", "n2", "n3");
+
+    private static final String SECURE = "secure";
 
     /** The callers in each phase. Entries with one command and with many take different paths. */
     private static final List<Integer> CALLERS = List.of(128, 1, 16, 128);
@@ -60,33 +66,82 @@ final class NodeClassRecorder {
 
     private record OtherPort(String node, String protocol, HostPort address) {}
 
-    private NodeClassRecorder() {}
+    private NodeTraining() {}
 
     /**
-     * Runs the cluster on free ports and in a temporary folder.
+     * Exits with 0 if all steps have succeeded. The load begins at the end of stdin, so this process also ends if its
+     * parent is killed.
      *
-     * @param arguments the seconds of each phase of load; with 0, each caller takes one lock
+     * @param arguments the folder that {@link #prepare} has filled; the seconds of each phase of load. With 0, each
+     *     caller takes one lock
      */
     public static void main(String[] arguments) throws Exception {
-        int code = Main.run("server", "--help");
-        try (TemporaryFolder folder = TemporaryFolder.create("class-recorder")) {
-            code += runCluster(folder.path(), Duration.ofSeconds(Long.parseLong(arguments[0])));
+        Path folder = Path.of(arguments[0]);
+        Duration phase = Duration.ofSeconds(Long.parseLong(arguments[1]));
+        List<Path> files =
+                NODES.stream().map(id -> folder.resolve(id + ".yaml")).toList();
+        List<MemberConfig> members = ConfigFile.load(files.getFirst()).members();
+        List<OtherPort> ports = new ArrayList<>();
+        for (Path file : files) {
+            ServerConfig config = ConfigFile.load(file);
+            ports.add(new OtherPort(
+                    config.node(), "http", config.get(ConfigKeys.BIND_HTTP).orElseThrow()));
+            for (ProtocolPort port : ProtocolPorts.ALL) {
+                ports.add(new OtherPort(
+                        config.node(),
+                        port.name(),
+                        config.get(ConfigKeys.bind(port)).orElseThrow()));
+            }
         }
+        Path secure = folder.resolve(SECURE + ".yaml");
+        int code = Main.run("server", "--check", "--config", secure.toString());
+        code += TrainingNodes.run(
+                Stream.concat(files.stream(), Stream.of(secure)).toList(), () -> {
+                    var _ = System.in.readAllBytes();
+                    use(members, ports, phase);
+                });
+        // A restart reads a snapshot and a log.
+        code += TrainingNodes.run(files, () -> {
+            try (HoldfastClient client = connect(members)) {
+                lockUntil(client, System.nanoTime());
+            }
+        });
         System.exit(code);
     }
 
-    static int runCluster(Path folder, Duration phase) throws Exception {
+    /** The endpoints of the three nodes without TLS, separated by commas, and that of the single node with TLS. */
+    record Endpoints(String plain, String secure) {}
+
+    /** Writes the configurations and the certificates of the nodes, and an access token. */
+    static Endpoints prepare(Path folder) throws IOException {
         List<MemberConfig> members = NODES.stream().map(TrainingNodes::member).toList();
         List<OtherPort> ports = NODES.stream()
                 .flatMap(id -> PROTOCOLS.stream().map(it -> new OtherPort(id, it, TrainingNodes.freeAddress())))
                 .toList();
-        Map<String, String> configurations =
-                NODES.stream().collect(Collectors.toMap(id -> id, id -> configuration(id, members, ports)));
-        return TrainingNodes.run(folder, configurations, () -> use(members, ports, phase));
+        for (String id : NODES) {
+            Files.writeString(folder.resolve(id + ".yaml"), configuration(id, members, ports));
+        }
+        MemberConfig secure = TrainingNodes.member(SECURE);
+        CertificateFiles.make(folder, List.of("node"), Map.of("node", List.of(TrainingNodes.HOST)));
+        Files.writeString(folder.resolve("token"), "training-token-0123456789");
+        Files.writeString(
+                folder.resolve(SECURE + ".yaml"),
+                ConfigText.of(SECURE, SECURE, Path.of(SECURE), List.of(secure))
+                        + "tls: {certificate: node.pem, key: node.key, ca: ca.pem, client-ca: ca.pem}\n");
+        return new Endpoints(
+                members.stream().map(it -> it.client().toString()).collect(Collectors.joining(",")),
+                secure.client().toString());
+    }
+
+    private static HoldfastClient connect(List<MemberConfig> members) {
+        return HoldfastClient.builder()
+                .endpoints(members.stream().map(it -> it.client().toString()).toList())
+                .timeout(Duration.ofMinutes(2))
+                .build();
     }
 
     private static String configuration(String id, List<MemberConfig> members, List<OtherPort> ports) {
-        return ConfigText.of("class-recorder", id, Path.of(id), members)
+        return ConfigText.of("training", id, Path.of(id), members)
                 + ports.stream()
                         .filter(it -> it.node().equals(id))
                         .map(it -> "  " + it.protocol() + ": '" + it.address() + "'\n")
@@ -95,8 +150,7 @@ final class NodeClassRecorder {
 
     /** Acquires and releases locks at all ports, with another leader in each phase. */
     private static void use(List<MemberConfig> members, List<OtherPort> ports, Duration phase) throws Exception {
-        String[] endpoints = members.stream().map(it -> it.client().toString()).toArray(String[]::new);
-        try (HoldfastClient client = HoldfastClient.connect(endpoints);
+        try (HoldfastClient client = connect(members);
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             lockUntil(client, System.nanoTime());
             for (int i = 0; i < CALLERS.size(); i++) {
@@ -107,6 +161,9 @@ final class NodeClassRecorder {
                 }
                 PortPhase other = PORT_PHASES.get(i);
                 useOtherPorts(ports, other, phase, threads);
+                if (phase.isZero()) {
+                    return; // the first phase has used all classes
+                }
                 var unused = client.admin().transferLeadership(Optional.empty());
             }
         }
@@ -149,7 +206,7 @@ final class NodeClassRecorder {
     private static boolean lockUntil(HoldfastClient client, long endNanos) throws InterruptedException {
         do {
             // Some callers have to wait for each other.
-            String name = "class-recorder/" + ThreadLocalRandom.current().nextInt(NAMES);
+            String name = "training/" + ThreadLocalRandom.current().nextInt(NAMES);
             if (client.acquire(LockRequest.of(name).withMaxWait(Duration.ofSeconds(30)))
                     instanceof Acquisition.Granted granted) {
                 client.release(granted.grant());
