@@ -16,11 +16,19 @@ import io.holdfast.bench.load.StepTimes;
 import io.holdfast.bench.system.LockSystem;
 import io.holdfast.bench.system.SystemType;
 import io.holdfast.bench.system.Testbed;
+import io.holdfast.client.Acquisition;
+import io.holdfast.client.HoldfastClient;
+import io.holdfast.client.JobResult;
+import io.holdfast.client.JobStart;
+import io.holdfast.client.LockRequest;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.EnumSet;
@@ -36,9 +44,10 @@ import java.util.concurrent.Future;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
+import org.jspecify.annotations.Nullable;
 
 /** Defines the rows, and prepares a lock service when a row first needs it. Used by one thread. */
-final class FeatureRows {
+final class FeatureRows implements AutoCloseable {
     private static final Map<String, Integer> STORED = Map.of("few", 10, "many", 10_000);
     private static final List<SystemType> QUIET_SYSTEMS = List.of(ETCD, ZOOKEEPER, HOLDFAST);
 
@@ -53,6 +62,7 @@ final class FeatureRows {
     private final Set<String> stored = new HashSet<>();
     private final Map<SystemType, Future<Histogram>> quiet = new EnumMap<>(SystemType.class);
     private int commands;
+    private @Nullable Accounts accounts;
 
     FeatureRows(Testbed testbed, LanguageDrivers drivers, Path launcher, double warmSeconds, Duration quietTime) {
         this.testbed = testbed;
@@ -63,7 +73,8 @@ final class FeatureRows {
     }
 
     /**
-     * {@return the rows in the order of their measurement} The first need new servers, and the last fill the stores.
+     * {@return the rows in the order of their measurement} The first need new servers, and the last fill the stores and
+     * restart them.
      */
     List<FeatureRow> all() {
         rows.clear();
@@ -80,6 +91,10 @@ final class FeatureRows {
                 seconds -> StepTimes.reads((LockSystem.Reads) with("few", type), name("few", type) + 1, seconds);
         add("java: read a lock", "ms", read, HOLDFAST, ETCD);
         add("etcd port: read a key", "ms", read, HOLDFAST_ETCD, ETCD);
+        addTransactions("1 caller", 1, 1);
+        addTransactions(Accounts.ROWS + " callers", Accounts.ROWS, Accounts.ROWS);
+        addTransactions(Accounts.ROWS + " callers, one row", Accounts.ROWS, 1);
+        addScheduledJob();
         addLanguage(Language.PYTHON, 16);
         addLanguage(Language.NODE, 64);
         addLanguage(Language.GO, 64);
@@ -87,6 +102,7 @@ final class FeatureRows {
         add("node process: memory", "MiB", type -> _ -> StepTimes.mebibytesPerServer(warm(type)), HOLDFAST, ETCD);
         addLists("few");
         addLists("many");
+        add("node process: restart after a kill of all", "ms", type -> _ -> restart(type), HOLDFAST, ETCD);
         return List.copyOf(rows);
     }
 
@@ -104,6 +120,72 @@ final class FeatureRows {
 
     private Function<SystemType, Probe> locks(int callers, boolean isOneLock) {
         return type -> seconds -> StepTimes.locks(warm(type), type + "-", callers, isOneLock, seconds);
+    }
+
+    private void addTransactions(String feature, int callers, int rowCount) {
+        Probe guarded = seconds -> {
+            var _ = warm(HOLDFAST);
+            HoldfastClient client = testbed.client();
+            Accounts table = accounts();
+            return StepTimes.steps(callers, seconds, caller -> table.debitWithGuard(client, caller % rowCount));
+        };
+        Probe advisory = seconds -> {
+            Accounts table = accounts();
+            return StepTimes.steps(callers, seconds, caller -> table.debitWithAdvisoryLock(caller % rowCount));
+        };
+        rows.add(new FeatureRow(
+                "java: locked transaction, " + feature,
+                "ms",
+                new Side(HOLDFAST.id(), guarded),
+                List.of(new Side("postgres advisory lock", advisory))));
+    }
+
+    private Accounts accounts() throws SQLException {
+        if (accounts == null) {
+            accounts = new Accounts();
+        }
+        return accounts;
+    }
+
+    /** The other lock services keep no record of a job, so they only take a lock. */
+    private void addScheduledJob() {
+        Function<SystemType, Probe> job = type -> type != HOLDFAST
+                ? locks(1, false).apply(type)
+                : seconds -> {
+                    var _ = warm(type);
+                    HoldfastClient client = testbed.client();
+                    return medianMillis(seconds, () -> runScheduledJob(client, "scheduled/" + commands++));
+                };
+        add("java: scheduled job with its record", "ms", job, HOLDFAST, ETCD, ZOOKEEPER);
+    }
+
+    private static void runScheduledJob(HoldfastClient client, String name) throws InterruptedException {
+        Instant now = Instant.now();
+        Instant day = now.truncatedTo(ChronoUnit.DAYS);
+        JobStart.Period period = new JobStart.Period(
+                "0 0 * * *", "UTC", day, day.plus(Duration.ofDays(1)), now, Duration.ZERO, Duration.ZERO, "");
+        JobStart start = client.jobs().start(name, "", Duration.ZERO).withPeriod(period, false);
+        if (!(start.acquire(LockRequest.of(name), _ -> {}) instanceof Acquisition.Granted granted)) {
+            throw new IllegalStateException("the job " + name + " has got no lock");
+        }
+        start.ended(granted.grant(), JobResult.SUCCESS, 0);
+        var _ = client.release(granted.grant());
+    }
+
+    /** {@return the ms from the end of all servers until all serve again} */
+    private double restart(SystemType type) throws Exception {
+        LockSystem system = warm(type);
+        List<ProcessHandle> servers = system.servers();
+        servers.forEach(ProcessHandle::destroyForcibly);
+        servers.forEach(it -> it.onExit().join());
+        return medianMillis(0, ((LockSystem.Leader) system)::revive);
+    }
+
+    @Override
+    public void close() {
+        if (accounts != null) {
+            accounts.close();
+        }
     }
 
     private void addLanguage(Language language, int callers) {
@@ -133,6 +215,7 @@ final class FeatureRows {
         addCommand("why", "few", "why few-holdfast-1", "get few-etcd-1");
         addCommand("run", "few", "run job{} true", "lock job{} true");
         addCommand("run --once-per", "few", "run job{} --once-per 1h true", "lock job{} true");
+        addCommand("run --schedule", "few", "run job{} --schedule @daily true", "lock job{} true");
         addCommand("jobs", "few", "jobs", "get --prefix few-etcd-");
     }
 

@@ -28,7 +28,7 @@ import picocli.CommandLine.Spec;
         sortOptions = false,
         footer = {
             "",
-            "Runs Holdfast, etcd, ZooKeeper and Redis side by side, and measures them in turn. A figure is the median of"
+            "Runs Holdfast, etcd, ZooKeeper, Redis and PostgreSQL side by side, and measures them in turn. A figure is the median of"
                     + " the rounds; with several callers, it is the time from one lock to the next. The gap is Holdfast's"
                     + " figure divided by the best other one, and the largest gap comes first. Programs get a follower"
                     + " as their first endpoint. No other programs should run at the same time.",
@@ -90,14 +90,14 @@ public final class FeaturesCommand implements Callable<Integer> {
         require(length >= 0.1, "--seconds is " + length + "; it must be at least 0.1");
         require(warm >= 0, "--warm is " + warm + "; it must be at least 0");
         require(holdfast.type() == SystemType.HOLDFAST, "--holdfast is " + holdfast.name() + "; it must be holdfast");
+        Path launcher = Objects.requireNonNullElse(command, holdfast.launcher());
         try (Testbed testbed = new Testbed(holdfast, folder);
-                LanguageDrivers drivers = new LanguageDrivers(testbed, folder)) {
-            Path launcher = Objects.requireNonNullElse(command, holdfast.launcher());
-            List<FeatureRow> rows = new FeatureRows(
-                            testbed, drivers, launcher, warm, Duration.ofSeconds(isQuick ? 12 : 60))
-                    .all().stream()
-                            .filter(it -> filter.matcher(it.name()).find())
-                            .toList();
+                LanguageDrivers drivers = new LanguageDrivers(testbed, folder);
+                FeatureRows features =
+                        new FeatureRows(testbed, drivers, launcher, warm, Duration.ofSeconds(isQuick ? 12 : 60))) {
+            List<FeatureRow> rows = features.all().stream()
+                    .filter(it -> filter.matcher(it.name()).find())
+                    .toList();
             require(!rows.isEmpty(), "--rows is '" + filter + "', which matches no row; --list shows all");
             if (isList) {
                 rows.forEach(it -> commandSpec().commandLine().getOut().println(it.name()));

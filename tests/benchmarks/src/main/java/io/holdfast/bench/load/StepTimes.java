@@ -36,6 +36,21 @@ public final class StepTimes {
         });
     }
 
+    /** One step of the caller with a number. */
+    @FunctionalInterface
+    public interface Step {
+        /** Runs it. */
+        void run(int caller) throws Exception;
+    }
+
+    /** {@return the ms from one step to the next, if callers repeat it without a pause} */
+    public static double steps(int callers, double seconds, Step step) throws Exception {
+        return millisPerStep(callers, seconds, number -> round -> {
+            step.run(number);
+            return 0;
+        });
+    }
+
     private static double millisPerStep(int callers, double seconds, ClosedLoop.Callers steps) throws Exception {
         try (ClosedLoop loop = ClosedLoop.start(callers, steps)) {
             var unused = millisPerStep(loop, callers, 0); // the first steps open connections and sessions

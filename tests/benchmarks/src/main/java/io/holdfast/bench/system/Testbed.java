@@ -1,5 +1,6 @@
 package io.holdfast.bench.system;
 
+import io.holdfast.client.HoldfastClient;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -47,6 +48,12 @@ public final class Testbed implements AutoCloseable {
             system.start();
         }
         return system;
+    }
+
+    /** {@return the Java client of Holdfast, whose nodes now run} */
+    public HoldfastClient client() throws Exception {
+        var _ = get(SystemType.HOLDFAST);
+        return cluster.client();
     }
 
     /** {@return the variables that lead programs to Holdfast or to etcd, with the leader as the last endpoint} */
