@@ -6,7 +6,6 @@ import io.holdfast.client.HoldfastException;
 import io.holdfast.client.spi.Agenda;
 import io.holdfast.client.spi.Endpoints;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
