@@ -6,7 +6,6 @@ import io.holdfast.client.HoldfastException;
 import io.holdfast.client.spi.Endpoints;
 import io.holdfast.client.spi.RenewalScheduler;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -166,7 +165,7 @@ public final class Race {
     private void beginAttempt(int latestStep) {
         boolean isFirst = turns.isEmpty();
         String address = addresses.inOrder().stream()
-                .min(Comparator.comparingInt(this::placeOf))
+                .min((a, b) -> Integer.compare(placeOf(a), placeOf(b)))
                 .orElseThrow();
         Turn turn = turnOf(address);
         if (isOver || turn.dueStep > latestStep) {
