@@ -12,6 +12,14 @@ from pathlib import Path
 NAMES = dict(re.findall(r"^(\w+)=(.+)$", Path("build-tools/package-names").read_text("utf-8"), re.MULTILINE))
 START = "docs/developers/getting-started.md"
 DOWNLOADS = ("README.md", "docs/operators/installation.md")
+ARCHIVE = """A release needs Java 25 or newer, and no checkout. Afterwards, type `holdfast` in place of `./holdfast`:
+
+```
+VERSION=X PROJECT_URL=X
+curl -fsSL $PROJECT_URL/releases/download/v$VERSION/holdfast-$VERSION.tar.gz | tar -xz
+export PATH="$PWD/holdfast-$VERSION/bin:$PATH"
+holdfast make-caches
+```"""
 
 
 def replace(file: str, pattern: str, new: str) -> None:
@@ -37,7 +45,8 @@ def rename_packages() -> None:
 
 def remove_builds_from_checkout(url: str) -> None:
     """Runs at the first publication. Each new command gets the version X, which set_versions replaces."""
-    for page in (*DOWNLOADS, "docs/compatibility.md", "docs/contributors/releasing.md"):
+    replace("README.md", r"^No release is published yet.*\n\n```\n\./install\n```", ARCHIVE)
+    for page in ("docs/operators/installation.md", "docs/compatibility.md", "docs/contributors/releasing.md"):
         replace(page, r"^No release is published yet.*\n\n", "")
 
     build = r"\n\n```\n\./mvnw install .*\n```\n\n"
@@ -46,6 +55,7 @@ def remove_builds_from_checkout(url: str) -> None:
     replace("docs/developers/spring.md", rf"^Unless you use a \[published release\].*{build}", "")
     replace("docs/developers/java-client.md", r" From a checkout, install it with `[^`]*`\.", "")
     not_run = "tests/acceptance-tests/src/test/resources/recipes-not-run.txt"
+    replace(not_run, r"\| \./install \|.*", "| VERSION= | downloads a release; the nightly part `release` runs it")
     replace(not_run, r"^.*\| \./mvnw install \|.*\n", "")
 
     pip = f"`pip install {NAMES['PYPI_NAME']}==X`"
@@ -81,7 +91,7 @@ def set_versions(version: str, url: str) -> None:
 
 
 def install(version: str, url: str) -> None:
-    if "VERSION=X.Y.Z " in Path("README.md").read_text("utf-8"):
+    if "No release is published yet" in Path("README.md").read_text("utf-8"):
         rename_packages()
         remove_builds_from_checkout(url)
     set_versions(version, url)
