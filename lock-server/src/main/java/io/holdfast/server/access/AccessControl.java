@@ -3,15 +3,9 @@ package io.holdfast.server.access;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
-import io.grpc.CallOptions;
-import io.grpc.Channel;
-import io.grpc.ClientCall;
-import io.grpc.ClientInterceptor;
 import io.grpc.Metadata;
-import io.grpc.MethodDescriptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
-import io.grpc.stub.MetadataUtils;
 import io.holdfast.core.LockTable;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.login.TokenVerifier;
@@ -27,9 +21,6 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
@@ -45,25 +36,15 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>With {@code tls.raft: required}, that proof is the certificate of a present member. Otherwise it is a secret in
  * the replicated state, which removed hosts and backups contain too.
- *
- * <p>The node that receives a request checks its permissions. It forwards the request to the leader together with the
- * name of the principal, which the leader checks again. It also names the revision of the permissions that it has used.
- * If the leader has newer ones, the node waits for them and checks the request again, so that forwarding never adds a
- * right.
  */
 public final class AccessControl {
     /** Marks a request that another node forwards. */
     public static final Metadata.Key<String> FORWARDED_BY = key("holdfast-forwarded");
 
     private static final Metadata.Key<String> AUTHORIZATION = key("authorization");
-    private static final Metadata.Key<String> NODE_SECRET = key("holdfast-node-secret");
-    private static final Metadata.Key<String> PRINCIPAL = key("holdfast-principal");
-    private static final Metadata.Key<String> REVISION = key("holdfast-access-revision");
-
-    /** Is not set for the node's own calls. */
-    private static final CallOptions.Key<Forwarding> FORWARDING = CallOptions.Key.create("holdfast-forwarding");
-
-    private record Forwarding(Caller caller, long revision) {}
+    static final Metadata.Key<String> NODE_SECRET = key("holdfast-node-secret");
+    static final Metadata.Key<String> PRINCIPAL = key("holdfast-principal");
+    static final Metadata.Key<String> REVISION = key("holdfast-access-revision");
 
     private static final String SCHEME = "Bearer ";
 
@@ -74,7 +55,8 @@ public final class AccessControl {
     private final TokenUses uses = new TokenUses();
     private final TokenVerifier logins = new TokenVerifier(System::nanoTime);
     private final AuditLog audit;
-    private final Set<CheckedCall<?, ?>> streams = ConcurrentHashMap.newKeySet();
+    private final OpenStreams streams = new OpenStreams(this);
+    private final ForwardingCredentials forwarding = new ForwardingCredentials(this);
 
     /** As it is stored, with the tokens that have expired. Credentials are checked with {@link #policy()}. */
     private volatile AccessPolicy policy = AccessPolicy.NONE;
@@ -82,12 +64,6 @@ public final class AccessControl {
     private volatile LongSupplier wallClock = System::currentTimeMillis;
     private volatile BooleanSupplier isKnown = () -> true;
     private volatile Duration maxWait = Duration.ZERO;
-
-    // Only for the thread that calls recheckStreams.
-    private Object checkedPolicy = AccessPolicy.NONE;
-    private Object checkedTokens = "";
-    private KnownHosts checkedHosts = KnownHosts.NONE;
-    private long checkedNanos = System.nanoTime();
 
     /**
      * Creates it for a cluster without principals, until {@link #update} reports some.
@@ -165,7 +141,7 @@ public final class AccessControl {
         return uses;
     }
 
-    private KnownHosts knownHosts() {
+    KnownHosts knownHosts() {
         return certificates.map(NodeCertificates::knownHosts).orElse(KnownHosts.NONE);
     }
 
@@ -258,7 +234,7 @@ public final class AccessControl {
         return headers.containsKey(AUTHORIZATION);
     }
 
-    private static ApiException notKnown() {
+    static ApiException notKnown() {
         return ApiException.because(
                 ErrorReason.NO_LEADER,
                 "this node has not caught up with a leader, so it does not know the permissions; try again, or ask"
@@ -396,7 +372,7 @@ public final class AccessControl {
     }
 
     /** {@return the token by which the nodes recognize each other until they have a secret in their state} */
-    private Optional<String> ownToken() {
+    Optional<String> ownToken() {
         return tokens.filter(_ -> !policy.cluster().isImported()).flatMap(AccessTokens::own);
     }
 
@@ -442,7 +418,7 @@ public final class AccessControl {
         return MessageDigest.isEqual(one.getBytes(UTF_8), other.getBytes(UTF_8));
     }
 
-    private static ApiException noCredentials() {
+    static ApiException noCredentials() {
         return denied("this cluster requires an access token, and the request has none");
     }
 
@@ -472,83 +448,18 @@ public final class AccessControl {
         return ServerInterceptors.intercept(service, new PermissionCheck(this, limits));
     }
 
-    /**
-     * Confirms that a request may run now.
-     *
-     * @return the options for a call that forwards it
-     * @throws RuntimeException an error of the API, if the request must not run now
-     */
-    public CallOptions confirm(RequestProperties request) {
-        // Read first: if the permissions change during the check, the leader sees the older revision.
-        long revision = policy.revision();
-        Authorization authorization = request.authorization();
-        if (authorization == null && !knowsPermissions()) {
-            throw notKnown();
-        }
-        Caller caller = authorization == null
-                ? withoutCredentials().orElseThrow(AccessControl::noCredentials)
-                : authorization.confirm();
-        return CallOptions.DEFAULT.withOption(FORWARDING, new Forwarding(caller, revision));
+    /** {@return the credentials for calls to other nodes} */
+    public ForwardingCredentials forwarding() {
+        return forwarding;
     }
 
-    /** {@return a value that is equal for two calls to which {@link #nodeCredentials} adds the same headers} */
-    public Object credentialsOf(CallOptions options) {
-        return List.of(Optional.ofNullable(options.getOption(FORWARDING)), ownToken(), policy.nodeSecret());
-    }
-
-    /** {@return an interceptor that proves to other nodes that a call comes from a node} */
-    public ClientInterceptor nodeCredentials() {
-        return new ClientInterceptor() {
-            @Override
-            public <Q, A> ClientCall<Q, A> interceptCall(
-                    MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
-                Forwarding forwarding = options.getOption(FORWARDING);
-                String principal = forwarding == null ? "" : forwarding.caller().principal();
-                // The token of this node would give a principal all rights at a node that does not know the secret.
-                Metadata headers = ownToken()
-                        .filter(_ -> principal.isEmpty())
-                        .map(AccessControl::headers)
-                        .orElseGet(Metadata::new);
-                if (forwarding != null) {
-                    headers.put(REVISION, Long.toString(forwarding.revision()));
-                }
-                String secret = policy.nodeSecret();
-                if (!secret.isEmpty()) {
-                    headers.put(NODE_SECRET, secret);
-                    if (!principal.isEmpty()) {
-                        headers.put(PRINCIPAL, principal);
-                    }
-                }
-                return MetadataUtils.newAttachHeadersInterceptor(headers).interceptCall(method, options, next);
-            }
-        };
-    }
-
-    void opened(CheckedCall<?, ?> stream) {
-        streams.add(stream);
-    }
-
-    void ended(CheckedCall<?, ?> stream) {
-        streams.remove(stream);
+    OpenStreams streams() {
+        return streams;
     }
 
     /** Ends the streams whose callers have lost their permission. Must be called regularly, by one thread at a time. */
     public void recheckStreams() {
-        AccessPolicy now = policy();
-        logins.refresh(now.logins());
-        Object content = tokens.<Object>map(AccessTokens::content).orElse("");
-        KnownHosts hosts = knownHosts();
-        // The check also records that a stream still uses its token.
-        boolean isDue = System.nanoTime() - checkedNanos > TimeUnit.MILLISECONDS.toNanos(TokenUses.REPORT_MILLIS);
-        if ((isDue && knowsPermissions())
-                || now != checkedPolicy
-                || content != checkedTokens
-                || !hosts.equals(checkedHosts)) {
-            checkedNanos = System.nanoTime();
-            checkedHosts = hosts;
-            checkedPolicy = now;
-            checkedTokens = content;
-            streams.forEach(CheckedCall::recheck);
-        }
+        logins.refresh(policy().logins());
+        streams.recheck();
     }
 }

@@ -187,7 +187,7 @@ final class CheckedCall<Q, A> extends SimpleForwardingServerCall<Q, A> implement
             return;
         }
         isClosed = true;
-        access.ended(this);
+        access.streams().ended(this);
         ErrorReason reason = status.isOk()
                 ? ErrorReason.ERROR_REASON_UNSPECIFIED
                 : StatusMapper.reason(status.asRuntimeException(trailers)).orElse(ErrorReason.ERROR_REASON_UNSPECIFIED);

@@ -47,7 +47,8 @@ final class PermissionCheck implements ServerInterceptor {
         if (carriesCalls(call)) {
             return next.startCall(call, headers);
         }
-        // Another node can answer sooner. Administrators send some requests to one node only, so they wait.
+        // Do not wait for the permissions if the client can try another node, which may know them already.
+        // Requests of administrators do wait, because some of them are meant for this node only.
         if (headers.containsKey(TRIES_OTHER_NODES)
                 && !MethodPermissions.of(call.getMethodDescriptor()).isAudited()) {
             return start(call, headers, next);
@@ -105,7 +106,7 @@ final class PermissionCheck implements ServerInterceptor {
         ServerCall.Listener<Q> listener = next.startCall(checked, headers);
         checked.start(listener);
         if (isStream) {
-            access.opened(checked);
+            access.streams().opened(checked);
         }
         return new SimpleForwardingServerCallListener<>(listener) {
             @Override
@@ -116,14 +117,14 @@ final class PermissionCheck implements ServerInterceptor {
 
             @Override
             public void onCancel() {
-                access.ended(checked);
+                access.streams().ended(checked);
                 checked.clientLeft();
                 super.onCancel();
             }
 
             @Override
             public void onComplete() {
-                access.ended(checked);
+                access.streams().ended(checked);
                 super.onComplete();
             }
         };

@@ -85,6 +85,6 @@ public final class PortSecurity {
     /** Secures a connection to another node. */
     public void secure(NettyChannelBuilder channel) {
         certificates.ifPresentOrElse(it -> channel.sslContext(it.grpcClientContext()), channel::usePlaintext);
-        channel.intercept(access.nodeCredentials());
+        channel.intercept(access.forwarding().nodeCredentials());
     }
 }

@@ -46,7 +46,10 @@ final class ClientList {
     /** A page is the id of the last connection of the previous one, and its node. */
     private static final Pattern PAGE = Pattern.compile("(\\d{1,18}@.{1,128})?");
 
-    /** Each list occupies a thread for reads, and counts in no account before it is complete (invariant I8). */
+    /**
+     * Limits the lists that are built at once. Each occupies a thread for reads, and its memory is not counted before
+     * it is complete (invariant I8).
+     */
     private static final int MAX_UNDER_WAY = 8;
 
     private static final int LOCKS_PER_STEP = 500;

@@ -161,7 +161,7 @@ public final class LeaderRouter {
     /** Sends a request of this node itself to another member, whether that leads or not. */
     public <Q, A> CompletionStage<A> ask(
             Cluster.Member member, MethodDescriptor<Q, A> method, Q request, Duration timeout) {
-        return peers.ask(member, method, request, timeout, access.confirm(RequestProperties.OF_NODE));
+        return peers.ask(member, method, request, timeout, access.forwarding().confirm(RequestProperties.OF_NODE));
     }
 
     /**
@@ -247,7 +247,7 @@ public final class LeaderRouter {
     public <A> CompletionStage<A> runHere(RequestProperties properties, Supplier<CompletionStage<A>> run) {
         try {
             requireServedLevel();
-            var unused = access.confirm(properties);
+            var unused = access.forwarding().confirm(properties);
             return run.get();
         } catch (RuntimeException e) {
             return CompletableFuture.failedFuture(e);
@@ -264,7 +264,7 @@ public final class LeaderRouter {
         try {
             requireServedLevel();
             RequestProperties properties = request.properties();
-            CallOptions onBehalf = access.confirm(properties);
+            CallOptions onBehalf = access.forwarding().confirm(properties);
             Cluster.Member leader = otherLeader(properties);
             return request.isOnStream() && request.isSparse()
                     ? peers.forwardOnStream(leader, request, properties.timeLeft(peers.timeout()), onBehalf)

@@ -39,7 +39,7 @@ public final class LocalReads {
         RequestProperties request = CallProperties.ofRequest();
         CallAnswers.answer(method, out, readHere(() -> {
             A response = read.get();
-            var unused = access.confirm(request);
+            var unused = access.forwarding().confirm(request);
             return response;
         }));
     }

@@ -245,8 +245,8 @@ public final class PeerForwarder implements AutoCloseable {
             Cluster.Member member, ForwardedRequest<Q, A> request, Duration timeLeft, CallOptions options) {
         ForwardPeer peer = peer(member);
         // The headers of a stream count for all its calls.
-        Object headers =
-                List.of(member.id(), cluster.clusterId(), security.access().credentialsOf(options));
+        Object headers = List.of(
+                member.id(), cluster.clusterId(), security.access().forwarding().credentialsOf(options));
         ForwardStream stream = peer.streamFor(
                 request.route(),
                 headers,

@@ -224,7 +224,7 @@ class PermissionsTest {
                         access.policy()))
                 .limit(2)
                 .toList();
-        access.opened(calls.getFirst());
+        access.streams().opened(calls.getFirst());
         calls.getFirst().check(request);
         calls.getFirst().sendMessage(WatchResponse.getDefaultInstance());
         access.recheckStreams();

@@ -34,7 +34,10 @@ import org.apache.ratis.server.RaftServer;
  * is removed meanwhile.
  */
 public final class HeartbeatRounds {
-    /** The proposer and the members have fewer rounds in flight. Older ones are those that they have dropped. */
+    /**
+     * The most rounds that are kept. The proposer and the members have fewer in flight, so their callers have abandoned
+     * the older ones.
+     */
     private static final int MAX_OPEN = 2 * Pace.MAX_IN_FLIGHT;
 
     private static final Duration READ_INDEX_TIMEOUT = Duration.ofSeconds(4);
