@@ -80,7 +80,7 @@ public record JavaCommand(Path java, List<String> jvmArguments, String classPath
 
     /** {@return the same with a class archive; if the archive does not fit, the JVM only starts more slowly} */
     JavaCommand reading(Path archive) {
-        return with("-XX:SharedArchiveFile=" + archive).with("-Xlog:cds=off");
+        return with("-XX:SharedArchiveFile=" + archive).with("-Xlog:cds*=off");
     }
 
     /** {@return the same with another option of the JVM} */
