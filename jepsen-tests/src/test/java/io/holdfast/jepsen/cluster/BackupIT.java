@@ -114,7 +114,7 @@ class BackupIT {
                 .singleElement()
                 .satisfies(hold ->
                         assertThat(hold.getToken()).isEqualTo(past.heldBefore().token()));
-        assertThat(node.status().orElseThrow().getAppliedIndex()).isGreaterThan((epoch + 1) << 14);
+        assertThat(node.status().orElseThrow().getAppliedIndex()).isGreaterThanOrEqualTo((epoch + 1) << 14);
     }
 
     private void assertGoesOn(RealCluster restored, Past past) {

@@ -257,7 +257,7 @@ final class KubernetesIT {
         backUp();
         List<String> steps = blocks(RECOVERY, "Restore");
         run(steps.get(0));
-        run(steps.get(2).replace("FILE", BACKUP));
+        run(steps.get(2).replace("FILE", BACKUP + " --set recovery.discardNewer=true"));
         run("helm get values holdfast -n holdfast -o yaml > restore.yaml");
         String revision = run("helm get metadata holdfast -n holdfast | sed -n 's/^REVISION: //p'");
         assertThat(ofPods(".metadata.name"))

@@ -232,7 +232,7 @@ class ClusterIdentityIT {
         assertThat(succeed("cluster status" + at(restored)))
                 .containsPattern("identity " + identity + ", epoch \\d{10}");
         assertThat(restore(new Host("copy").config("staging")))
-                .contains("is new, because the backup has another cluster name")
+                .contains("is new, because the backup has none, or another cluster name")
                 .doesNotContain(identity);
     }
 
