@@ -1,5 +1,7 @@
 package io.holdfast.cli;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.cli.output.ExitCode;
 import io.holdfast.statemachine.snapshot.StateStore;
@@ -98,7 +100,7 @@ record Installation(Path folder, Path javaHome) {
                         "--output=" + copy.javaHome)
                 .redirectErrorStream(true)
                 .start();
-        String output = link.inputReader().readAllAsString();
+        String output = link.inputReader(UTF_8).readAllAsString();
         if (link.waitFor() != 0) {
             throw new CommandFailure(
                     ExitCode.INTERNAL,
