@@ -1,6 +1,5 @@
 package io.holdfast.cli.options;
 
-import io.grpc.LoadBalancerRegistry;
 import java.security.GeneralSecurityException;
 import java.security.KeyPairGenerator;
 import java.security.spec.ECGenParameterSpec;
@@ -67,7 +66,6 @@ public final class TransportStart {
             } finally {
                 initialized.complete(null);
             }
-            var _ = LoadBalancerRegistry.getDefaultRegistry();
         });
         if (hasTls) {
             Thread.ofPlatform().daemon().name("holdfast-handshake").start(TransportStart::prepareHandshake);

@@ -29,7 +29,8 @@ class BenchMainTest {
 
         assertThat(commands.execute("features", "--list", "--rows", "^command: (run|why)"))
                 .isZero();
-        assertThat(said.toString().lines()).containsExactly("command: why", "command: run", "command: run --once-per");
+        assertThat(said.toString().lines())
+                .containsExactly("command: why", "command: run", "command: run --once-per", "command: run --schedule");
         assertThat(commands.execute("features", "--rows", "cobol")).isEqualTo(2);
         assertThat(said.toString()).contains("--rows is 'cobol', which matches no row");
     }
