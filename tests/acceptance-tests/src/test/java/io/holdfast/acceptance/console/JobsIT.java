@@ -24,7 +24,6 @@ import java.net.URLConnection;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -88,11 +87,8 @@ final class JobsIT {
             Path backup = folder.resolve("locks.zip");
             holdfast(0, "backup", backup.toString());
             cluster.nodes().forEach(NodeProcess::kill);
-            Instant epoch = Instant.now();
-            cluster.nodes().parallelStream().forEach(node -> {
-                node.wipe();
-                node.restore(backup, epoch);
-            });
+            cluster.nodes().forEach(NodeProcess::wipe);
+            cluster.nodes().getFirst().restore(backup);
             cluster.heal();
 
             checkCommand();

@@ -476,7 +476,7 @@ class PortContractIT {
 
         NodeProcess node = single.nodes().leader();
         node.kill();
-        node.restore(backup, Instant.now());
+        node.restore(backup);
         single.nodes().heal();
 
         return eachPort(
