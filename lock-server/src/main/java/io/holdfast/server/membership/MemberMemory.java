@@ -43,7 +43,7 @@ public final class MemberMemory {
             try {
                 return read(aside.resolve(FILE));
             } catch (IOException _) {
-                continue; // damage is a usual reason for moving a folder aside
+                // Try the next one: damage is a usual reason for moving a folder aside.
             }
         }
         return RememberedMembers.getDefaultInstance();
