@@ -36,7 +36,7 @@ class ChangedTests(unittest.TestCase):
 
     def test_a_page_affects_only_tests_that_can_read_it(self):
         self.assertEqual(set(), select(["CONTRIBUTING.md", "docs/contributors/testing.md"], MODULES).affected)
-        self.assertIn("tests/acceptance-tests", select(["docs/operators/tls.md"], MODULES).affected)
+        self.assertIn("tests/acceptance-tests", select(["docs/operators/security.md"], MODULES).affected)
 
 
 class NightlyInputs(unittest.TestCase):

@@ -233,7 +233,7 @@ tls:
   # TLS on the raft port. required: each connection must show the certificate of a member, which tls.ca has signed.
   # insecure: no TLS; only if a firewall or a private network lets nobody but the members reach the port. optional:
   # accepts connections with and without TLS; use it only on a loopback address, or with access.open-to-everybody while
-  # a running cluster changes to TLS (docs/operators/tls.md).
+  # a running cluster changes to TLS (docs/operators/security.md).
   # Default: optional. Allowed: required, optional or insecure.
   raft: optional
 

@@ -150,7 +150,7 @@ public final class CertificateFiles {
             }
             if (signer.expires().isBefore(Instant.now().plus(Duration.ofDays(365)))) {
                 Printer.note(
-                        "the certificates expire with their authority, in less than a year; docs/operators/tls.md shows how to change it");
+                        "the certificates expire with their authority, in less than a year; docs/operators/security.md#tls shows how to change it");
             }
             return expiries;
         } catch (IOException e) {

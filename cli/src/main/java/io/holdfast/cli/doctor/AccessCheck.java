@@ -58,7 +58,7 @@ public final class AccessCheck {
                 next.add(auth + "create APP --allow acquire=PREFIX --dir APP" + options + "  # for each application");
                 next.add(". ops/ops.env && " + auth + "enable  # when all applications use their folders");
                 next.add(
-                        "without TLS, tokens can be read on the network; docs/operators/tls.md shows how to enable it");
+                        "without TLS, tokens can be read on the network; docs/operators/security.md#tls shows how to enable it");
             }
             // Asking as another principal would leave a refusal in the audit log.
             boolean isAdministrator = caller.permissions().stream()

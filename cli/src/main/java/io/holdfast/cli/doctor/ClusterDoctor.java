@@ -235,7 +235,7 @@ final class ClusterDoctor {
                 "certificates",
                 problems,
                 List.of(
-                        "see docs/operators/tls.md: 'holdfast init --renew' or 'holdfast certs --renew' renews certificates, and nodes use them without a restart"),
+                        "see docs/operators/security.md#tls: 'holdfast init --renew' or 'holdfast certs --renew' renews certificates, and nodes use them without a restart"),
                 first.map(expiry -> "the first one expires on " + expiry)
                         .orElse("none in use: connections are not encrypted"));
     }

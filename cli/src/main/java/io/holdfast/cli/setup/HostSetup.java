@@ -179,7 +179,7 @@ final class HostSetup {
                 && after.get(ConfigKeys.TLS_RAFT) == RaftEncryption.REQUIRED
                 && Files.exists(before.data())) {
             throw refusal("this host has a node without TLS, and " + title + " requires TLS between nodes."
-                    + " To secure the present cluster, see 'Enable TLS in a running cluster' in docs/operators/tls.md."
+                    + " To secure the present cluster, see 'Enable TLS in a running cluster' in docs/operators/security.md."
                     + " To give it up, stop its service, and move " + folder + " and " + before.data() + " away first");
         }
         if (!before.data().equals(withRealData(after).data()) && Files.exists(before.data())) {

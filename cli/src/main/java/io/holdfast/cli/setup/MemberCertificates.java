@@ -54,7 +54,7 @@ final class MemberCertificates {
                         "dir",
                         tls.resolve(name)
                                 + " is missing, so nothing was changed. Take it from your copy of the folder, or see"
-                                + " 'A lost folder' in docs/operators/tls.md");
+                                + " 'A lost folder' in docs/operators/security.md");
             }
         }
     }

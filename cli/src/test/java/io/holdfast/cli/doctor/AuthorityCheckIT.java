@@ -47,7 +47,7 @@ class AuthorityCheckIT {
 
     @Test
     void the_certificates_of_the_manual_are_accepted() throws Exception {
-        run(Stream.of(Files.readString(Path.of("../docs/operators/tls.md")).split("```\n", -1))
+        run(Stream.of(Files.readString(Path.of("../docs/operators/security.md")).split("```\n", -1))
                 .filter(block -> block.startsWith("openssl req"))
                 .collect(Collectors.joining())
                 .replace("rsa:3072", "rsa:2048"));

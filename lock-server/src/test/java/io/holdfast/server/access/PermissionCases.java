@@ -26,7 +26,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The table of methods and permissions in {@code docs/operators/permissions.md}, and principals and requests to try it
+ * The table of methods and permissions in {@code docs/operators/security.md}, and principals and requests to try it
  * with.
  */
 public final class PermissionCases {
@@ -70,7 +70,8 @@ public final class PermissionCases {
     /** {@return the rows of the manual by the simple names of the methods} */
     public static Map<String, Row> manual() throws IOException {
         Map<String, Row> rows = new LinkedHashMap<>();
-        for (String line : Files.readAllLines(Path.of("../docs/operators/permissions.md"))) {
+        List<String> page = Files.readAllLines(Path.of("../docs/operators/security.md"));
+        for (String line : page.subList(page.indexOf("### Which method needs what"), page.size())) {
             Matcher row = ROW.matcher(line);
             if (!row.matches()) {
                 continue;

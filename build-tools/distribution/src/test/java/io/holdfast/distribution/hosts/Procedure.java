@@ -21,7 +21,7 @@ enum Procedure {
     FIRST_START("by-hand.md", "First start"),
     PERMISSIONS("by-hand.md", "Permissions"),
     REPLACE_HOST("addresses.md", "Replace a host"),
-    LOST_FOLDER("tls.md", "A lost folder"),
+    LOST_FOLDER("security.md", "A lost folder"),
     RESTART("maintenance.md", "Restart a node"),
     ADD_MEMBER("addresses.md", "Add a member"),
     REMOVE_MEMBER("addresses.md", "Remove a member"),
@@ -38,8 +38,8 @@ enum Procedure {
     MOVE_ONE_MEMBER("addresses.md", "A new address for one member"),
     MOVE_ALL_MEMBERS("addresses.md", "New addresses for all members"),
     MOVE_SINGLE_NODE("addresses.md", "A single node"),
-    RENEW_CERTIFICATES("tls.md", "Replace certificates"),
-    CHANGE_AUTHORITY("tls.md", "Change the authority");
+    RENEW_CERTIFICATES("security.md", "Replace certificates"),
+    CHANGE_AUTHORITY("security.md", "Change the authority");
 
     private static final Path PAGES = Checkout.file("docs/operators");
 

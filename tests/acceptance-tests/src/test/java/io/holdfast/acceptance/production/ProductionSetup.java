@@ -162,7 +162,7 @@ final class ProductionSetup implements AutoCloseable {
                         + " > shop-token");
     }
 
-    /** Follows tls.md and security.md, for a release without {@code up --secure}. */
+    /** Follows security.md, for a release without {@code up --secure}. */
     private void startWithPlainCommands() throws IOException {
         run(STRANGER, "holdfast certs 127.0.0.1 --client admin --dir cluster/tls");
         String members = IntStream.rangeClosed(1, 3)

@@ -27,11 +27,11 @@ enum Recipes {
     PRINCIPALS("docs/operators/by-hand.md", "Permissions"),
     TOKEN_FILE("docs/operators/security.md", "The first administrator"),
     LOST_TOKEN("docs/operators/security.md", "A lost administrator's token"),
-    UP_SECURE("docs/operators/tls.md", "Try it on one machine"),
-    EACH_PROTOCOL("docs/operators/tls.md", "A first lock with each protocol"),
+    UP_SECURE("docs/operators/security.md", "Try it on one machine"),
+    EACH_PROTOCOL("docs/operators/security.md", "A first lock with each protocol"),
     TOKEN_END("docs/operators/security.md", "Tokens with an end date"),
-    CERTIFICATES("docs/operators/tls.md", "Certificates"),
-    RENEWAL("docs/operators/tls.md", "Replace certificates"),
+    CERTIFICATES("docs/operators/security.md", "Certificates"),
+    RENEWAL("docs/operators/security.md", "Replace certificates"),
     BACKUP("docs/operators/maintenance.md", "Backup");
 
     /** Lists the blocks of the manual that the test does not run. */
