@@ -287,7 +287,7 @@ final class GrantOperations {
     }
 
     /** Prevents new grants of a lock for a time. A lock-delay that is already running is never shortened. */
-    private void startLockDelay(Lock lock, long nanos) {
+    void startLockDelay(Lock lock, long nanos) {
         long deadline = state.clockNanos() + nanos;
         if (nanos == 0) {
             return;

@@ -37,6 +37,10 @@ final class LeaseTable {
         this.grants = grants;
     }
 
+    void startLockDelay(Lock lock, long nanos) {
+        grants.startLockDelay(lock, nanos);
+    }
+
     // ---- commands for sessions
 
     Outcome open(Command.OpenSession open) {

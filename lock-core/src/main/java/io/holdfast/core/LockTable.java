@@ -566,8 +566,16 @@ public final class LockTable {
     }
 
     /**
-     * Gives each lease its whole TTL again. Only a restore may call this, because no log entry records it. A holder can
-     * have renewed its lease after the backup, so its lock must stay blocked for that long (invariant I3).
+     * Prevents new grants of an existing lock for a time. Only a restore may call this, because no entry records it.
+     */
+    public void delayGrants(LockName name, long nanos) {
+        leases.startLockDelay(Objects.requireNonNull(state.lock(name)), nanos);
+    }
+
+    /**
+     * Gives each lease outside the keyspaces its whole TTL again. Only a restore may call this, because no log entry
+     * records it. A holder can have renewed its lease after the backup, so its lock must stay blocked for that long
+     * (invariant I3).
      */
     public void restartLeases() {
         for (Expirable timed : state.deadlines.all()) {

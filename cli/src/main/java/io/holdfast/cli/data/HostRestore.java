@@ -139,14 +139,15 @@ final class HostRestore {
                                         .map(it -> "; " + it)
                                         .collect(Collectors.joining())
                                 + ". Name a backup, or run this command on another host"));
-        requireNothingNewer(chosen.index(), host, others);
+        requireNothingNewer(chosen.index(), host, others, false);
         named.filter(it -> it.index() < chosen.index())
                 .ifPresent(it -> Printer.note("holdfast: the backup ends at log index " + it.index() + ", but "
                         + chosen.source() + " has a newer state. That state is restored instead"));
         return chosen;
     }
 
-    private void requireNothingNewer(long index, HostStates host, RunningNodes others) throws IOException {
+    private void requireNothingNewer(long index, HostStates host, RunningNodes others, boolean isJoining)
+            throws IOException {
         List<String> newer = new ArrayList<>();
         for (Candidate state : host.newer()) {
             if (state.index() > index) {
@@ -155,11 +156,11 @@ final class HostRestore {
         }
         String advice = newer.isEmpty()
                 ? ""
-                : " That can also be the state of another cluster; if so, move it to another place. To keep it, restore"
-                        + " on this host without FILE.";
+                : " That can also be the state of another cluster; if so, move it to another place. To keep it,"
+                        + (isJoining ? " stop all nodes, and" : "") + " restore on this host without FILE.";
         newer.addAll(host.unreadable());
         others.nodes().stream()
-                .filter(it -> it.lastIndex() > index && !choices.isJoining())
+                .filter(it -> it.lastIndex() > index && !isJoining)
                 .forEach(it -> newer.add("the running node " + it.nodeId() + " has a log up to index " + it.lastIndex()
                         + ", which a restore on its host would keep"));
         if (newer.isEmpty()) {
@@ -175,7 +176,7 @@ final class HostRestore {
                             + choices.typed().apply(List.of(DISCARD_OPTION)));
         }
         Printer.note("holdfast: " + found + ". That is given up"
-                + (choices.isJoining() ? "" : ". Locks that this host knows as held stay blocked for their TTL"));
+                + (isJoining ? "" : ". Locks that this host knows as held stay blocked for their TTL"));
     }
 
     /** Lets the node start without data, so that the restored cluster adds it. */
@@ -192,9 +193,13 @@ final class HostRestore {
                 : !others.own().equals(restored);
         if (hasOldData) {
             stopService();
-            if (restored.isEmpty()) {
-                long index = named.orElseThrow().index();
-                requireNothingNewer(index, HostStates.of(node, index, work), others);
+            if (named.isPresent()) {
+                long index = named.get().index();
+                requireNothingNewer(index, HostStates.of(node, index, work), others, true);
+            } else {
+                for (Candidate state : HostStates.of(node, 0, work).newer()) {
+                    Printer.note("holdfast: this host gives up its state: " + state.describe(givenUp));
+                }
             }
             DataFolder.moveAside(node, Instant.now()).ifPresent(HostRestore::noteAside);
         }

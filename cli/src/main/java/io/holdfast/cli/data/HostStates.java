@@ -69,7 +69,7 @@ record HostStates(List<Candidate> newer, List<String> unreadable) {
                     .limit(5)
                     .map(it -> InvisibleCharacters.showName(it.name()))
                     .toList();
-            return source + " has a newer state, up to log index " + index() + ", with " + holds.total() + " held locks"
+            return source + " has a state up to log index " + index() + ", with " + holds.total() + " held locks"
                     + (names.isEmpty() ? "" : " (" + String.join(", ", names) + (holds.total() > 5 ? ", ...)" : ")"));
         }
     }

@@ -51,10 +51,15 @@ record RestoreReport(
 
     private String next() {
         String own = isStarted ? "run 'holdfast doctor'" : "start this node";
-        return state.invited().isEmpty()
-                ? own
-                : own + ". It serves alone, and adds " + String.join(", ", state.invited())
-                        + " when they run without data. On a host with old data, run 'holdfast restore --join'";
+        if (!state.invited().isEmpty()) {
+            own += ". It serves alone, and adds " + String.join(", ", state.invited())
+                    + " when they run without data. On a host with old data, run 'holdfast restore --join'";
+        }
+        if (!state.uninvited().isEmpty()) {
+            own += ". The backup also lists " + String.join(", ", state.uninvited())
+                    + ", which this host does not know as a member; if it still is one, add it with 'holdfast cluster add'";
+        }
+        return own;
     }
 
     private static String text(BackupHolds holds) {
@@ -106,6 +111,7 @@ record RestoreReport(
                 .put("identity", restored.identity())
                 .put("epoch", restored.epoch())
                 .put("invited", state.invited())
+                .put("uninvited", state.uninvited())
                 .put("suspended", state.isSuspended())
                 .put("accessWarning", access())
                 .put("holdCount", holds.total())

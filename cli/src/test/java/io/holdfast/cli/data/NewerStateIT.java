@@ -103,6 +103,45 @@ class NewerStateIT {
     }
 
     @Test
+    void a_lock_of_the_backup_stays_blocked_for_the_lease_of_its_later_holder() throws Exception {
+        try (Node _ = start()) {
+            assertThat(call("acquire", "both", "--owner", "first", "--ttl", "1h", "--lock-delay", "1s")
+                            .code())
+                    .isZero();
+            assertThat(call("backup", path("new.zip")).code()).isZero();
+            assertThat(call("release", "both", "--owner", "first").code()).isZero();
+            assertThat(acquire("both").code()).isZero();
+        }
+
+        assertThat(restore("new.zip", "--replace", "--discard-newer").code()).isZero();
+
+        try (Node _ = start()) {
+            assertThat(call("release", "both", "--owner", "first").code()).isZero();
+            CommandLineRun next = acquire("both");
+            assertThat(next.code()).isOne();
+            assertThat(next.err()).contains("lock-delay").containsPattern("59m|1h");
+        }
+    }
+
+    @Test
+    void a_restore_adds_no_member_that_only_the_backup_lists() throws Exception {
+        String alone = Files.readString(config);
+        Files.writeString(config, alone + "  - {id: n2, client: '127.0.0.1:1', raft: '127.0.0.1:2'}\n");
+        assertThat(restore("old.zip", "--replace").out()).contains("adds n2");
+        try (Node _ = start()) {
+            assertThat(call("backup", path("new.zip")).code()).isZero();
+        }
+        try (Stream<Path> folders = Files.list(folder)) {
+            for (Path data : folders.filter(Files::isDirectory).toList()) {
+                Folders.delete(data);
+            }
+        }
+        Files.writeString(config, alone);
+
+        assertThat(restore("new.zip").out()).doesNotContain("adds n2").contains("The backup also lists n2");
+    }
+
+    @Test
     void without_a_file_the_newest_state_is_restored_and_keeps_its_access_if_nothing_can_be_missing() throws Exception {
         try (Node _ = start()) {
             assertThat(call("auth", "create", "shop", "--allow", "read").code()).isZero();

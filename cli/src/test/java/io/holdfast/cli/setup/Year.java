@@ -125,7 +125,10 @@ final class Year {
 
         hosts.start(4);
         assertThat(hosts.awaitEnd(4)).contains("holdfast restore --join");
-        eventually(() -> succeeds(hosts.restore(4, "--join")));
+        eventually(() -> assertThat(hosts.restore(4, backup, "--replace", "--force-new-epoch")
+                        .err())
+                .contains("nothing was changed", "stop all nodes", "year/late"));
+        assertThat(succeeds(hosts.restore(4, "--join")).err()).contains("gives up its state", "year/late");
         hosts.start(4);
         hosts.awaitMembers("n1", "n2", "n4");
         assertThat(succeeds(hosts.restore(4, backup, "--replace", "--force-new-epoch"))

@@ -45,7 +45,7 @@ public final class AccessTokens {
     private static final Logger LOG = LoggerFactory.getLogger(AccessTokens.class);
     private static final Pattern FORM = Pattern.compile("[!-~]{16,256}");
     private static final Pattern HASH = Pattern.compile("(sha256|withdrawn|metrics) +([0-9a-f]{64})");
-    private static final Pattern HOST = Pattern.compile("(host|removed) +([!-~]{1,64}) +([0-9a-f]{64})");
+    private static final Pattern HOST = Pattern.compile("(?:host|removed) +([!-~]{1,64}) +([0-9a-f]{64})");
     private static final Pattern PRINCIPAL = Pattern.compile("principal +(\\S+) +(admin|none) +([0-9a-f]{64})");
     private static final int MAX_TOKENS = 1_000;
     private static final int ID_DIGITS = 12;
@@ -63,14 +63,14 @@ public final class AccessTokens {
      * @param tokens the tokens that are written out
      * @param principals a principal for each valid token, by the hash of that token
      * @param withdrawn the hashes of tokens that must never work again
-     * @param removedHosts the ids of former members by their keys
+     * @param hostKeys the ids of present and former members by their keys
      */
     public record Content(
             FileTime changed,
             List<String> tokens,
             Map<String, Principal> principals,
             Set<String> withdrawn,
-            Map<String, String> removedHosts) {
+            Map<String, String> hostKeys) {
         /** {@return the hashes of the tokens that have permissions} */
         public Set<String> administrators() {
             return principals.entrySet().stream()
@@ -80,7 +80,8 @@ public final class AccessTokens {
         }
 
         /**
-         * {@return the report that imports this content}
+         * {@return the report that imports this content} It withdraws the key of each host that is no member any more,
+         * because a cluster below feature level 14 knows no keys when it removes a member.
          *
          * @param isMember tells by its id whether a node is still a member, whose key must then stay valid
          */
@@ -88,7 +89,7 @@ public final class AccessTokens {
             AccessReport.Builder report = AccessReport.newBuilder().addAllWithdrawn(withdrawn);
             principals.values().forEach(it -> report.addImportedPrincipals(it.toByteString()));
             tokens.forEach(it -> report.addExposedTokens(hash(it)));
-            removedHosts.forEach((key, id) -> {
+            hostKeys.forEach((key, id) -> {
                 if (!isMember.test(id)) {
                     report.addWithdrawn(key);
                 }
@@ -143,7 +144,7 @@ public final class AccessTokens {
         List<String> tokens = new ArrayList<>();
         Map<String, Principal> principals = new TreeMap<>();
         Set<String> withdrawn = new TreeSet<>();
-        Map<String, String> removedHosts = new TreeMap<>();
+        Map<String, String> hostKeys = new TreeMap<>();
         List<String> lines = AccessTokenLines.read(file);
         for (int i = 0; i < lines.size(); i++) {
             String line = lines.get(i);
@@ -166,9 +167,7 @@ public final class AccessTokens {
             }
             Matcher host = HOST.matcher(line);
             if (host.matches()) {
-                if (host.group(1).equals("removed")) {
-                    removedHosts.put(host.group(3), host.group(2));
-                }
+                hostKeys.put(host.group(2), host.group(1));
                 continue;
             }
             if (!FORM.matcher(line).matches()) {
@@ -190,7 +189,7 @@ public final class AccessTokens {
             throw new IOException(
                     file + " contains " + principals.size() + " access tokens; the limit is " + MAX_TOKENS);
         }
-        return new Content(changed, List.copyOf(tokens), principals, withdrawn, removedHosts);
+        return new Content(changed, List.copyOf(tokens), principals, withdrawn, hostKeys);
     }
 
     /** A client certificate names a principal, so a name that the file does not state is one that nobody can expect. */

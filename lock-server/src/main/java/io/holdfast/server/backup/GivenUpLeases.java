@@ -4,69 +4,87 @@ import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.FencingToken;
+import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.view.HoldView;
 import io.holdfast.core.view.LockView;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * The locks that are held in the states which a restore gives up. Their holders can still work, so each lock stays
- * blocked until its lease could have expired (invariant I1). The block is a hold, which an operator can revoke.
+ * blocked until its lease could have expired (invariant I1).
  */
 public final class GivenUpLeases {
     private static final String LABEL = "a holder from before the restore";
     private static final int PAGE = 1_000;
 
-    private final Map<LockName, List<Lease>> leases = new TreeMap<>();
+    /** The longest time for which a given-up state keeps others out of each lock. */
+    private final Map<LockName, Long> blockNanos = new TreeMap<>();
 
-    private record Lease(FencingToken token, long ttlNanos) {}
+    private final Set<FencingToken> tokens = new HashSet<>();
 
-    /** Adds the holds of a state. */
+    /** Adds the holds and the lock-delays of a state. */
     public void addAllOf(LockTable table) {
         for (List<LockView> page = table.locks("", "", PAGE, 0);
                 !page.isEmpty();
                 page = table.locks("", page.getLast().name().value(), PAGE, 0)) {
-            page.stream()
-                    .flatMap(lock -> lock.holders().stream())
-                    .forEach(it -> leases.computeIfAbsent(it.name(), _ -> new ArrayList<>(1))
-                            .add(new Lease(it.token(), it.ttlNanos())));
+            for (LockView lock : page) {
+                long nanos = lock.holders().stream()
+                        .map(it -> Math.max(leaseNanos(it), it.remainingNanos())
+                                + it.terms().lockDelayNanos())
+                        .reduce(lock.delayRemainingNanos(), Math::max);
+                if (nanos > 0) {
+                    blockNanos.merge(lock.name(), nanos, Math::max);
+                    lock.holders().forEach(it -> tokens.add(it.token()));
+                }
+            }
         }
     }
 
-    /** {@return the commands that block these locks in an older state, unless it has the same holds} */
+    private static long leaseNanos(HoldView hold) {
+        return hold.ttlNanos() > 0 ? hold.ttlNanos() : Bounds.MAX_TTL_NANOS;
+    }
+
+    /**
+     * Blocks these locks in an older state. A lock that exists there gets a lock-delay, which is independent of its
+     * holders and waiters. Each other one gets a hold, which an operator can revoke.
+     *
+     * @return the commands that acquire these holds
+     */
     public List<Command> blockIn(LockTable older) {
         List<Command> commands = new ArrayList<>();
-        leases.forEach((name, newer) -> {
-            List<HoldView> holds = older.lock(name, 0).map(LockView::holders).orElse(List.of());
-            if (holds.stream()
-                    .map(HoldView::token)
-                    .collect(Collectors.toSet())
-                    .containsAll(newer.stream().map(Lease::token).toList())) {
-                return;
+        blockNanos.forEach((name, nanos) -> {
+            Optional<LockView> lock = older.lock(name, 0);
+            if (lock.isEmpty()) {
+                commands.add(new Command.Acquire(
+                        new LeaseOwner.OneShot(UUID.randomUUID().toString()),
+                        name,
+                        request(older),
+                        Math.clamp(nanos, Bounds.MIN_TTL_NANOS, Bounds.MAX_TTL_NANOS),
+                        0,
+                        LABEL));
+            } else if (lock.get().holders().stream().noneMatch(it -> blocksAlready(it, nanos))) {
+                older.delayGrants(name, nanos);
             }
-            holds.forEach(it -> commands.add(new Command.Revoke(
-                    name, it.token(), request(older), 0, "the lock had another holder after the backup", "restore")));
-            long ttl = Stream.concat(
-                            newer.stream().map(Lease::ttlNanos), holds.stream().map(HoldView::ttlNanos))
-                    .map(it -> it > 0 ? it : Bounds.MAX_TTL_NANOS)
-                    .reduce(0L, Math::max);
-            commands.add(new Command.Acquire(
-                    new LeaseOwner.OneShot(UUID.randomUUID().toString()),
-                    name,
-                    request(older),
-                    Math.clamp(ttl, Bounds.MIN_TTL_NANOS, Bounds.MAX_TTL_NANOS),
-                    0,
-                    LABEL));
         });
         return commands;
+    }
+
+    /** Another holder than in the newer state could release the lock, and a shared hold admits further ones. */
+    private boolean blocksAlready(HoldView hold, long nanos) {
+        long leftNanos = hold.ttlNanos() > 0 ? hold.remainingNanos() : Bounds.MAX_TTL_NANOS;
+        return tokens.contains(hold.token())
+                && hold.terms().mode().equals(HoldMode.EXCLUSIVE)
+                && leftNanos + hold.terms().lockDelayNanos() >= nanos;
     }
 
     private static RequestIdentity.Identified request(LockTable table) {

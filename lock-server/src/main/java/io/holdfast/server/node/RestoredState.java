@@ -6,6 +6,7 @@ import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.Limit;
 import io.holdfast.internal.v1.AccessReport;
 import io.holdfast.internal.v1.ClusterNote;
+import io.holdfast.internal.v1.RememberedMembers;
 import io.holdfast.server.access.AccessKeyspace;
 import io.holdfast.server.access.AccessPolicy;
 import io.holdfast.server.access.AccessTokens;
@@ -20,10 +21,9 @@ import io.holdfast.server.membership.MemberRecords;
 import io.holdfast.server.routing.Cluster;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 
 /**
  * Makes the state of a backup fit for a new cluster, with commands that are applied before its node first starts. For
@@ -42,12 +42,14 @@ public final class RestoredState {
 
     private final ServerConfig config;
     private final List<Cluster.Member> knownMembers;
+    private final RememberedMembers memory;
     private final Access access;
     private final GivenUpLeases givenUp;
     private final Optional<AccessTokens.Content> tokenFile;
 
     private BackupHolds holds = BackupHolds.NONE;
     private List<String> invited = List.of();
+    private List<String> uninvited = List.of();
     private boolean isSuspended;
 
     /**
@@ -63,6 +65,7 @@ public final class RestoredState {
         }
         this.config = config;
         this.knownMembers = knownMembers(config);
+        this.memory = memory(config);
         this.access = access;
         this.givenUp = givenUp;
         this.tokenFile = StartCheck.security(config).access().tokenFile();
@@ -70,10 +73,14 @@ public final class RestoredState {
 
     /** {@return the members in the configuration, and those that the data on this host remembers} */
     static List<Cluster.Member> knownMembers(ServerConfig config) {
+        return MemberMemory.merge(config, memory(config).getMembersList());
+    }
+
+    private static RememberedMembers memory(ServerConfig config) {
         try {
-            return MemberMemory.merge(config, MemberMemory.read(config).getMembersList());
+            return MemberMemory.read(config);
         } catch (IOException _) {
-            return MemberMemory.merge(config, List.of()); // damaged data must not prevent its replacement
+            return RememberedMembers.getDefaultInstance(); // damaged data must not prevent its replacement
         }
     }
 
@@ -92,12 +99,19 @@ public final class RestoredState {
                 .map(Cluster.Member::id)
                 .filter(it -> !it.equals(config.node()))
                 .toList();
+        uninvited = policy.cluster().members().keySet().stream()
+                .filter(it -> !invited.contains(it) && !it.equals(config.node()))
+                .toList();
+        // The host can know of removals after the backup.
+        if (memory.getRemovedKeysCount() + memory.getRemovedHostsCount() > 0) {
+            commands.add(report(AccessReport.newBuilder()
+                    .addAllWithdrawn(memory.getRemovedKeysList())
+                    .addAllRemovedHosts(memory.getRemovedHostsList())));
+        }
         if (!invited.isEmpty() || !policy.cluster().members().isEmpty()) {
             commands.add(report(AccessReport.newBuilder()
                     .setNote(ClusterNote.newBuilder()
-                            .addAllForgotten(policy.cluster().members().keySet().stream()
-                                    .filter(it -> !invited.contains(it) && !it.equals(config.node()))
-                                    .toList())
+                            .addAllForgotten(uninvited)
                             .addAllAdmitted(
                                     members.stream().map(MemberRecords::of).toList()))));
         }
@@ -119,19 +133,22 @@ public final class RestoredState {
     }
 
     /**
-     * {@return the members of the new cluster} The configuration can be outdated, so the members of the old cluster
-     * count too, and those that it has removed do not. On new hosts, only the configuration counts.
+     * {@return the members of the new cluster} These are the ones in the configuration and in the memory of the host,
+     * unless the backup or that memory shows their removal. A member that only the backup lists can have been removed
+     * later, so an operator must add it.
      */
     private List<Cluster.Member> members(ClusterRecords records) {
-        Map<String, Cluster.Member> members = new TreeMap<>();
-        MemberMemory.merge(config, records.members().values()).forEach(it -> members.put(it.id(), it));
-        List<Cluster.Member> configured = MemberMemory.merge(config, List.of());
-        knownMembers.stream().filter(it -> !configured.contains(it)).forEach(it -> members.put(it.id(), it));
-        members.keySet()
-                .removeIf(it -> !it.equals(config.node())
-                        && records.removedMembers().containsKey(it)
-                        && !records.members().containsKey(it));
-        return List.copyOf(members.values());
+        return knownMembers.stream()
+                .filter(it -> it.id().equals(config.node()) || !isRemoved(it.id(), records))
+                .sorted(Comparator.comparing(Cluster.Member::id))
+                .toList();
+    }
+
+    private boolean isRemoved(String id, ClusterRecords records) {
+        return memory.getMembersList().stream().noneMatch(it -> it.getId().equals(id))
+                && (memory.getRemovedKeysList().contains(AccessKeyspace.markOfMember(id))
+                        || (records.removedMembers().containsKey(id)
+                                && !records.members().containsKey(id)));
     }
 
     private static Command report(AccessReport.Builder report) {
@@ -146,6 +163,11 @@ public final class RestoredState {
     /** {@return the ids of the nodes that the new cluster adds when they run without data} */
     public List<String> invited() {
         return invited;
+    }
+
+    /** {@return the ids of the members in the backup that the new cluster does not add} */
+    public List<String> uninvited() {
+        return uninvited;
     }
 
     /** {@return whether the new cluster refuses principals until an operator accepts them} */

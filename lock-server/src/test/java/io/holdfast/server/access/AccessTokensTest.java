@@ -121,6 +121,15 @@ class AccessTokensTest {
                 .containsExactly("operator 1", "admin-bbbbbbbbbbbb 1", "metrics-cccccccccccc 0");
     }
 
+    @Test
+    void the_import_withdraws_the_key_of_a_host_that_was_removed_during_the_upgrade() throws IOException {
+        Path file = Files.write(
+                folder.resolve("other"), List.of(TOKEN, "host n1 " + "a".repeat(64), "host n3 " + "b".repeat(64)));
+
+        assertThat(AccessTokens.in(file).content().toImport("n1"::equals).getWithdrawnList())
+                .containsExactly("b".repeat(64));
+    }
+
     private boolean isDenied() {
         StatusRuntimeException failure = catchThrowableOfType(
                 StatusRuntimeException.class,

@@ -2,6 +2,7 @@ package io.holdfast.statemachine.snapshot;
 
 import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Command;
+import io.holdfast.core.command.Outcome;
 import io.holdfast.core.image.Changes;
 import io.holdfast.core.image.StoreImage;
 import io.holdfast.core.keyspace.KeyspaceType;
@@ -50,8 +51,16 @@ public final class BackupSeed {
             long index = store.appliedIndex() + indexesAhead;
             live.write(new Changes(store.at(index - 1).restored(), List.of(), List.of(), List.of()));
             LockTable table = live.restore(Limits.DEFAULT, keyspaces);
-            var _ = table.apply(
-                    new Position(index, table.clockNanos(), table.wallTimeMillis()), firstEntry.apply(table));
+            List<Command> commands = firstEntry.apply(table);
+            List<Outcome> outcomes = table.apply(
+                            new Position(index, table.clockNanos(), table.wallTimeMillis()), commands)
+                    .outcomes();
+            for (int i = 0; i < commands.size(); i++) {
+                if (commands.get(i) instanceof Command.Acquire block && !(outcomes.get(i) instanceof Outcome.Granted)) {
+                    throw new IOException("the lock " + block.name().value() + " of the newer state cannot be blocked ("
+                            + outcomes.get(i) + "); restore the newer state, or move it to another place");
+                }
+            }
             live.write(table.takeChanges());
             Checkpoints checkpoints = Checkpoints.in(root);
             Path draft = checkpoints.draft(TERM, index);

@@ -252,7 +252,8 @@ class ClusterIdIT {
                 NodeIdentity.write(replicas.config(id).folder(), old);
             }
             replicas.wipe("n1");
-            RaftSeed.plant(replicas.config("n1"), backup, 1L << 34, old.identity(), _ -> List.of());
+            // A backup of 0.8.0 has no identity, so its restore chooses another one.
+            RaftSeed.plant(replicas.config("n1"), backup, 1L << 34, "0".repeat(16), _ -> List.of());
 
             Replica restored = replicas.start("n1");
             for (String id : List.of("n2", "n3")) {

@@ -47,9 +47,12 @@ public record ClusterId(String value, long index, boolean isRestored) {
         return value.substring(IDENTITY_START);
     }
 
-    /** {@return whether a later restore of this cluster has made another id} Each restore raises the log index. */
+    /**
+     * {@return whether the id of a member shows that a later restore has replaced this cluster} Each restore raises the
+     * log index. The identity can differ, because two restores of a backup without one each choose their own.
+     */
     public boolean isReplacedBy(ClusterId other) {
-        return other.isRestored && other.index > index && other.identity().equals(identity());
+        return other.isRestored && other.index > index;
     }
 
     /** {@return this id with the identity of another cluster} */
