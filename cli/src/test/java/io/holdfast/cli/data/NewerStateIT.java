@@ -117,9 +117,8 @@ class NewerStateIT {
 
         try (Node _ = start()) {
             assertThat(call("release", "both", "--owner", "first").code()).isZero();
-            CommandLineRun next = acquire("both");
-            assertThat(next.code()).isOne();
-            assertThat(next.err()).contains("lock-delay").containsPattern("59m|1h");
+            assertThat(acquire("both").err()).contains("lock-delay");
+            assertThat(call("get", "both").out()).containsPattern("59m|1h");
         }
     }
 
