@@ -1,5 +1,5 @@
 // Traces and metrics through the API of OpenTelemetry. See docs/developers/telemetry.md.
-import { HoldfastError, InvalidArgument } from "./errors.js";
+import { HoldfastError, InvalidArgument, warn } from "./errors.js";
 
 type Attributes = Record<string, string | number | string[]>;
 
@@ -90,10 +90,25 @@ const tokenValue = (token: string | bigint) => (Number.isSafeInteger(Number(toke
 
 const secondsSince = (start: number) => (performance.now() - start) / 1000;
 
+/** Reports the exception of a span processor or an exporter, which must not change what happens to a lock. */
+function harmless<T>(step: () => T): T | undefined {
+  try {
+    return step();
+  } catch (error) {
+    warn(`OpenTelemetry has failed, so a span or a measurement is missing: ${String(error)}`);
+    return undefined;
+  }
+}
+
 /** @internal */
 export function beginWait(names: readonly string[]): Wait | undefined {
-  const it = instruments();
-  return it && new Wait(it, [...names]);
+  return (
+    given &&
+    harmless(() => {
+      const it = instruments();
+      return it && new Wait(it, [...names]);
+    })
+  );
 }
 
 /** @internal */
@@ -105,10 +120,12 @@ export function reportRefusal(resource: string, token: bigint, newest: bigint): 
     "holdfast.token": tokenValue(token),
     "holdfast.newest_token": tokenValue(newest),
   };
-  const span = it.tracer.startSpan("holdfast refusal", { attributes });
-  span.setStatus({ code: it.api.SpanStatusCode.ERROR, message: "stale token" });
-  span.end();
   it.refusals.add(1);
+  harmless(() => {
+    const span = it.tracer.startSpan("holdfast refusal", { attributes });
+    span.setStatus({ code: it.api.SpanStatusCode.ERROR, message: "stale token" });
+    span.end();
+  });
 }
 
 /** @internal The span of one request for a lock. */
@@ -152,7 +169,7 @@ export class Wait {
 
   #end(result: string, attributes: Attributes = {}): void {
     this.#span.setAttributes({ "holdfast.result": result, ...attributes });
-    this.#span.end();
+    harmless(() => this.#span.end());
     this.instruments.waits.record(secondsSince(this.#start), { result });
   }
 
@@ -160,18 +177,19 @@ export class Wait {
   beginHold(token: string): (causeOfLoss?: string) => void {
     const { api, tracer, holds, holdTimes, losses } = this.instruments;
     const attributes = { "holdfast.lock": this.names, "holdfast.token": tokenValue(token) };
-    const [span, start] = [tracer.startSpan("holdfast hold", { attributes }, this.#parent), performance.now()];
+    const span = harmless(() => tracer.startSpan("holdfast hold", { attributes }, this.#parent));
+    const start = performance.now();
     let hasEnded = false;
     holds.add(1);
     return (causeOfLoss) => {
       if (hasEnded) return;
       hasEnded = true;
       if (causeOfLoss) {
-        span.setStatus({ code: api.SpanStatusCode.ERROR, message: causeOfLoss });
+        span?.setStatus({ code: api.SpanStatusCode.ERROR, message: causeOfLoss });
         losses.add(1);
       }
-      span.setAttributes({ "holdfast.result": causeOfLoss ? "lost" : "released" });
-      span.end();
+      span?.setAttributes({ "holdfast.result": causeOfLoss ? "lost" : "released" });
+      harmless(() => span?.end());
       holds.add(-1);
       holdTimes.record(secondsSince(start));
     };

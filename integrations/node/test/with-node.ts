@@ -88,3 +88,14 @@ test("a missing program is named", async (t) => {
   process.env.PATH = "/nowhere";
   await assert.rejects(startNode(), /install the program holdfast/);
 });
+
+test("a failing span processor does not change the result of a block", async () => {
+  telemetry();
+  const exporter = new InMemorySpanExporter();
+  const failing = new SimpleSpanProcessor({ exporter });
+  failing.onEnd = () => assert.fail("no exporter");
+  api.trace.disable();
+  api.trace.setGlobalTracerProvider(new TracerProvider({ spanProcessors: [failing] }));
+
+  assert.equal(await new InMemoryCluster().connect().withLock("orders", { ttlMs }, () => "done"), "done");
+});

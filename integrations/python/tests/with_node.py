@@ -10,7 +10,7 @@ from contextlib import closing
 import pytest
 from opentelemetry.sdk.metrics import MeterProvider
 from opentelemetry.sdk.metrics.export import InMemoryMetricReader
-from opentelemetry.sdk.trace import ReadableSpan, TracerProvider
+from opentelemetry.sdk.trace import ReadableSpan, SpanProcessor, TracerProvider
 from opentelemetry.sdk.trace.export import SimpleSpanProcessor
 from opentelemetry.sdk.trace.export.in_memory_span_exporter import InMemorySpanExporter
 
@@ -95,3 +95,21 @@ def test_a_missing_program_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("PATH", "/nowhere")
     with pytest.raises(holdfast.HoldfastError, match="install the program holdfast"):
         RealNode()
+
+
+def test_a_failing_span_processor_changes_nothing_and_its_interrupt_frees_the_lock(holdfast_node: RealNode) -> None:
+    errors = [KeyboardInterrupt()]
+
+    class Failing(SpanProcessor):
+        def on_end(self, span: ReadableSpan) -> None:
+            raise errors.pop() if errors else RuntimeError("no exporter")
+
+    traces = TracerProvider()
+    traces.add_span_processor(Failing())
+    holdfast.enable_opentelemetry(tracer_provider=traces)
+    locks = holdfast_node.connect()
+
+    with pytest.raises(KeyboardInterrupt), locks.lock("interrupted"):
+        pass
+    with locks.lock("interrupted", wait=30) as held:
+        assert held.token > 0

@@ -219,12 +219,19 @@ class Acquire:
                     signal.wait(pause)
                     self.try_open()
                     self.step(now())
+                self.report_grant(self.hold)
                 return self.hold
             except BaseException as e:
                 self.explain(e)
                 if self.needs_cancel(e):
                     self.start_cancel().wait(timing.MAX_LATE_RETURN)
                 raise
+
+    def report_grant(self, hold: Hold) -> None:
+        """Ends the span. That can be interrupted, so the caller must still be able to cancel the grant."""
+        if self._wait:
+            self._wait.granted(hold.lease.token)
+            self._wait = None
 
     @contextmanager
     def running(self) -> Iterator[None]:
@@ -251,9 +258,6 @@ class Acquire:
             if self._wait:
                 self._wait.failed(e)
             raise
-        else:
-            if self._wait and self.hold:
-                self._wait.granted(self.hold.lease.token)
         finally:
             process.open_waits.end_call(self)
             with process.lock:
@@ -408,8 +412,8 @@ class Acquire:
                 process.open.add(lease)
         if self._is_renewed:
             process.renew(lease)
-            if self._wait:
-                lease.trace(self._wait.begin_hold(lease.token))
+            if holding := self._wait and self._wait.begin_hold(lease.token):
+                lease.trace(holding)
             hold.begin()
 
     def _on_waiting(self, waiting: Json) -> None:

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import functools
 import importlib
+import logging
 import threading
 import time
-from typing import Any
+from collections.abc import Callable
+from typing import Any, TypeVar, cast
 
 from ._errors import HoldfastError, UsageError
 
@@ -13,6 +16,21 @@ _SCOPE = "io.holdfast.client"
 _BUCKETS = 0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10, 60, 300, 3600
 _REFUSALS = "HELD", "TIMED_OUT", "DEADLOCK", "OTHER_KIND"
 _MAX_LINKS = 32
+_Step = TypeVar("_Step", bound=Callable[..., Any])
+
+
+def _harmless(step: _Step) -> _Step:
+    """Logs the exception of a span processor or an exporter, which must not change what happens to a lock."""
+
+    @functools.wraps(step)
+    def guarded(*args: Any, **kwargs: Any) -> Any:
+        try:
+            return step(*args, **kwargs)
+        except Exception:
+            logging.getLogger("holdfast").exception("OpenTelemetry has failed, so a span or a measurement is missing")
+            return None
+
+    return cast(_Step, guarded)
 
 
 class _Instruments:
@@ -44,10 +62,12 @@ def enable_opentelemetry(*, tracer_provider: object = None, meter_provider: obje
         raise UsageError(f"cannot enable OpenTelemetry: {e}; install the package opentelemetry-api") from e
 
 
+@_harmless
 def begin_wait(names: list[str]) -> Wait | None:
     return Wait(_instruments, names) if _instruments else None
 
 
+@_harmless
 def report_refusal(resource: str, token: int, newest: int) -> None:
     if it := _instruments:
         attributes = {"holdfast.resource": resource, "holdfast.token": token, "holdfast.newest_token": newest}
@@ -71,6 +91,7 @@ class Wait:
         is_exported = self._span.is_recording() and own.trace_flags.sampled
         self.traceparent = f"00-{own.trace_id:032x}-{own.span_id:016x}-01" if is_exported else ""
 
+    @_harmless
     def link(self, traceparent: str | None) -> None:
         """Links to the span with which a holder has asked for the lock."""
         if traceparent and traceparent not in self._linked and len(self._linked) < _MAX_LINKS:
@@ -79,9 +100,11 @@ class Wait:
             _, trace_id, span_id, flags = (int(it, 16) for it in traceparent.split("-"))
             self._span.add_link(trace.SpanContext(trace_id, span_id, True, trace.TraceFlags(flags)))
 
+    @_harmless
     def granted(self, token: int) -> None:
         self._end("granted", {"holdfast.token": token})
 
+    @_harmless
     def failed(self, error: BaseException) -> None:
         if isinstance(error, HoldfastError) and error.reason in _REFUSALS:
             self._end(error.reason.lower(), {})
@@ -95,7 +118,8 @@ class Wait:
         self._span.end()
         self._instruments.waits.record(time.monotonic() - self._start, {"result": result})
 
-    def begin_hold(self, token: int) -> Holding:
+    @_harmless
+    def begin_hold(self, token: int) -> Holding | None:
         attributes = {"holdfast.lock": self._names, "holdfast.token": token}
         span = self._instruments.tracer.start_span("holdfast hold", self._parent, attributes=attributes)
         return Holding(self._instruments, span)
@@ -109,6 +133,7 @@ class Holding:
         self._once = threading.Lock()
         instruments.holds.add(1)
 
+    @_harmless
     def end(self, cause_of_loss: str) -> None:
         if not self._once.acquire(blocking=False):
             return

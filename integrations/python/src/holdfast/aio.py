@@ -348,6 +348,7 @@ class Client:
                         await threads.step(acquire, ticket, started)
                         ticket.leave()
                         started = now()
+                    acquire.report_grant(acquire.hold)
                     return acquire.hold
                 except (Exception, asyncio.CancelledError) as e:
                     ticket.leave()

@@ -150,7 +150,8 @@ final class RecoveryCommands {
                     new JsonObject().put("resumed", names),
                     names.isEmpty()
                             ? "unchanged: no principal is suspended"
-                            : "resumed " + String.join(", ", names) + "; 'holdfast auth list' shows their tokens");
+                            : "resumed " + String.join(", ", names)
+                                    + "; 'holdfast auth list' shows their tokens, and 'holdfast auth login list' their logins");
         }
     }
 }

@@ -234,6 +234,12 @@ public final class AccessControl {
         return headers.containsKey(AUTHORIZATION);
     }
 
+    static boolean hasProviderToken(Metadata headers) {
+        String authorization = headers.get(AUTHORIZATION);
+        return authorization != null
+                && bearer(authorization).filter(TokenVerifier::isJwt).isPresent();
+    }
+
     static ApiException notKnown() {
         return ApiException.because(
                 ErrorReason.NO_LEADER,

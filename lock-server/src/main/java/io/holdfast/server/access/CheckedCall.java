@@ -25,6 +25,7 @@ final class CheckedCall<Q, A> extends SimpleForwardingServerCall<Q, A> implement
     private final AccessControl access;
     private final Metadata headers;
     private final MethodPermissions.Rule rule;
+    private final boolean hasProviderToken;
     private Caller caller;
     private AccessPolicy confirmedBy;
     private @Nullable Object request;
@@ -40,6 +41,7 @@ final class CheckedCall<Q, A> extends SimpleForwardingServerCall<Q, A> implement
         super(call);
         this.access = access;
         this.headers = headers;
+        this.hasProviderToken = AccessControl.hasProviderToken(headers);
         this.caller = caller;
         this.confirmedBy = policy;
         this.rule = MethodPermissions.of(call.getMethodDescriptor());
@@ -56,7 +58,7 @@ final class CheckedCall<Q, A> extends SimpleForwardingServerCall<Q, A> implement
      */
     synchronized void check(Q message) {
         // The client decides how long after the headers a request arrives. Its token may have been removed meanwhile.
-        boolean canBeOutdated = request != null || access.policy() != confirmedBy || caller.equals(Caller.OPERATOR);
+        boolean canBeOutdated = request != null || canHaveLostPermission(access.policy());
         request = message;
         try {
             if (canBeOutdated) {
@@ -79,12 +81,17 @@ final class CheckedCall<Q, A> extends SimpleForwardingServerCall<Q, A> implement
     @Override
     public synchronized Caller confirm() {
         AccessPolicy now = access.policy();
-        if (now != confirmedBy && request != null) {
+        if (request != null && canHaveLostPermission(now)) {
             caller = identifyAgain();
             rule.require(caller, request);
             confirmedBy = now;
         }
         return caller;
+    }
+
+    /** A token of a provider or from the file can end without a change of the policy. */
+    private boolean canHaveLostPermission(AccessPolicy now) {
+        return now != confirmedBy || hasProviderToken || caller.equals(Caller.OPERATOR);
     }
 
     /** Reports that the client has cancelled the call or disconnected. Its request can still take effect. */
@@ -159,13 +166,14 @@ final class CheckedCall<Q, A> extends SimpleForwardingServerCall<Q, A> implement
     /** Ends a call whose caller has lost the permission while it waited. A grant then expires with its lease. */
     private void closeIfDenied(Object waited) {
         try {
-            if (access.policy() != confirmedBy || caller.equals(Caller.OPERATOR)) {
+            if (canHaveLostPermission(access.policy())) {
                 rule.require(identifyAgain(), waited);
             }
         } catch (RuntimeException e) {
             StatusRuntimeException error =
                     StatusMapper.of(e, getMethodDescriptor().getFullMethodName());
-            if (StatusMapper.reason(error).equals(Optional.of(ErrorReason.ACCESS_DENIED))) {
+            // The end of a provider's token is an error that the client retries with its next token.
+            if (hasProviderToken || StatusMapper.reason(error).equals(Optional.of(ErrorReason.ACCESS_DENIED))) {
                 close(error.getStatus(), Objects.requireNonNullElseGet(error.getTrailers(), Metadata::new));
             }
         }

@@ -31,7 +31,7 @@ final class IssuerKeys {
     private volatile JWKSet known = new JWKSet();
 
     // Guarded by this.
-    /** For each unknown key id, the number of the fetches that had begun when a token first named it. */
+    /** For each unknown key, the number of the fetches that had begun when a token first needed it. */
     private final SequencedMap<String, Long> wanted = new LinkedHashMap<>();
 
     private long begun;
@@ -46,7 +46,7 @@ final class IssuerKeys {
         this.nanoTime = nanoTime;
     }
 
-    /** {@return the keys; a new object after each successful fetch} */
+    /** {@return the keys; a new object after each change} */
     JWKSet known() {
         return known;
     }
@@ -54,6 +54,7 @@ final class IssuerKeys {
     /**
      * Asks for a fetch, because a token names a key that is not among some keys.
      *
+     * @param keyId the id of that key; the hash of the token if no new id shows that the key is another one
      * @param searched the result of {@link #known} that lacks the key
      * @return why this node cannot tell yet whether the issuer has that key; empty if the issuer does not have it
      */
@@ -84,7 +85,10 @@ final class IssuerKeys {
     private void fetch(long number) {
         String failure = "the fetch has ended unexpectedly";
         try {
-            known = issuer.fetchKeys();
+            JWKSet fetched = issuer.fetchKeys();
+            if (!fetched.equals(known)) {
+                known = fetched;
+            }
             failure = "";
         } catch (IOException | InterruptedException | RuntimeException e) {
             failure = e instanceof IOException ? String.valueOf(e.getMessage()) : e.toString();

@@ -63,12 +63,15 @@ public final class TokenVerifier {
 
     /** {@return whether an access token has the form of a JSON Web Token} */
     public static boolean isJwt(String token) {
-        return token.startsWith("eyJ") && token.indexOf('.') > 0;
+        // Its header is a JSON object in Base64, which begins with this letter.
+        return token.startsWith("e") && token.indexOf('.') < token.lastIndexOf('.');
     }
 
     /** Fetches missing and old keys in the background, and forgets unused issuers. Must be called regularly. */
     public void refresh(Bindings bindings) {
         keys.keySet().retainAll(bindings.issuers());
+        // An outdated entry would keep its bindings and keys in memory (invariant I8).
+        verified.values().removeIf(it -> !it.isFor(bindings));
         bindings.issuers().forEach(issuer -> keysOf(issuer).fetchIfDue());
     }
 
@@ -84,7 +87,7 @@ public final class TokenVerifier {
         HashCode hash = Hashing.sha256().hashString(token, UTF_8);
         Verified known = verified.get(hash);
         if (known == null || !known.isFor(bindings)) {
-            known = verify(token, bindings);
+            known = verify(token, hash, bindings);
             if (verified.size() >= MAX_VERIFIED) {
                 verified.clear();
             }
@@ -99,7 +102,7 @@ public final class TokenVerifier {
         return known.principal;
     }
 
-    private Verified verify(String token, Bindings bindings) throws LoginRefusedException {
+    private Verified verify(String token, HashCode hash, Bindings bindings) throws LoginRefusedException {
         SignedJWT jwt;
         JWTClaimsSet claims;
         try {
@@ -121,7 +124,7 @@ public final class TokenVerifier {
         IssuerKeys source = keysOf(binding.issuer());
         JWKSet known = source.known();
         if (!isSignedWith(known, jwt)) {
-            throw signatureProblem(jwt.getHeader(), binding.issuer(), source, known);
+            throw signatureProblem(jwt.getHeader(), hash, binding.issuer(), source, known);
         }
         Instant begin = claims.getNotBeforeTime() == null
                 ? Instant.MIN
@@ -164,19 +167,21 @@ public final class TokenVerifier {
         }
     }
 
+    /** An issuer can give a new key an old id or none, so only a fetch after the token's arrival decides. */
     private static LoginRefusedException signatureProblem(
-            JWSHeader header, Issuer issuer, IssuerKeys source, JWKSet known) {
+            JWSHeader header, HashCode token, Issuer issuer, IssuerKeys source, JWKSet known) {
         String keyId = header.getKeyID();
-        if (keyId != null && known.getKeyByKeyId(keyId) != null) {
-            return refused(INVALID, "has a wrong signature");
+        boolean isIdNew = keyId != null && known.getKeyByKeyId(keyId) == null;
+        Optional<String> obstacle = source.lookFor(isIdNew ? shown(keyId) : token.toString(), known);
+        if (obstacle.isPresent()) {
+            return refused(
+                    UNDECIDED,
+                    "is signed with a key of " + issuer.url() + " that this node does not know yet (" + obstacle.get()
+                            + "); try again");
         }
-        Optional<String> obstacle = source.lookFor(shown(Objects.requireNonNullElse(keyId, "")), known);
-        return obstacle.isEmpty()
+        return keyId == null || isIdNew
                 ? refused(OUTDATED, "is signed with a key that its issuer " + issuer.url() + " does not have")
-                : refused(
-                        UNDECIDED,
-                        "is signed with a key of " + issuer.url() + " that this node does not know yet ("
-                                + obstacle.get() + "); try again");
+                : refused(INVALID, "has a wrong signature");
     }
 
     private static LoginRefusedException refused(LoginRefusedException.Kind kind, String problem) {

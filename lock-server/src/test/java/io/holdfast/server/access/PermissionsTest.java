@@ -2,6 +2,7 @@ package io.holdfast.server.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.Message;
@@ -26,12 +27,14 @@ import io.holdfast.core.model.Position;
 import io.holdfast.server.grpc.Replies;
 import io.holdfast.server.grpc.Requests;
 import io.holdfast.server.grpc.TestPort;
+import io.holdfast.support.server.TestIssuer;
 import io.holdfast.v1.AccessProto;
 import io.holdfast.v1.AccessRule;
 import io.holdfast.v1.AccessRule.Permission;
 import io.holdfast.v1.AccessServiceGrpc;
 import io.holdfast.v1.CallServiceGrpc;
 import io.holdfast.v1.ChangeAccessRequest;
+import io.holdfast.v1.ChangeAccessRequest.LoginChange;
 import io.holdfast.v1.ClusterServiceGrpc;
 import io.holdfast.v1.GetCallerRequest;
 import io.holdfast.v1.GetLockRequest;
@@ -41,11 +44,13 @@ import io.holdfast.v1.JobServiceGrpc;
 import io.holdfast.v1.JobsProto;
 import io.holdfast.v1.ListLocksRequest;
 import io.holdfast.v1.LockServiceGrpc;
+import io.holdfast.v1.PrincipalLogin;
 import io.holdfast.v1.SessionServiceGrpc;
 import io.holdfast.v1.WatchRequest;
 import io.holdfast.v1.WatchResponse;
 import io.holdfast.v1.WatchServiceGrpc;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -236,6 +241,44 @@ class PermissionsTest {
         assertThat(sent).containsExactly(WatchResponse.getDefaultInstance(), Status.Code.UNAUTHENTICATED);
         assertThatThrownBy(() -> calls.getLast().check(request))
                 .hasMessageContaining("the access token of the request expired on 1970-01-01T00:00:02Z");
+    }
+
+    @Test
+    void the_end_of_a_providers_token_ends_streams_and_requests_whose_headers_came_earlier() throws IOException {
+        PermissionCases.create(port, access);
+        AtomicLong now = new AtomicLong(1_999);
+        access.useClock(now::get);
+        try (TestIssuer issuer = new TestIssuer()) {
+            PermissionCases.change(
+                    port,
+                    access,
+                    ChangeAccessRequest.newBuilder()
+                            .setAddLogin(LoginChange.newBuilder()
+                                    .setName(access.byToken(new PermissionCases.Row(Permission.ADMIN, true).token())
+                                            .orElseThrow()
+                                            .name())
+                                    .setLogin(PrincipalLogin.newBuilder()
+                                            .setIssuer(issuer.url())
+                                            .setAudience(TestIssuer.AUDIENCE)
+                                            .setSubject("web")))
+                            .build());
+            Metadata headers = AccessControl.headers(issuer.token("first", "web", Instant.ofEpochSecond(2)));
+            Caller caller = await().ignoreExceptions().until(() -> access.identify(headers, null), Objects::nonNull);
+            WatchRequest request =
+                    WatchRequest.newBuilder().setPrefix("orders/").build();
+            List<Object> sent = new ArrayList<>();
+            List<CheckedCall<WatchRequest, WatchResponse>> calls = Stream.generate(
+                            () -> new CheckedCall<>(new RecordingCall(sent), access, headers, caller, access.policy()))
+                    .limit(2)
+                    .toList();
+            calls.getFirst().check(request);
+
+            now.set(2_000);
+            calls.getFirst().sendMessage(WatchResponse.getDefaultInstance());
+
+            assertThat(sent).isEmpty();
+            assertThatThrownBy(() -> calls.getLast().check(request)).hasMessageContaining("has ended during this call");
+        }
     }
 
     @Test

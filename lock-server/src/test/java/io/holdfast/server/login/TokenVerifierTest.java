@@ -101,14 +101,21 @@ class TokenVerifierTest {
         assertThat(answer(valid + "A".repeat(4_000))).contains("the limit is 4096");
         assertThat(answer(issuer.sign("first", HEADER.replace("RS", "HS"), claims)))
                 .contains("the algorithm 'HS256'");
-        assertThat(answer(issuer.sign("first", HEADER.replace("RS", "ES"), claims)))
-                .contains("wrong signature");
-        assertThat(answer(issuer.sign("first", HEADER.replace("}", ",\"crit\":[\"x\"],\"x\":1}"), claims)))
-                .startsWith("INVALID");
+        awaitAnswer(issuer.sign("first", HEADER.replace("RS", "ES"), claims), "wrong signature", IssuerKeys.MIN_PAUSE);
+        awaitAnswer(
+                issuer.sign("first", HEADER.replace("}", ",\"crit\":[\"x\"],\"x\":1}"), claims),
+                "INVALID",
+                IssuerKeys.MIN_PAUSE);
+        assertThat(TokenVerifier.isJwt(issuer.sign("first", HEADER.replace("{", "{ "), claims)))
+                .isTrue();
         assertThat(answer(issuer.sign("first", "{\"alg\":\"RS256\"}", claims))).isEqualTo("shop");
         awaitAnswer(issuer.token("short", "web", END), "does not have", IssuerKeys.MIN_PAUSE);
         try (TestIssuer other = new TestIssuer()) {
-            assertThat(answer(other.sign("first", HEADER, claims))).contains("wrong signature");
+            String foreign = other.sign("first", HEADER, claims);
+            assertThat(answer(foreign))
+                    .as("the issuer can have a new key with this id")
+                    .startsWith("UNDECIDED");
+            awaitAnswer(foreign, "wrong signature", IssuerKeys.MIN_PAUSE);
             String withOwnKey =
                     "{\"alg\":\"RS256\",\"jku\":\"" + other.url() + "/keys\",\"jwk\":" + other.jwk("first") + "}";
             awaitAnswer(other.sign("first", withOwnKey, claims), "does not have", IssuerKeys.MIN_PAUSE);
