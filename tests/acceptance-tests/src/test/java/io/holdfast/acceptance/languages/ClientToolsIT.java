@@ -30,14 +30,14 @@ class ClientToolsIT {
         String script = "$from/../target/python-libraries/bin/python -m pytest -q -p no:cacheprovider"
                 + " -p holdfast.pytest_plugin $from/python/tests/with_node.py";
 
-        assertThat(withProgram(folder, script)).contains("3 passed");
+        assertThat(withProgram(folder, script)).contains("4 passed");
         assertThat(folder).isDirectoryNotContaining("glob:**/holdfast-test-*");
     }
 
     @Test
     void node_js_has_a_function(@TempDir Path folder) throws Exception {
         assertThat(withProgram(folder, "node --test $from/node/target/tests/test/with-node.js"))
-                .contains("pass 3");
+                .contains("pass 4");
         assertThat(folder).isDirectoryNotContaining("glob:**/holdfast-test-*");
     }
 
