@@ -259,10 +259,10 @@ public final class LockText {
         return switch (no.reason()) {
             case HELD -> held(name, no.holder());
             case OWNER_BUSY ->
-                name + " is held or waited for by this owner already" + holder
+                name + ": this owner already holds it or waits for it" + holder
                         + "; use another --owner, or 'acquire --or-renew' to keep that lock";
             case OTHER_MODE ->
-                name + " is held or waited for by this session in another mode; 'holdfast convert' changes the mode";
+                name + ": this session holds or waits for it in another mode; 'holdfast convert' changes the mode";
             case OTHER_KIND ->
                 InvisibleCharacters.showName(no.name())
                         + (no.capacity() == 0
