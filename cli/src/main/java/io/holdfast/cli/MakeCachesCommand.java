@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
             "  sudo /opt/holdfast/bin/holdfast make-caches"
         })
 final class MakeCachesCommand implements Callable<ExitCode> {
-    @Option(names = "--quick", description = "Leave out the load, with whose profiles a node is fast sooner.")
+    @Option(names = "--quick", description = "Skip the training load. A node then reaches its full speed later.")
     private boolean isQuick;
 
     @Override

@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
 /** {@code holdfast auth endpoints}: the endpoints in the files of applications. */
 @Command(
         name = "endpoints",
-        description = "Renews the addresses and the identity in files of applications.",
+        description = "Updates the endpoints and cluster identity in applications' files.",
         footer = {
             "",
             "Run it after a change of the hosts, and give each application its file again. Its token stays valid.",

@@ -130,7 +130,7 @@ public final class AuthCommand {
                 "",
                 "The token is not stored anywhere: keep it in a file that only its program can read, and name the file"
                         + " with --access-token-file. A client certificate whose common name is NAME works too.",
-                "A repetition changes nothing, and prints no token.",
+                "If you repeat the command, it changes nothing and prints no token.",
                 "With -o json: name, expires, unchanged, and token or envFile.",
                 "",
                 "Examples:",
@@ -349,7 +349,7 @@ public final class AuthCommand {
             description = "Lists the principals, their tokens, and when each was last used.",
             footer = {
                 "",
-                "The last use of a token counts all nodes. While the token stays in use, it moves every ten seconds.",
+                "The time of a token's last use covers all nodes. It advances every ten seconds while the token is in use.",
                 "With -o json, a line for each principal: name, suspended, permissions[], tokens[] (id, added, lastUsed, expires). With --file-tokens, a line for each token that came from access.tokens: id, added, lastUsed, exposed.",
                 "",
                 "Examples:",
@@ -507,7 +507,7 @@ public final class AuthCommand {
             description = "Lets principals use only their own owners and sessions.",
             footer = {
                 "",
-                "New clusters start like this. After an upgrade, first make sure that no two principals share an owner"
+                "New clusters have this setting. After an upgrade, first make sure that no two principals share an owner"
                         + " or a session. Redis keys stay open to all principals that may acquire them.",
                 "",
                 "Examples:",

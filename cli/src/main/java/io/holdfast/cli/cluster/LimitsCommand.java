@@ -21,7 +21,7 @@ import picocli.CommandLine.Parameters;
             "",
             "A limit applies to the whole cluster at once. Lowering it refuses new entries and keeps those that exist. For limits per namespace or principal, USED shows the FULLEST one. store-mib can be raised only while all nodes answer, and only as far as the smallest heap holds it.",
             "",
-            "Keys that are no locks are refused when the store uses store-percent-for-data of store-mib, so that room remains for locks. One principal can use store-percent-per-principal of it. 100 switches a share off.",
+            "Keys that are not locks are refused when the store uses store-percent-for-data of store-mib, so that room remains for locks. One principal can use store-percent-per-principal of it. 100 switches a share off.",
             "",
             "Examples:",
             "  holdfast cluster limits",

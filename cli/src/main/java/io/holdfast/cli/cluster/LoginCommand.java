@@ -66,7 +66,7 @@ final class LoginCommand {
             footer = {
                 "",
                 "Each node fetches the public keys of the issuer. Clients name the file of their token in"
-                        + " HOLDFAST_ACCESS_TOKEN_FILE. A repetition replaces --keys-url and --issuer-ca.",
+                        + " HOLDFAST_ACCESS_TOKEN_FILE. Repeat the command to change --keys-url or --issuer-ca.",
                 "With -o json: name, issuer, audience, subject, keysUrl, ca.",
                 "",
                 "Examples:",

@@ -132,7 +132,7 @@ final class RecoveryCommands {
             description = "Accepts the access tokens that a restore has suspended.",
             footer = {
                 "",
-                "A token that was revoked after the restored state works again. If you know of one, first get your own token with 'auth recover', and remove the other one with 'auth revoke'.",
+                "If you revoked a token after the time of the restored state, it works again. To prevent that, first get your own token with 'auth recover', and remove the other one with 'auth revoke'.",
                 "With -o json: resumed[].",
                 "",
                 "Examples:",

@@ -43,7 +43,7 @@ public final class UpCommand implements Callable<ExitCode> {
     @Option(
             names = "--port",
             paramLabel = "PORT",
-            description = "The port below that of the first node (default: 7400).")
+            description = "Base port; node 1 gets this port + 1 (default: 7400).")
     private @Nullable Integer port;
 
     @Option(

@@ -28,7 +28,7 @@ import picocli.CommandLine.Spec;
             "",
             "Use it if a majority of the nodes has lost its data. Run it on one host, preferably one that still has data. Its node then serves alone, and adds the other members when they run without data. On a host with old data, run 'holdfast restore --join'.",
             "It takes the newest of FILE, the data folder and the automatic backups. Later changes are lost, and all clients lose their locks.",
-            "If a later revocation can be missing, all access tokens are suspended until you run 'holdfast auth resume'.",
+            "If the state may contain a revoked access token, all tokens are suspended until you run 'holdfast auth resume'.",
             "Without --config, it stops and starts the service. If root runs it, the files get the owner of the data folder, or else of the folder above it.",
             "Exit code: 0 restored or joining, 1 the backup is damaged or from a newer version, 2 bad configuration, data folder, clock or confirmation.",
             "",
@@ -56,7 +56,7 @@ public final class RestoreCommand implements Callable<ExitCode> {
     @Option(names = "--force-new-epoch", description = "Confirm that later changes and all locks are lost.")
     private boolean isConfirmed;
 
-    @Option(names = "--discard-newer", description = "Go on although a newer state exists, or cannot be read.")
+    @Option(names = "--discard-newer", description = "Continue even if a newer state exists or is unreadable.")
     private boolean discardsNewer;
 
     @Option(names = "--replace", description = "Move the old data of the stopped node to <data>.aside-<time> first.")

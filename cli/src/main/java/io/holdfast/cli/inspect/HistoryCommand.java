@@ -44,7 +44,7 @@ import picocli.CommandLine.TypeConversionException;
             "Times are those of the leader's clock, shown in your time zone.",
             "With -o json: events as 'watch' shows them; with --at name, time, holds[], and ambiguous: true if clocks"
                     + " were set back and the holder is not certain.",
-            "Exit code: 0 known, 1 it cannot be told.",
+            "Exit code: 0 the holder is known, 1 the history cannot tell who it was.",
             "",
             "Examples:",
             "  holdfast history orders/42 --at 02:10",
@@ -62,7 +62,7 @@ public final class HistoryCommand extends ClientCommand {
             names = "--at",
             paramLabel = "TIME|INDEX",
             description = "A time (02:10, '2026-12-19 02:10', 2026-12-19T01:10:00Z), how long ago (5m), or a log"
-                    + " index. Without a date: the last time that clocks showed it.")
+                    + " index. A time without a date means its latest occurrence.")
     private @Nullable String at;
 
     @Option(

@@ -72,7 +72,7 @@ public final class JobsCommand extends ClientCommand {
             names = "--pause",
             paramLabel = "TIME",
             converter = ExpectedTime.class,
-            description = "Skip the starts of NAME and mute it: 1s to 400d.")
+            description = "Skip NAME's starts and alerts for 1s to 400d.")
     private @Nullable Duration pause;
 
     @Option(names = "--resume", description = "End the pause of NAME.")

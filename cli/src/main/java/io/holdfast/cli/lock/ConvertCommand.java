@@ -21,7 +21,7 @@ import picocli.CommandLine.Parameters;
         description = "Changes a held lock from exclusive to shared or back.",
         footer = {
             "",
-            "No other client can get the lock in between. The lock gets a new fencing token; the old token is invalid. To exclusive works only if no other client shares the lock.",
+            "No other client can get the lock in between. The lock gets a new fencing token; the old token is invalid. A conversion to exclusive works only if no other client shares the lock.",
             "Exit code: 0 converted, 1 not held, or other clients share the lock.",
             "",
             "Examples:",

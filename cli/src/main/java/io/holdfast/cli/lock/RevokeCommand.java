@@ -39,7 +39,7 @@ import picocli.CommandLine.Spec;
         footer = {
             "",
             "With NAME alone, shows who holds the lock and how to revoke it. Without --yes, nothing is changed.",
-            "The holder learns of it at its next renewal, usually within a third of its TTL, and has the rest of the grace period to stop. Then the next client in the queue gets the lock. Only the fencing token stops a holder that writes on.",
+            "The holder learns of it at its next renewal, usually within a third of its TTL, and has the rest of the grace period to stop. Then the next client in the queue gets the lock. Only the fencing token stops a holder that keeps writing.",
             "An etcd or ZooKeeper client learns of it by the end of its lease or session. If that has other keys or nodes too, the command lists them and needs --end-session.",
             "A shorter --grace and --keep-session force the revocation: the next client can then start before the holder knows.",
             "Exit code: 0 revoked or shown, 1 nobody holds the lock with that token.",
@@ -74,7 +74,7 @@ public final class RevokeCommand extends ClientCommand {
             paramLabel = "DURATION",
             converter = Durations.Converter.class,
             description =
-                    "How long the holder has to stop, up to 24h (default: its TTL, for ZooKeeper half as much again, at least 30s).")
+                    "How long the holder has to stop, up to 24h (default: its TTL, for ZooKeeper 1.5 times that, at least 30s).")
     private @Nullable Duration chosenGrace;
 
     @Option(names = "--reason", paramLabel = "TEXT", description = "Why: shown to the holder and in the history.")

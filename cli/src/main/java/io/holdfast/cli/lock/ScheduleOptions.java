@@ -18,7 +18,7 @@ import picocli.CommandLine.Option;
 
 /** The options of {@code run} that say when a job runs. */
 final class ScheduleOptions {
-    @Option(names = "--schedule", paramLabel = "CRON", description = "Run once for each of these times; report misses.")
+    @Option(names = "--schedule", paramLabel = "CRON", description = "Run once for each cron time; report missed runs.")
     private @Nullable String cron;
 
     @Option(names = "--zone", paramLabel = "ZONE", description = "Time zone of the schedule (default: this host's).")

@@ -60,14 +60,14 @@ public final class SessionCommand {
                 names = "--metadata",
                 paramLabel = "TEXT",
                 defaultValue = "",
-                description = "More about it, up to 1024 bytes; 'session show' shows it.")
+                description = "A description, up to 1024 bytes; 'session show' shows it.")
         private String metadata = "";
 
         @Option(
                 names = "--namespace",
                 paramLabel = "NAME",
                 defaultValue = "",
-                description = "Count it to the session limit of this namespace.")
+                description = "The namespace whose session limit applies to it.")
         private String namespace = "";
 
         @Override

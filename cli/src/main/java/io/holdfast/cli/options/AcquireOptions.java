@@ -27,7 +27,7 @@ public final class AcquireOptions {
     @Option(
             names = "--request",
             paramLabel = "ID",
-            description = "A repeated call with the same 32 digits gets the same lock.")
+            description = "32 hex digits; a retry with this ID gets the same lock.")
     private @Nullable String request;
 
     @Option(names = "--allow-deadlock", description = "Wait even if the session would wait for itself.")

@@ -24,7 +24,7 @@ public final class LingerOption {
     @Option(names = "--linger-all", description = "Also await and stop the servers that setsid starts.")
     private boolean coversAll;
 
-    @Option(names = "--leave-running", description = "Let all that outlives CMD continue without the lock.")
+    @Option(names = "--leave-running", description = "Let processes outlive CMD, without the lock.")
     private boolean leavesAll;
 
     /** {@return which processes are stopped after the end of the command, and when} */

@@ -16,7 +16,7 @@ public final class TermsOptions {
     @Option(names = "--permits", paramLabel = "N", description = "Take N permits of a semaphore; needs --capacity.")
     private @Nullable Integer permits;
 
-    @Option(names = "--capacity", paramLabel = "M", description = "All permits that the semaphore has.")
+    @Option(names = "--capacity", paramLabel = "M", description = "The semaphore's total number of permits.")
     private @Nullable Integer capacity;
 
     @Option(

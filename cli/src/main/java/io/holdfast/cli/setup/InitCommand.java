@@ -100,7 +100,7 @@ public final class InitCommand implements Callable<ExitCode> {
             description = "Make the next of three steps that replace the authority and the keys of all hosts.")
     private boolean isNewAuthority;
 
-    @Option(names = "--files-only", description = "Neither ask nor change the cluster, as if it has never served.")
+    @Option(names = "--files-only", description = "Change only files; for a cluster that has never served.")
     private boolean isOnlyFiles;
 
     @Mixin
