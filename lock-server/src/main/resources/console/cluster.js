@@ -119,6 +119,7 @@ const REMEDIES = {
   CERTIFICATE_EXPIRES: 'Replace the certificate.',
   TOKEN_EXPIRES: 'Replace the token. The page Principals shows whose it is.',
   TOKEN_NOT_REVOKED: 'Remove the token with holdfast auth revoke, or put it back into the file.',
+  ISSUER_UNREACHABLE: 'Its log names the identity provider and the cause.',
   ACCESS_SUSPENDED: 'Accept the access tokens with holdfast auth resume.',
   CERTIFICATE_INVALID: 'Replace the certificate.',
   RAFT_PORT_OPEN: 'Use TLS between the nodes (tls.raft).',

@@ -382,6 +382,11 @@ public final class AccessControl {
         return tokens.filter(_ -> !policy.cluster().isImported()).flatMap(AccessTokens::own);
     }
 
+    /** {@return for how many identity providers the last fetch of the keys has failed} */
+    public int unreachableIssuers() {
+        return logins.unreachableIssuers();
+    }
+
     /** {@return how many imported tokens the file of this node has lost, although they are still valid} */
     public int tokensLeftInState() {
         ClusterRecords records = policy.cluster();

@@ -47,6 +47,8 @@ public record Trouble(Kind kind, String message) {
         ACCESS_SUSPENDED,
         /** A token has left the file {@code access.tokens}, but stays valid until a command revokes it. */
         TOKEN_NOT_REVOKED,
+        /** The node cannot fetch the keys of an identity provider. */
+        ISSUER_UNREACHABLE,
         /** An access token expires soon. */
         TOKEN_EXPIRES,
         /** Every program that reaches the Raft port can change the cluster. */

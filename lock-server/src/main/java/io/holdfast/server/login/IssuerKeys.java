@@ -71,6 +71,10 @@ final class IssuerKeys {
         return Optional.of(problem.isEmpty() ? "it is fetching the keys" : problem);
     }
 
+    synchronized boolean hasFailed() {
+        return !problem.isEmpty();
+    }
+
     /** Begins a fetch if the keys are missing or old, or a token has asked for one. */
     synchronized void fetchIfDue() {
         Duration pause = isAskedFor ? MIN_PAUSE : problem.isEmpty() ? REFRESH : RETRY;

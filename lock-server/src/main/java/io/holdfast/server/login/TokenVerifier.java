@@ -75,6 +75,11 @@ public final class TokenVerifier {
         bindings.issuers().forEach(issuer -> keysOf(issuer).fetchIfDue());
     }
 
+    /** {@return for how many issuers the last fetch has failed} */
+    public int unreachableIssuers() {
+        return (int) keys.values().stream().filter(IssuerKeys::hasFailed).count();
+    }
+
     private IssuerKeys keysOf(Issuer issuer) {
         return keys.computeIfAbsent(issuer, _ -> new IssuerKeys(issuer, nanoTime));
     }

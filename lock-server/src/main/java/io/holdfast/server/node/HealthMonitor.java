@@ -178,6 +178,7 @@ final class HealthMonitor {
         return Stream.of(
                         RecordTroubles.suspended(policy.suspended().size()),
                         RecordTroubles.notRevoked(security.access().tokensLeftInState()),
+                        RecordTroubles.unreachable(security.access().unreachableIssuers()),
                         RecordTroubles.notFetched(policy.cluster(), fetchLimit, now))
                 .flatMap(Optional::stream)
                 .filter(_ -> isUpToDate());

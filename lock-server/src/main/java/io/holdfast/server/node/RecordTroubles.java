@@ -28,6 +28,14 @@ final class RecordTroubles {
                 .filter(_ -> tokens > 0);
     }
 
+    static Optional<Trouble> unreachable(int issuers) {
+        return Optional.of(new Trouble(
+                        Trouble.Kind.ISSUER_UNREACHABLE,
+                        "the keys of " + issuers + " identity providers cannot be fetched, so tokens with a new key are"
+                                + " not accepted; the log of this node names the provider and the cause"))
+                .filter(_ -> issuers > 0);
+    }
+
     /** {@return the problem if the nodes make backups, but none has left them within a limit} 0 means no limit. */
     static Optional<Trouble> notFetched(ClusterRecords records, Duration limit, Instant now) {
         return records.backupFetched()

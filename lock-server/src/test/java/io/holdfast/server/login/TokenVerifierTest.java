@@ -152,6 +152,7 @@ class TokenVerifierTest {
         issuer.become(TestIssuer.State.FAILS);
         awaitAnswer(next, "answers with status 503", IssuerKeys.REFRESH);
         assertThat(answer(next)).startsWith("UNDECIDED");
+        assertThat(verifier.unreachableIssuers()).isOne();
         assertThat(answer(issuer.token("first", "web", END.plusSeconds(1)))).isEqualTo("shop");
 
         issuer.publish("first", "second");
@@ -161,6 +162,7 @@ class TokenVerifierTest {
 
         issuer.publish("second");
         awaitAnswer(valid, "does not have", IssuerKeys.REFRESH);
+        assertThat(verifier.unreachableIssuers()).isZero();
     }
 
     @Test
