@@ -1,5 +1,8 @@
 package io.holdfast.core;
 
+import io.holdfast.core.Hold.RevocationNotice;
+import io.holdfast.core.Lock.LockDelay;
+
 /**
  * Something with a deadline in lease time: a lease, a waiter, a lock-delay or a revocation notice. {@link DeadlineHeap}
  * sorts it by deadline.

@@ -1,5 +1,8 @@
 package io.holdfast.core;
 
+import io.holdfast.core.Hold.HoldSet;
+import io.holdfast.core.Hold.RevocationNotice;
+import io.holdfast.core.Lock.LockDelay;
 import io.holdfast.core.command.Event;
 import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.keyspace.LockChange;

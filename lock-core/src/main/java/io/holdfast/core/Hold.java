@@ -1,5 +1,6 @@
 package io.holdfast.core;
 
+import io.holdfast.core.history.Digest;
 import io.holdfast.core.image.Image;
 import io.holdfast.core.image.ImageKey;
 import io.holdfast.core.image.SnapshotRecord;
@@ -10,8 +11,11 @@ import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.OwnerKey;
 import io.holdfast.core.model.RequestIdentity;
+import io.holdfast.core.model.RequestedLock;
 import io.holdfast.core.view.HoldOrigin;
 import io.holdfast.core.view.HoldView;
+import io.holdfast.core.view.RevocationNoticeView;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SequencedCollection;
@@ -209,5 +213,76 @@ final class Hold implements SnapshotRecord, Holders {
                 terms,
                 Optional.ofNullable(notice).map(it -> it.view(clockNanos)),
                 isFromBackup);
+    }
+
+    /** Announces to a holder that its hold ends after a grace period. */
+    static final class RevocationNotice extends Expirable {
+        /** Changes when the hold is converted. */
+        Hold hold;
+
+        final String reason;
+        final String by;
+
+        RevocationNotice(Hold hold, long sequence, long deadlineNanos, String reason, String by) {
+            super(sequence, deadlineNanos);
+            this.hold = hold;
+            this.reason = reason;
+            this.by = by;
+        }
+
+        Image.Revocation image() {
+            return new Image.Revocation(sequence, deadlineNanos(), reason, by);
+        }
+
+        RevocationNoticeView view(long clockNanos) {
+            return new RevocationNoticeView(Math.max(0, deadlineNanos() - clockNanos), reason, by);
+        }
+    }
+
+    /** The holds that were granted together with one token, without those that have ended. */
+    static final class HoldSet {
+        /** In the order of their names. */
+        final List<Hold> holds = new ArrayList<>();
+
+        /** The requests that these holds answer: the acquire that got them, and later acquires of the same session. */
+        List<RequestIdentity> requests;
+
+        /** The {@link #hashOf} the locks in the last request; 0 if that came below feature level 9. */
+        int hash;
+
+        HoldSet(List<RequestIdentity> requests, int hash) {
+            this.requests = requests;
+            this.hash = hash;
+        }
+
+        /** Hashes the names of locks that are sorted by name. The result is never 0. */
+        static int hashOf(List<RequestedLock> locks) {
+            Digest digest = new Digest();
+            locks.forEach(lock -> digest.add(lock.name().value()));
+            return (int) digest.value() | 1;
+        }
+
+        /** Whether a request for these locks can be a copy of the last one. Some of them can have ended. */
+        boolean wasGrantedAs(List<RequestedLock> requested) {
+            return hash == 0 ? matches(requested) : hash == hashOf(requested) && isPartOf(requested);
+        }
+
+        /** Whether the set consists of exactly these locks in these modes. */
+        boolean matches(List<RequestedLock> requested) {
+            return holds.size() == requested.size() && isPartOf(requested);
+        }
+
+        /** Whether each hold is one of these locks in its mode. The locks are sorted by name. */
+        private boolean isPartOf(List<RequestedLock> requested) {
+            int found = 0;
+            for (RequestedLock lock : requested) {
+                if (found < holds.size()
+                        && holds.get(found).name().equals(lock.name())
+                        && holds.get(found).terms.mode().equals(lock.terms().mode())) {
+                    found++;
+                }
+            }
+            return found == holds.size();
+        }
     }
 }

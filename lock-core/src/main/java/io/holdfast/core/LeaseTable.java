@@ -1,5 +1,7 @@
 package io.holdfast.core;
 
+import io.holdfast.core.Hold.RevocationNotice;
+import io.holdfast.core.Lock.LockDelay;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Event;
 import io.holdfast.core.command.Outcome;

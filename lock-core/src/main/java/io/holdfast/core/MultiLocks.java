@@ -1,5 +1,6 @@
 package io.holdfast.core;
 
+import io.holdfast.core.Hold.HoldSet;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.EndReason;

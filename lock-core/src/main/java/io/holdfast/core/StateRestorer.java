@@ -1,5 +1,8 @@
 package io.holdfast.core;
 
+import io.holdfast.core.Hold.HoldSet;
+import io.holdfast.core.Hold.RevocationNotice;
+import io.holdfast.core.Lock.LockDelay;
 import io.holdfast.core.command.LoggedEvent;
 import io.holdfast.core.image.Image;
 import io.holdfast.core.image.OwnerImage;

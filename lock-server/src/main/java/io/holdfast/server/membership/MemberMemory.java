@@ -2,6 +2,7 @@ package io.holdfast.server.membership;
 
 import io.holdfast.internal.v1.MemberRecord;
 import io.holdfast.internal.v1.RememberedMembers;
+import io.holdfast.server.access.AccessKeyspace;
 import io.holdfast.server.backup.EarlierData;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.routing.Cluster;
@@ -76,6 +77,11 @@ public final class MemberMemory {
             known.forEach(it -> members.put(it.id(), it));
         }
         return List.copyOf(members.values());
+    }
+
+    /** {@return whether the removal of a member had begun when the file was written} */
+    public static boolean showsRemoval(RememberedMembers memory, String id) {
+        return memory.getRemovedKeysList().contains(AccessKeyspace.markOfMember(id));
     }
 
     static void write(Path dataFolder, RememberedMembers content) throws IOException {

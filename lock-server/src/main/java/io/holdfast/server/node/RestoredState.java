@@ -146,7 +146,7 @@ public final class RestoredState {
 
     private boolean isRemoved(String id, ClusterRecords records) {
         return memory.getMembersList().stream().noneMatch(it -> it.getId().equals(id))
-                && (memory.getRemovedKeysList().contains(AccessKeyspace.markOfMember(id))
+                && (MemberMemory.showsRemoval(memory, id)
                         || (records.removedMembers().containsKey(id)
                                 && !records.members().containsKey(id)));
     }

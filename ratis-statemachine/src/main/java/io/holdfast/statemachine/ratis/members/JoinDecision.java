@@ -169,8 +169,9 @@ final class JoinDecision {
                 ? new Step.AskForAddition(leader)
                 : new Step.Wait(
                         "This node is not a member of cluster " + config.cluster()
-                                + " yet. The leader adds it if 'holdfast init --add' or a restore has listed it. Otherwise run:"
-                                + " holdfast cluster add " + config.nodeId() + " --client "
+                                + " yet. The leader adds it if 'holdfast init --add' or a restore has listed it."
+                                + " Otherwise it waits to be added by holdfast cluster add " + config.nodeId()
+                                + " --client "
                                 + config.self().clientAddress() + " --raft "
                                 + config.self().raftAddress(),
                         "");

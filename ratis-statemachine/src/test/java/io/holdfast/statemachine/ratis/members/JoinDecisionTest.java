@@ -133,7 +133,8 @@ class JoinDecisionTest {
                 .isInstanceOfSatisfying(
                         Step.Wait.class,
                         wait -> assertThat(wait.reason())
-                                .endsWith("Otherwise run: holdfast cluster add n1 --client n1:7400 --raft n1:7401"));
+                                .endsWith(
+                                        "it waits to be added by holdfast cluster add n1 --client n1:7400 --raft n1:7401"));
         assertThat(decision.withOpenLog(SavedMembership.REJOINING, round(follower("n2", "n2", "n3"), NO_ANSWER)))
                 .isInstanceOf(Step.Wait.class);
     }
