@@ -36,6 +36,9 @@ import java.util.stream.Collectors;
  */
 final class HostRestore {
     private static final String DISCARD_OPTION = "--discard-newer";
+    private static final String JOIN_OR_KEEP =
+            " To give up the state of this host and join, run 'holdfast restore --join'"
+                    + " without a backup. To keep that state instead, stop all nodes, and restore on this host without a backup.";
 
     /** For this long after a restore, the same command on a further host belongs to the same procedure. */
     private static final Duration SAME_PROCEDURE = Duration.ofHours(1);
@@ -156,8 +159,10 @@ final class HostRestore {
         }
         String advice = newer.isEmpty()
                 ? ""
-                : " That can also be the state of another cluster; if so, move it to another place. To keep it,"
-                        + (isJoining ? " stop all nodes, and" : "") + " restore on this host without FILE.";
+                : isJoining
+                        ? JOIN_OR_KEEP
+                        : " That can also be the state of another cluster; if so, move it to another place. To keep it,"
+                                + " restore on this host without FILE.";
         newer.addAll(host.unreadable());
         others.nodes().stream()
                 .filter(it -> it.lastIndex() > index && !isJoining)
@@ -191,6 +196,10 @@ final class HostRestore {
         boolean hasOldData = others.own().isEmpty()
                 ? !DataFolder.isInUse(node)
                 : !others.own().equals(restored);
+        if (hasOldData && named.isEmpty() && !choices.isJoining()) {
+            throw CommandFailure.usage(
+                    "join", "nothing was changed: another member already leads a restored cluster." + JOIN_OR_KEEP);
+        }
         if (hasOldData) {
             stopService();
             if (named.isPresent()) {

@@ -57,7 +57,7 @@ record RestoreReport(
         }
         if (!state.uninvited().isEmpty()) {
             own += ". The backup also lists " + String.join(", ", state.uninvited())
-                    + ", which this host does not know as a member; if it still is one, add it with 'holdfast cluster add'";
+                    + ", whose key is now refused, because it can have been removed since; if it still is a member, add it with 'holdfast cluster add'";
         }
         return own;
     }

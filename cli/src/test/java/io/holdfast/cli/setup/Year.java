@@ -128,6 +128,7 @@ final class Year {
         eventually(() -> assertThat(hosts.restore(4, backup, "--replace", "--force-new-epoch")
                         .err())
                 .contains("nothing was changed", "stop all nodes", "year/late"));
+        assertThat(hosts.restore(4, "--replace", "--force-new-epoch").err()).contains("nothing was changed", "--join");
         assertThat(succeeds(hosts.restore(4, "--join")).err()).contains("gives up its state", "year/late");
         hosts.start(4);
         hosts.awaitMembers("n1", "n2", "n4");

@@ -39,8 +39,7 @@ public final class GivenUpLeases {
                 page = table.locks("", page.getLast().name().value(), PAGE, 0)) {
             for (LockView lock : page) {
                 long nanos = lock.holders().stream()
-                        .map(it -> Math.max(leaseNanos(it), it.remainingNanos())
-                                + it.terms().lockDelayNanos())
+                        .map(GivenUpLeases::nanosOf)
                         .reduce(lock.delayRemainingNanos(), Math::max);
                 if (nanos > 0) {
                     blockNanos.merge(lock.name(), nanos, Math::max);
@@ -50,38 +49,53 @@ public final class GivenUpLeases {
         }
     }
 
-    private static long leaseNanos(HoldView hold) {
-        return hold.ttlNanos() > 0 ? hold.ttlNanos() : Bounds.MAX_TTL_NANOS;
+    /** A hold without a TTL counts as one with the longest. */
+    private static long nanosOf(HoldView hold) {
+        long lease = hold.ttlNanos() > 0 ? Math.max(hold.ttlNanos(), hold.remainingNanos()) : Bounds.MAX_TTL_NANOS;
+        return Math.min(lease, Bounds.MAX_TTL_NANOS) + hold.terms().lockDelayNanos();
     }
 
     /**
-     * Blocks these locks in an older state. A lock that exists there gets a lock-delay, which is independent of its
-     * holders and waiters. Each other one gets a hold, which an operator can revoke.
+     * Blocks these locks in an older state. The block is a hold, which an operator can revoke. If a waiter or a
+     * lock-delay of the older state would keep that hold out, the block is a lock-delay.
      *
-     * @return the commands that acquire these holds
+     * @return the commands that replace the older holds
      */
     public List<Command> blockIn(LockTable older) {
         List<Command> commands = new ArrayList<>();
         blockNanos.forEach((name, nanos) -> {
             Optional<LockView> lock = older.lock(name, 0);
-            if (lock.isEmpty()) {
-                commands.add(new Command.Acquire(
-                        new LeaseOwner.OneShot(UUID.randomUUID().toString()),
-                        name,
-                        request(older),
-                        Math.clamp(nanos, Bounds.MIN_TTL_NANOS, Bounds.MAX_TTL_NANOS),
-                        0,
-                        LABEL));
-            } else if (lock.get().holders().stream().noneMatch(it -> blocksAlready(it, nanos))) {
-                older.delayGrants(name, nanos);
+            List<HoldView> holds = lock.map(LockView::holders).orElse(List.of());
+            if (holds.stream().anyMatch(it -> blocksAlready(it, nanos))) {
+                return;
             }
+            if (lock.filter(GivenUpLeases::keepsNextHolderOut).isPresent()) {
+                older.delayGrants(name, nanos);
+                return;
+            }
+            holds.forEach(it -> commands.add(new Command.Revoke(
+                    name, it.token(), request(older), 0, "the lock had another lease after the backup", "restore")));
+            long ttl = holds.stream().map(GivenUpLeases::nanosOf).reduce(nanos, Math::max);
+            commands.add(new Command.Acquire(
+                    new LeaseOwner.OneShot(UUID.randomUUID().toString()),
+                    name,
+                    request(older),
+                    Math.clamp(ttl, Bounds.MIN_TTL_NANOS, Bounds.MAX_TTL_NANOS),
+                    0,
+                    LABEL));
         });
         return commands;
     }
 
+    private static boolean keepsNextHolderOut(LockView lock) {
+        return lock.waiterCount() > 0
+                || lock.delayRemainingNanos() > 0
+                || lock.holders().stream().anyMatch(it -> it.terms().lockDelayNanos() > 0);
+    }
+
     /** Another holder than in the newer state could release the lock, and a shared hold admits further ones. */
     private boolean blocksAlready(HoldView hold, long nanos) {
-        long leftNanos = hold.ttlNanos() > 0 ? hold.remainingNanos() : Bounds.MAX_TTL_NANOS;
+        long leftNanos = Math.min(hold.remainingNanos(), Bounds.MAX_TTL_NANOS);
         return tokens.contains(hold.token())
                 && hold.terms().mode().equals(HoldMode.EXCLUSIVE)
                 && leftNanos + hold.terms().lockDelayNanos() >= nanos;

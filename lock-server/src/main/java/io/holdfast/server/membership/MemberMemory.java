@@ -79,9 +79,10 @@ public final class MemberMemory {
         return List.copyOf(members.values());
     }
 
-    /** {@return whether the removal of a member had begun when the file was written} */
+    /** {@return whether a member had been removed when the file was written} */
     public static boolean showsRemoval(RememberedMembers memory, String id) {
-        return memory.getRemovedKeysList().contains(AccessKeyspace.markOfMember(id));
+        return memory.getRemovedKeysList().contains(AccessKeyspace.markOfMember(id))
+                && memory.getMembersList().stream().noneMatch(it -> it.getId().equals(id));
     }
 
     static void write(Path dataFolder, RememberedMembers content) throws IOException {

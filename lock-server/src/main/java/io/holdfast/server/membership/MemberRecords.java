@@ -38,6 +38,15 @@ public final class MemberRecords {
                 .toList();
     }
 
+    /** {@return the keys of some members, without those that they share with another one} */
+    public static Set<String> keysOnlyOf(List<String> ids, ClusterRecords records) {
+        Set<String> keys = new TreeSet<>();
+        Set<String> ofOthers = new TreeSet<>();
+        records.members().forEach((id, it) -> (ids.contains(id) ? keys : ofOthers).addAll(it.getKeysList()));
+        keys.removeAll(ofOthers);
+        return keys;
+    }
+
     static boolean has(List<Cluster.Member> members, String id) {
         return members.stream().anyMatch(it -> it.id().equals(id));
     }

@@ -21,9 +21,10 @@ import io.holdfast.server.membership.MemberRecords;
 import io.holdfast.server.routing.Cluster;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /**
  * Makes the state of a backup fit for a new cluster, with commands that are applied before its node first starts. For
@@ -112,6 +113,7 @@ public final class RestoredState {
             commands.add(report(AccessReport.newBuilder()
                     .setNote(ClusterNote.newBuilder()
                             .addAllForgotten(uninvited)
+                            .addAllWithdrawnKeys(MemberRecords.keysOnlyOf(uninvited, policy.cluster()))
                             .addAllAdmitted(
                                     members.stream().map(MemberRecords::of).toList()))));
         }
@@ -133,22 +135,23 @@ public final class RestoredState {
     }
 
     /**
-     * {@return the members of the new cluster} These are the ones in the configuration and in the memory of the host,
-     * unless the backup or that memory shows their removal. A member that only the backup lists can have been removed
-     * later, so an operator must add it.
+     * {@return the members of the new cluster} The backup and the memory of the host can each be the newer one, so a
+     * member of either counts, unless either shows its removal. A host without that memory knows of no removal after
+     * the backup, so only its configuration counts.
      */
     private List<Cluster.Member> members(ClusterRecords records) {
-        return knownMembers.stream()
-                .filter(it -> it.id().equals(config.node()) || !isRemoved(it.id(), records))
-                .sorted(Comparator.comparing(Cluster.Member::id))
-                .toList();
+        Map<String, Cluster.Member> members = new TreeMap<>();
+        if (memory.getMembersCount() > 0) {
+            MemberMemory.merge(config, records.members().values()).forEach(it -> members.put(it.id(), it));
+        }
+        knownMembers.forEach(it -> members.put(it.id(), it));
+        members.keySet().removeIf(it -> !it.equals(config.node()) && isRemoved(it, records));
+        return List.copyOf(members.values());
     }
 
     private boolean isRemoved(String id, ClusterRecords records) {
-        return memory.getMembersList().stream().noneMatch(it -> it.getId().equals(id))
-                && (MemberMemory.showsRemoval(memory, id)
-                        || (records.removedMembers().containsKey(id)
-                                && !records.members().containsKey(id)));
+        return (records.removedMembers().containsKey(id) && !records.members().containsKey(id))
+                || MemberMemory.showsRemoval(memory, id);
     }
 
     private static Command report(AccessReport.Builder report) {

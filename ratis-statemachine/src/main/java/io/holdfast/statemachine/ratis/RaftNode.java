@@ -197,7 +197,7 @@ public final class RaftNode implements AutoCloseable {
                 && ConfigurationFile.members(config).size() == 1
                 && OtherNode.survey(config).stream()
                         .flatMap(it -> it.clusterId().stream())
-                        .anyMatch(own.get()::isReplacedBy);
+                        .anyMatch(it -> own.get().isReplacedBy(it, true));
     }
 
     private void stopAsReplaced(String witness) {

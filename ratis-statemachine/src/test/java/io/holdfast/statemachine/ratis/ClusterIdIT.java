@@ -239,6 +239,17 @@ class ClusterIdIT {
     }
 
     @Test
+    void a_restored_node_with_another_name_and_identity_replaces_no_cluster() {
+        ClusterId own = ClusterId.ofEntry(1, new byte[0]);
+        ClusterId foreign = ClusterId.ofRestore(1L << 34, new byte[0]);
+
+        assertThat(own.isReplacedBy(foreign, false)).isFalse();
+        assertThat(own.isReplacedBy(foreign, true)).isTrue();
+        assertThat(own.isReplacedBy(foreign.withIdentity(own.identity()), false))
+                .isTrue();
+    }
+
+    @Test
     void old_nodes_stop_when_they_meet_the_restored_cluster_and_join_it_without_their_data() throws Exception {
         try (Replicas replicas = Replicas.start(folder, 3)) {
             replicas.commit(acquire("a", "x"));

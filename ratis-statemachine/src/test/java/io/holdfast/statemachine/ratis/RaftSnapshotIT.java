@@ -92,11 +92,13 @@ class RaftSnapshotIT {
             replicas.commitBytes(1 << 20);
         }
 
-        await().atMost(Replicas.PATIENCE)
-                .untilAsserted(() -> assertThat(bytes(group("n1").current())).isLessThan(45_000_000));
-        try (Stream<Path> checkpoints = Files.list(group("n1").root().resolve("sm"))) {
-            assertThat(checkpoints).hasSize(2);
-        }
+        await().atMost(Replicas.PATIENCE).untilAsserted(() -> {
+            assertThat(bytes(group("n1").current())).isLessThan(45_000_000);
+            // The oldest checkpoint is deleted a moment after the newest one is published.
+            try (Stream<Path> checkpoints = Files.list(group("n1").root().resolve("sm"))) {
+                assertThat(checkpoints).hasSize(2);
+            }
+        });
     }
 
     @Test

@@ -49,10 +49,15 @@ public record ClusterId(String value, long index, boolean isRestored) {
 
     /**
      * {@return whether the id of a member shows that a later restore has replaced this cluster} Each restore raises the
-     * log index. The identity can differ, because two restores of a backup without one each choose their own.
+     * log index.
+     *
+     * @param hasSameName whether that member is known to have the name of this cluster. Its identity can then differ,
+     *     because each restore of a backup without an identity chooses its own
      */
-    public boolean isReplacedBy(ClusterId other) {
-        return other.isRestored && other.index > index;
+    public boolean isReplacedBy(ClusterId other, boolean hasSameName) {
+        return other.isRestored
+                && other.index > index
+                && (hasSameName || other.identity().equals(identity()));
     }
 
     /** {@return this id with the identity of another cluster} */

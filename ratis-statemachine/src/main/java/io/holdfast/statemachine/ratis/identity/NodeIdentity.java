@@ -79,8 +79,8 @@ public final class NodeIdentity {
     }
 
     /** Must be called with the id in each reply of another node. */
-    public void meet(String otherNode, ClusterId other) {
-        if (clusterId.filter(it -> it.isReplacedBy(other)).isPresent()) {
+    public void meet(String otherNode, ClusterId other, boolean hasSameName) {
+        if (clusterId.filter(it -> it.isReplacedBy(other, hasSameName)).isPresent()) {
             replacement.complete(otherNode);
         }
     }

@@ -61,7 +61,7 @@ public record OtherNode(String nodeId, Optional<ClusterId> clusterId, long lastI
             RaftNettyServerReplyProto reply = connection.ask(request, TIMEOUT, _ -> {});
             GroupInfoReplyProto info = reply.getGroupInfoReply();
             return PeerHeader.of(reply)
-                    .filter(it -> it.node().equals(node.nodeId()))
+                    .filter(it -> it.node().equals(node.nodeId()) && reply.hasGroupInfoReply())
                     .map(it -> new OtherNode(
                             node.nodeId(),
                             it.clusterId(),

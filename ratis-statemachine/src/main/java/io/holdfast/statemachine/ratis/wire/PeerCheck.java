@@ -54,7 +54,7 @@ public final class PeerCheck {
         PeerHeader header = new PeerHeader(self, identity.clusterId(), membersIndex);
         EncodedHeader last = lastHeader;
         if (last == null || !last.header.equals(header)) {
-            last = new EncodedHeader(header, header.fields());
+            last = new EncodedHeader(header, header.fields(groupId));
             lastHeader = last;
         }
         return last.fields;
@@ -120,7 +120,7 @@ public final class PeerCheck {
         Optional<ClusterId> other = header.get().clusterId();
         if (other.isPresent()) {
             // Only a reply counts, because each certificate of the authority can send a probe.
-            identity.meet(asked, other.get());
+            identity.meet(asked, other.get(), PeerHeader.isOfRestoredGroup(reply, groupId));
             requireOwnCluster("node " + asked, other.get());
         } else if (own.isPresent() && own.get().isRestored()) {
             // A refusal changes nothing, and a node without data has no id.

@@ -4,6 +4,7 @@ import io.holdfast.statemachine.ratis.identity.ClusterId;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.Message;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnknownFieldSet;
@@ -28,6 +29,7 @@ public record PeerHeader(String node, Optional<ClusterId> clusterId, OptionalLon
     private static final int BAD_DISK = 1007;
     // Version 0.8.0 uses 1008.
     private static final int EARLIER_DATA = 1009;
+    private static final int RESTORED_GROUP = 1010;
 
     /** The fields of a list of groups whose sender has data of an earlier cluster outside its data folder. */
     static final UnknownFieldSet WITH_EARLIER_DATA = UnknownFieldSet.newBuilder()
@@ -54,6 +56,26 @@ public record PeerHeader(String node, Optional<ClusterId> clusterId, OptionalLon
     }
 
     /** {@return whether a reply has {@link #WITH_BAD_DISK}} */
+    /** {@return the fields of this header} A restored node adds its group, which follows from the cluster's name. */
+    UnknownFieldSet fields(RaftGroupId group) {
+        return clusterId.filter(ClusterId::isRestored).isEmpty()
+                ? fields()
+                : fields().toBuilder()
+                        .addField(
+                                RESTORED_GROUP,
+                                UnknownFieldSet.Field.newBuilder()
+                                        .addLengthDelimited(group.toByteString())
+                                        .build())
+                        .build();
+    }
+
+    static boolean isOfRestoredGroup(Message reply, RaftGroupId group) {
+        return reply.getUnknownFields()
+                .getField(RESTORED_GROUP)
+                .getLengthDelimitedList()
+                .contains(group.toByteString());
+    }
+
     static boolean hasBadDisk(Message reply) {
         return reply.getUnknownFields().hasField(BAD_DISK);
     }
