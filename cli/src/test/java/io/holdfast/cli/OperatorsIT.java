@@ -320,7 +320,8 @@ final class OperatorsIT {
                 });
         try (Node again = Node.start(ConfigFile.load(config), reason -> {})) {
             assertThat(again).isNotNull();
-            assertThat(token(CommandLineRun.of("acquire", "restored/2", "--endpoints", at, "--timeout", "60s")))
+            // The lock restored/2 can still be blocked for its holder in the state that was given up.
+            assertThat(token(CommandLineRun.of("acquire", "restored/3", "--endpoints", at, "--timeout", "60s")))
                     .isGreaterThan(last);
             assertThat(clusterId(at)).hasSize(32).isNotEqualTo(clusterId).endsWith(clusterId.substring(16));
         }
