@@ -217,12 +217,13 @@ public final class BackupRestorer {
 
     /**
      * {@return the identity that the new cluster keeps} A copy under another name is another cluster, to which the
-     * clients of the original must never change. A backup of 0.8.0 has no identity, but the data that it replaces has.
+     * clients of the original must never change. If the backup gives no identity, the cluster keeps that of the data
+     * that it replaces.
      */
     private Optional<String> keptIdentity() {
         return manifest.identity()
-                .or(() -> earlierId.map(ClusterId::identity))
-                .filter(_ -> manifest.facts().cluster().equals(config.cluster()));
+                .filter(_ -> manifest.facts().cluster().equals(config.cluster()))
+                .or(() -> earlierId.map(ClusterId::identity));
     }
 
     private static UnusableBackupException noSnapshot(Path backup, DamagedDataException cause) {

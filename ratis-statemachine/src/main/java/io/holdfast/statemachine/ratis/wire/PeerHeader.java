@@ -55,7 +55,6 @@ public record PeerHeader(String node, Optional<ClusterId> clusterId, OptionalLon
         return groups.getUnknownFields().hasField(EARLIER_DATA);
     }
 
-    /** {@return whether a reply has {@link #WITH_BAD_DISK}} */
     /** {@return the fields of this header} A restored node adds its group, which follows from the cluster's name. */
     UnknownFieldSet fields(RaftGroupId group) {
         return clusterId.filter(ClusterId::isRestored).isEmpty()
@@ -76,6 +75,7 @@ public record PeerHeader(String node, Optional<ClusterId> clusterId, OptionalLon
                 .contains(group.toByteString());
     }
 
+    /** {@return whether a reply has {@link #WITH_BAD_DISK}} */
     static boolean hasBadDisk(Message reply) {
         return reply.getUnknownFields().hasField(BAD_DISK);
     }
