@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(300)
 class ClientLoginIT {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
-    private static final Instant LATER = Instant.now().plus(Duration.ofHours(2));
+    private static final Instant LATER = Instant.parse("2100-01-01T00:00:00Z");
 
     /** Longer than a node needs to notice that the token of a stream has ended. */
     private static final int TTL_SECONDS = 12;
