@@ -71,10 +71,10 @@ def begin_wait(names: list[str]) -> Wait | None:
 def report_refusal(resource: str, token: int, newest: int) -> None:
     if it := _instruments:
         attributes = {"holdfast.resource": resource, "holdfast.token": token, "holdfast.newest_token": newest}
+        it.refusals.add(1)
         span = it.tracer.start_span("holdfast refusal", attributes=attributes)
         span.set_status(it.trace.StatusCode.ERROR, "stale token")
         span.end()
-        it.refusals.add(1)
 
 
 class Wait:
@@ -115,8 +115,8 @@ class Wait:
 
     def _end(self, result: str, attributes: dict[str, Any]) -> None:
         self._span.set_attributes({"holdfast.result": result, **attributes})
-        self._span.end()
         self._instruments.waits.record(time.monotonic() - self._start, {"result": result})
+        self._span.end()
 
     @_harmless
     def begin_hold(self, token: int) -> Holding | None:
@@ -142,6 +142,6 @@ class Holding:
             self._span.set_status(it.trace.StatusCode.ERROR, cause_of_loss)
             it.losses.add(1)
         self._span.set_attribute("holdfast.result", "lost" if cause_of_loss else "released")
-        self._span.end()
         it.holds.add(-1)
         it.hold_times.record(time.monotonic() - self._start)
+        self._span.end()

@@ -159,7 +159,7 @@ final class HostRestore {
         }
         String advice = newer.isEmpty()
                 ? ""
-                : isJoining
+                : isJoining && others.restoredCluster().isPresent()
                         ? JOIN_OR_KEEP
                         : " That can also be the state of another cluster; if so, move it to another place. To keep it,"
                                 + " restore on this host without FILE.";
@@ -206,9 +206,7 @@ final class HostRestore {
                 long index = named.get().index();
                 requireNothingNewer(index, HostStates.of(node, index, work), others, true);
             } else {
-                for (Candidate state : HostStates.of(node, 0, work).newer()) {
-                    Printer.note("holdfast: this host gives up its state: " + state.describe(givenUp));
-                }
+                noteWhatIsGivenUp();
             }
             DataFolder.moveAside(node, Instant.now()).ifPresent(HostRestore::noteAside);
         }
@@ -221,6 +219,16 @@ final class HostRestore {
                         .put("joins", true),
                 "nothing is restored on this host: " + node.node() + " copies the state of the restored cluster"
                         + (service.isPresent() || DataFolder.isInUse(node) ? "" : " when you start its node"));
+    }
+
+    private void noteWhatIsGivenUp() {
+        try {
+            for (Candidate state : HostStates.of(node, 0, work).newer()) {
+                Printer.note("holdfast: this host gives up its state: " + state.describe(givenUp));
+            }
+        } catch (IOException e) {
+            Printer.note("holdfast: this host gives up its state, which cannot be read: " + e.getMessage());
+        }
     }
 
     private static void noteAside(Path folder) {

@@ -3,7 +3,6 @@ package io.holdfast.server.backup;
 import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.model.Bounds;
-import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
@@ -11,11 +10,9 @@ import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.view.HoldView;
 import io.holdfast.core.view.LockView;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 
@@ -30,7 +27,7 @@ public final class GivenUpLeases {
     /** The longest time for which a given-up state keeps others out of each lock. */
     private final Map<LockName, Long> blockNanos = new TreeMap<>();
 
-    private final Set<FencingToken> tokens = new HashSet<>();
+    private final Map<LockName, List<HoldView>> newerHolds = new TreeMap<>();
 
     /** Adds the holds and the lock-delays of a state. */
     public void addAllOf(LockTable table) {
@@ -43,7 +40,9 @@ public final class GivenUpLeases {
                         .reduce(lock.delayRemainingNanos(), Math::max);
                 if (nanos > 0) {
                     blockNanos.merge(lock.name(), nanos, Math::max);
-                    lock.holders().forEach(it -> tokens.add(it.token()));
+                    newerHolds
+                            .computeIfAbsent(lock.name(), _ -> new ArrayList<>(1))
+                            .addAll(lock.holders());
                 }
             }
         }
@@ -66,7 +65,7 @@ public final class GivenUpLeases {
         blockNanos.forEach((name, nanos) -> {
             Optional<LockView> lock = older.lock(name, 0);
             List<HoldView> holds = lock.map(LockView::holders).orElse(List.of());
-            if (holds.stream().anyMatch(it -> blocksAlready(it, nanos))) {
+            if (holds.stream().anyMatch(this::blocksAlready)) {
                 return;
             }
             if (lock.filter(GivenUpLeases::keepsNextHolderOut).isPresent()) {
@@ -93,12 +92,15 @@ public final class GivenUpLeases {
                 || lock.holders().stream().anyMatch(it -> it.terms().lockDelayNanos() > 0);
     }
 
-    /** Another holder than in the newer state could release the lock, and a shared hold admits further ones. */
-    private boolean blocksAlready(HoldView hold, long nanos) {
-        long leftNanos = Math.min(hold.remainingNanos(), Bounds.MAX_TTL_NANOS);
-        return tokens.contains(hold.token())
-                && hold.terms().mode().equals(HoldMode.EXCLUSIVE)
-                && leftNanos + hold.terms().lockDelayNanos() >= nanos;
+    /** Whether a hold of the older state is the only one in the newer states, and its lease has not grown there. */
+    private boolean blocksAlready(HoldView older) {
+        List<HoldView> newer = newerHolds.getOrDefault(older.name(), List.of());
+        return !newer.isEmpty()
+                && older.terms().mode().equals(HoldMode.EXCLUSIVE)
+                && newer.stream()
+                        .allMatch(it -> it.token().equals(older.token())
+                                && nanosOf(it) <= nanosOf(older)
+                                && it.remainingNanos() <= older.remainingNanos());
     }
 
     private static RequestIdentity.Identified request(LockTable table) {

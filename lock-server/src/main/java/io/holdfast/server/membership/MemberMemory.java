@@ -50,6 +50,11 @@ public final class MemberMemory {
         return RememberedMembers.getDefaultInstance();
     }
 
+    /** {@return whether a data folder has the file} */
+    public static boolean isIn(Path dataFolder) {
+        return Files.exists(dataFolder.resolve(FILE));
+    }
+
     private static RememberedMembers read(Path file) throws IOException {
         try (InputStream stored = Files.newInputStream(file);
                 InputStream in = new GZIPInputStream(stored)) {

@@ -44,6 +44,7 @@ public final class RestoredState {
     private final ServerConfig config;
     private final List<Cluster.Member> knownMembers;
     private final RememberedMembers memory;
+    private final boolean isMemoryOfData;
     private final Access access;
     private final GivenUpLeases givenUp;
     private final Optional<AccessTokens.Content> tokenFile;
@@ -67,6 +68,7 @@ public final class RestoredState {
         this.config = config;
         this.knownMembers = knownMembers(config);
         this.memory = memory(config);
+        this.isMemoryOfData = memory.getMembersCount() > 0 && MemberMemory.isIn(config.data());
         this.access = access;
         this.givenUp = givenUp;
         this.tokenFile = StartCheck.security(config).access().tokenFile();
@@ -136,12 +138,12 @@ public final class RestoredState {
 
     /**
      * {@return the members of the new cluster} The backup and the memory of the host can each be the newer one, so a
-     * member of either counts, unless either shows its removal. A host without that memory knows of no removal after
+     * member of either counts, unless either shows its removal. A host without its data can know of no removal after
      * the backup, so only its configuration counts.
      */
     private List<Cluster.Member> members(ClusterRecords records) {
         Map<String, Cluster.Member> members = new TreeMap<>();
-        if (memory.getMembersCount() > 0) {
+        if (isMemoryOfData) {
             MemberMemory.merge(config, records.members().values()).forEach(it -> members.put(it.id(), it));
         }
         knownMembers.forEach(it -> members.put(it.id(), it));
