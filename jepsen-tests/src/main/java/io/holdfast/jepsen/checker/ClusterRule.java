@@ -38,8 +38,9 @@ record ClusterRule(String name, ToIntFunction<Evidence> count, Function<Evidence
             ClusterRule::differences);
 
     /**
-     * After a fault, each node follows a leader again and catches up with its log within 30 seconds. It also does so
-     * behind a narrow link, unless another fault is present.
+     * After a fault, each node follows a leader again and catches up with its log within 30 seconds. A node that
+     * applies a quarter of its backlog in each 30 seconds gets up to two minutes. A node also catches up behind a
+     * narrow link, unless another fault is present.
      */
     static final Checker CATCH_UP =
             new ClusterRule("catch-up", evidence -> evidence.after().replicas().size(), ClusterRule::late);

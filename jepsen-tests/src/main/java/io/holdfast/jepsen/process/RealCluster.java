@@ -30,7 +30,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -354,34 +353,26 @@ public final class RealCluster implements AutoCloseable {
     /** Resumes paused nodes, starts those that are down, and waits until all follow one leader and have caught up. */
     public void heal() {
         startAll();
-        awaitHealthy(START_TIMEOUT);
+        new CatchUpWait(this).await(START_TIMEOUT);
     }
 
     /**
      * Does the same as {@link #heal()}, but does not throw if a node has not caught up in time.
      *
-     * @param timeout how long it may take after all nodes answer
+     * @param period how long it may take after all nodes answer. A node that makes steady progress gets up to four such
+     *     periods
      * @return the progress of each node, if one is late
      */
-    public Optional<String> catchUp(Duration timeout) {
+    public Optional<String> catchUp(Duration period) {
         startAll();
+        CatchUpWait wait = new CatchUpWait(this);
         try {
             await("all nodes answer")
                     .until(() -> nodes.stream().allMatch(node -> node.status().isPresent()));
-            awaitHealthy(timeout);
-            return Optional.empty();
-        } catch (ConditionTimeoutException e) {
-            return Optional.of("a node has not caught up " + timeout.toSeconds() + " s after the last fault: "
-                    + nodes.stream().map(RealCluster::progress).collect(Collectors.joining(", ")));
+        } catch (ConditionTimeoutException _) {
+            return Optional.of(wait.describeDelay(START_TIMEOUT));
         }
-    }
-
-    private static String progress(NodeProcess node) {
-        return node.id()
-                + node.status()
-                        .map(status -> " has applied log index " + status.getAppliedIndex() + " and follows "
-                                + (status.getLeaderId().isEmpty() ? "no leader" : status.getLeaderId()))
-                        .orElse(" does not answer");
+        return wait.whileItProgresses(period);
     }
 
     private void startAll() {
@@ -394,44 +385,12 @@ public final class RealCluster implements AutoCloseable {
         }
     }
 
-    private void awaitHealthy(Duration timeout) {
-        AtomicLong goal = new AtomicLong(-1);
-        await("all nodes follow one leader and have caught up").atMost(timeout).until(() -> isHealthy(goal));
-    }
-
-    /**
-     * The goal is the applied index of the leader at the first check: with new entries all the time, followers are
-     * always a little behind.
-     */
-    private boolean isHealthy(AtomicLong goal) {
-        nodes.forEach(node -> node.crash().ifPresent(exit -> {
-            throw new IllegalStateException(node.id() + " ended by itself with exit code " + exit);
-        }));
-        List<GetNodeStatusResponse> all =
-                nodes.stream().flatMap(node -> node.status().stream()).toList();
-        int knownToAll = all.stream()
-                .mapToInt(GetNodeStatusResponse::getFeatureLevelKnown)
-                .min()
-                .orElse(0);
-        Optional<GetNodeStatusResponse> leader = presentLeader()
-                .flatMap(NodeProcess::status)
-                // A new or upgraded cluster writes one more entry, which raises the feature level.
-                .filter(status -> status.getFeatureLevel() >= knownToAll);
-        if (leader.isEmpty() || all.size() < nodes.size()) {
-            return false;
-        }
-        goal.compareAndSet(-1, leader.get().getAppliedIndex());
-        return all.stream()
-                .allMatch(status -> status.getLeaderId().equals(leader.get().getNodeId())
-                        && status.getAppliedIndex() >= goal.get());
-    }
-
     private boolean wasPortTaken() {
         return nodes.stream()
                 .anyMatch(node -> node.crash().isPresent() && node.logTail(20).contains("in use"));
     }
 
-    private static ConditionFactory await(String what) {
+    static ConditionFactory await(String what) {
         return Awaitility.await(what)
                 .pollDelay(Duration.ZERO)
                 .pollInterval(POLL)
