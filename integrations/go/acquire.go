@@ -25,9 +25,11 @@ type acquisition struct {
 	observed   hook.Wait // nil unless the program traces its locks
 }
 
-// acquire returns the answer with the grant. After an error, the request is neither in a queue nor granted, unless
-// the error says that it may have happened.
-func (r *request) acquire(ctx context.Context) (*answer, *Error) {
+// acquire passes the answer with the grant to keep. After an error, the request is neither in a queue nor granted,
+// unless the error says that it may have happened.
+//
+// The span of the wait ends after keep has returned, because an exporter can block, and keep starts the renewals.
+func (r *request) acquire(ctx context.Context, keep func(grant *answer)) *Error {
 	start := time.Now()
 	a := &acquisition{request: r, nodes: r.client.nodes, start: start, end: start.Add(r.maxWait), body: r.acquireBody()}
 	a.deadline, _ = ctx.Deadline()
@@ -37,10 +39,11 @@ func (r *request) acquire(ctx context.Context) (*answer, *Error) {
 	}
 	grant, err := a.run(ctx)
 	if err == nil {
+		keep(grant)
 		if a.observed != nil {
 			a.observed.Granted(grant.Granted.Token)
 		}
-		return grant, nil
+		return nil
 	}
 	if a.observed != nil {
 		a.observed.Failed(err.Reason, err)
@@ -49,7 +52,7 @@ func (r *request) acquire(ctx context.Context) (*answer, *Error) {
 	if err.Reason == "TIMED_OUT" && a.isCutShort && time.Until(a.end) > 0 && !sleep(ctx, time.Until(a.end)) {
 		err = cancelled(ctx)
 	}
-	return nil, a.nodes.explain(err, r.title, a.knownHolder())
+	return a.nodes.explain(err, r.title, a.knownHolder())
 }
 
 func (a *acquisition) run(ctx context.Context) (*answer, *Error) {

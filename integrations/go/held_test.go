@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"holdfast/internal/hook"
 )
 
 const usableOfDefaultTTL = 9800 * time.Millisecond
@@ -24,6 +26,27 @@ func TestLocksShareTheirRenewals(t *testing.T) {
 			expect(b, held.Err(), nil, "")
 		}
 		equal(b, len(b.requests("renew")), 3*2)
+	})
+}
+
+// slowExporter needs longer than a lease to end the span of a wait.
+type slowExporter struct {
+	hook.Observer
+	hook.Wait
+}
+
+func (e slowExporter) BeginWait(context.Context, []string) hook.Wait        { return e }
+func (slowExporter) BeginHold(context.Context, []string, int64) func(error) { return func(error) {} }
+func (slowExporter) Traceparent() string                                    { return "" }
+func (slowExporter) Granted(int64)                                          { time.Sleep(15 * time.Second) }
+
+func TestASlowExporterDoesNotDelayTheFirstRenewal(t *testing.T) {
+	var observer hook.Observer = slowExporter{}
+	hook.Observing.Store(&observer)
+	defer hook.Observing.Store(nil)
+	inBed(t, func(b *bed) {
+		expect(b, b.lock("a").Err(), nil, "")
+		b.wantCount("a", 1, 0)
 	})
 }
 

@@ -52,8 +52,8 @@ func (c *Client) lease(ctx context.Context, method, name string, ttl time.Durati
 	}
 	ctx, end := c.begin(ctx)
 	defer end()
-	grant, err := r.acquire(ctx)
-	if err != nil {
+	var grant *answer
+	if err := r.acquire(ctx, func(it *answer) { grant = it }); err != nil {
 		return nil, err
 	}
 	return &Lease{request: r, token: grant.Granted.Token}, nil

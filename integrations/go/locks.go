@@ -84,12 +84,15 @@ func (c *Client) hold(ctx context.Context, names []string, o options, hasWork bo
 	}
 	waiting, end := c.begin(ctx)
 	defer end()
-	grant, err := r.acquire(waiting)
-	if err != nil {
+	var held *Held
+	isRenewed := false
+	if err := r.acquire(waiting, func(grant *answer) {
+		held = newHeld(ctx, r, grant, hasWork)
+		isRenewed = c.holds.add(held, grant.sent)
+	}); err != nil {
 		return nil, err
 	}
-	held := newHeld(ctx, r, grant, hasWork)
-	if !c.holds.add(held, grant.sent) {
+	if !isRenewed {
 		held.Release()
 		return nil, closedError()
 	}
