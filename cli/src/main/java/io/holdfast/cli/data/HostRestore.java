@@ -36,9 +36,8 @@ import java.util.stream.Collectors;
  */
 final class HostRestore {
     private static final String DISCARD_OPTION = "--discard-newer";
-    private static final String JOIN_OR_KEEP =
-            " To give up the state of this host and join, run 'holdfast restore --join'"
-                    + " without a backup. To keep that state instead, stop all nodes, and restore on this host without a backup.";
+    private static final String KEEP =
+            " To keep the state of this host instead, stop all nodes, and restore on this host without a backup.";
 
     /** For this long after a restore, the same command on a further host belongs to the same procedure. */
     private static final Duration SAME_PROCEDURE = Duration.ofHours(1);
@@ -149,8 +148,7 @@ final class HostRestore {
         return chosen;
     }
 
-    private void requireNothingNewer(long index, HostStates host, RunningNodes others, boolean isJoining)
-            throws IOException {
+    private void requireNothingNewer(long index, HostStates host, RunningNodes others, boolean isJoining) {
         List<String> newer = new ArrayList<>();
         for (Candidate state : host.newer()) {
             if (state.index() > index) {
@@ -160,7 +158,7 @@ final class HostRestore {
         String advice = newer.isEmpty()
                 ? ""
                 : isJoining && others.restoredCluster().isPresent()
-                        ? JOIN_OR_KEEP
+                        ? KEEP
                         : " That can also be the state of another cluster; if so, move it to another place. To keep it,"
                                 + " restore on this host without FILE.";
         newer.addAll(host.unreadable());
@@ -171,7 +169,8 @@ final class HostRestore {
         if (newer.isEmpty()) {
             return;
         }
-        String found = "the state to restore ends at log index " + index + ", but " + String.join("; and ", newer);
+        String found = (isJoining ? "the restored state" : "the state to restore") + " ends at log index " + index
+                + ", but " + String.join("; and ", newer);
         if (!choices.discardsNewer()) {
             throw new CommandFailure(
                     ExitCode.USAGE,
@@ -198,16 +197,16 @@ final class HostRestore {
                 : !others.own().equals(restored);
         if (hasOldData && named.isEmpty() && !choices.isJoining()) {
             throw CommandFailure.usage(
-                    "join", "nothing was changed: another member already leads a restored cluster." + JOIN_OR_KEEP);
+                    "join",
+                    "nothing was changed: another member already leads a restored cluster. To join it, run"
+                            + " 'holdfast restore --join'." + KEEP);
         }
         if (hasOldData) {
             stopService();
-            if (named.isPresent()) {
-                long index = named.get().index();
-                requireNothingNewer(index, HostStates.of(node, index, work), others, true);
-            } else {
-                noteWhatIsGivenUp();
-            }
+            long index = Math.max(
+                    restored.map(ClusterId::sourceIndex).orElse(0L),
+                    named.map(Candidate::index).orElse(0L));
+            requireNothingNewer(index, HostStates.of(node, index, work), others, true);
             DataFolder.moveAside(node, Instant.now()).ifPresent(HostRestore::noteAside);
         }
         startService(" has no old data any more");
@@ -219,16 +218,6 @@ final class HostRestore {
                         .put("joins", true),
                 "nothing is restored on this host: " + node.node() + " copies the state of the restored cluster"
                         + (service.isPresent() || DataFolder.isInUse(node) ? "" : " when you start its node"));
-    }
-
-    private void noteWhatIsGivenUp() {
-        try {
-            for (Candidate state : HostStates.of(node, 0, work).newer()) {
-                Printer.note("holdfast: this host gives up its state: " + state.describe(givenUp));
-            }
-        } catch (IOException e) {
-            Printer.note("holdfast: this host gives up its state, which cannot be read: " + e.getMessage());
-        }
     }
 
     private static void noteAside(Path folder) {

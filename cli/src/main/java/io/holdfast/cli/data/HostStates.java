@@ -58,18 +58,23 @@ record HostStates(List<Candidate> newer, List<String> unreadable) {
         }
 
         /** {@return what a restore of an older state gives up, as a clause} The leases get its holds. */
-        String describe(GivenUpLeases leases) throws IOException {
+        String describe(GivenUpLeases leases) {
+            String state = source + " has a state up to log index " + index();
             AtomicReference<BackupHolds> found = new AtomicReference<>(BackupHolds.NONE);
-            var _ = BackupRestorer.verify(file, table -> {
-                found.set(BackupHolds.of(table));
-                leases.addAllOf(table);
-            });
+            try {
+                var _ = BackupRestorer.verify(file, table -> {
+                    found.set(BackupHolds.of(table));
+                    leases.addAllOf(table);
+                });
+            } catch (IOException e) {
+                return state + ", whose locks cannot be read (" + e.getMessage() + ")";
+            }
             BackupHolds holds = Objects.requireNonNull(found.get());
             List<String> names = holds.longest().stream()
                     .limit(5)
                     .map(it -> InvisibleCharacters.showName(it.name()))
                     .toList();
-            return source + " has a state up to log index " + index() + ", with " + holds.total() + " held locks"
+            return state + ", with " + holds.total() + " held locks"
                     + (names.isEmpty() ? "" : " (" + String.join(", ", names) + (holds.total() > 5 ? ", ...)" : ")"));
         }
     }

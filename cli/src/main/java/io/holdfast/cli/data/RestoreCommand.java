@@ -26,7 +26,7 @@ import picocli.CommandLine.Spec;
         description = "Begins the cluster again from the newest state on this host.",
         footer = {
             "",
-            "Use it if a majority of the nodes has lost its data. Run it on one host, preferably one that still has data. Its node then serves alone, and adds the other members when they run without data. On a host with old data, run 'holdfast restore --join'.",
+            "Use it if a majority of the nodes has lost its data. Run it on one host, preferably one that still has data. Its node then serves alone, and adds the other members when they run without data. On a host with old data, run 'holdfast restore --join'. That refuses if the host has changes that the restored state lacks.",
             "It takes the newest of FILE, the data folder and the automatic backups. Later changes are lost, and all clients lose their locks.",
             "If the state may contain a revoked access token, all tokens are suspended until you run 'holdfast auth resume'.",
             "Without --config, it stops and starts the service. If root runs it, the files get the owner of the data folder, or else of the folder above it.",

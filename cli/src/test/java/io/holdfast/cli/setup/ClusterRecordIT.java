@@ -90,6 +90,22 @@ class ClusterRecordIT {
     }
 
     @Test
+    void a_host_whose_state_is_older_than_the_restored_one_joins_without_an_option() throws Exception {
+        try (TestHosts hosts = TestHosts.ofInit(folder, 12)) {
+            hosts.stop(3);
+            eventually(() -> succeeds(hosts.as(hosts.ops, "cluster", "transfer-leader", "n1")));
+            succeeds(hosts.as(hosts.ops, "acquire", "late", "--ttl", "1h"));
+            hosts.close();
+            succeeds(hosts.restore(1, "--replace", "--force-new-epoch", "--trust-backup-access"));
+            hosts.start(1);
+
+            eventually(() -> assertThat(succeeds(hosts.restore(3, "--join")).err())
+                    .contains("the old data is now in")
+                    .doesNotContain("given up"));
+        }
+    }
+
+    @Test
     void no_empty_cluster_begins_while_one_host_has_backups() throws Exception {
         try (TestHosts hosts = TestHosts.ofInit(folder, 11)) {
             eventually(() -> assertThat(EarlierData.of(ConfigFile.load(Path.of(hosts.config(3))))

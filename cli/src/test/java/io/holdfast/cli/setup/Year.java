@@ -112,6 +112,8 @@ final class Year {
         succeeds(hosts.as(app, "acquire", "year/late", "--ttl", "1h"));
         assertThat(hosts.restore(1, backup, "--replace", "--force-new-epoch").err())
                 .contains("a majority of the cluster runs");
+        hosts.stop(1);
+        eventually(() -> succeeds(hosts.as(app, "acquire", "year/lost", "--owner", "lost", "--ttl", "1h")));
         hosts.close();
         Folders.delete(hosts.home(2).resolve("data"));
 
@@ -127,9 +129,11 @@ final class Year {
         assertThat(hosts.awaitEnd(4)).contains("holdfast restore --join");
         eventually(() -> assertThat(hosts.restore(4, backup, "--replace", "--force-new-epoch")
                         .err())
-                .contains("nothing was changed", "stop all nodes", "year/late"));
+                .contains("nothing was changed", "stop all nodes", "year/lost"));
         assertThat(hosts.restore(4, "--replace", "--force-new-epoch").err()).contains("nothing was changed", "--join");
-        assertThat(succeeds(hosts.restore(4, "--join")).err()).contains("gives up its state", "year/late");
+        assertThat(hosts.restore(4, "--join").err()).contains("nothing was changed", "year/lost", "--discard-newer");
+        assertThat(succeeds(hosts.restore(4, "--join", "--discard-newer")).err())
+                .contains("given up", "year/lost");
         hosts.start(4);
         hosts.awaitMembers("n1", "n2", "n4");
         assertThat(succeeds(hosts.restore(4, backup, "--replace", "--force-new-epoch"))

@@ -200,7 +200,7 @@ public final class BackupRestorer {
                     epoch.indexesAhead(),
                     identity.orElseGet(() -> HexFormat.of().toHexDigits(new SecureRandom().nextLong())),
                     state::prepare);
-            checkIndex(backup, manifest, id.index() - epoch.indexesAhead());
+            checkIndex(backup, manifest, id.sourceIndex());
             Folders.delete(unpacked);
             // Last, because a node can start from the folder after this.
             DataFolder.claim(config);

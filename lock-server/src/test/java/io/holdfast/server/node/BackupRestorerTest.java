@@ -136,7 +136,7 @@ class BackupRestorerTest {
                 + RestoreEpoch.choose(42, Instant.EPOCH, Instant.ofEpochSecond(epoch))
                         .indexesAhead();
         DataFolder.open(config).close();
-        NodeIdentity.write(config.data(), ClusterId.ofRestore(index, new byte[0]));
+        NodeIdentity.write(config.data(), ClusterId.ofRestore(index, 1, new byte[0]));
 
         for (long used : List.of(epoch - 1, epoch)) {
             assertThatExceptionOfType(RestoreEpoch.BadEpochException.class)

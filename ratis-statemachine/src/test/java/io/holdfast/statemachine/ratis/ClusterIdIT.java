@@ -241,7 +241,7 @@ class ClusterIdIT {
     @Test
     void a_restored_node_with_another_name_and_identity_replaces_no_cluster() {
         ClusterId own = ClusterId.ofEntry(1, new byte[0]);
-        ClusterId foreign = ClusterId.ofRestore(1L << 34, new byte[0]);
+        ClusterId foreign = ClusterId.ofRestore(1L << 34, 1, new byte[0]);
 
         assertThat(own.isReplacedBy(foreign, false)).isFalse();
         assertThat(own.isReplacedBy(foreign, true)).isTrue();

@@ -46,7 +46,8 @@ public final class RaftSeed {
         Checkpoint checkpoint =
                 BackupSeed.plant(files, group.root(), config.cluster(), config.keyspaces(), indexesAhead, firstEntry);
         byte[] seed = UUID.randomUUID().toString().getBytes(StandardCharsets.US_ASCII);
-        ClusterId id = ClusterId.ofRestore(checkpoint.index(), seed).withIdentity(identity);
+        ClusterId id = ClusterId.ofRestore(checkpoint.index(), checkpoint.index() - indexesAhead, seed)
+                .withIdentity(identity);
         NodeIdentity.write(config.folder(), id);
         SavedMembership.MEMBER.write(config.folder());
         Folders.create(group.current());

@@ -16,11 +16,14 @@ import java.util.regex.Pattern;
  * @param value 32 hexadecimal digits
  * @param index log index of the entry from which the id was made, or of the restored state
  * @param isRestored whether a restore made the id. Then it is older than each log entry
+ * @param sourceIndex the log index that the restored state had in the earlier cluster. A host with a later index has
+ *     changes that this cluster lacks. It is 0 without a restore, and after a restore below feature level 14
  */
-public record ClusterId(String value, long index, boolean isRestored) {
+public record ClusterId(String value, long index, boolean isRestored, long sourceIndex) {
     private static final int BYTES = 16;
     private static final int IDENTITY_START = 16;
-    private static final Pattern TEXT = Pattern.compile("([0-9a-f]{32}) (entry|restore) ([0-9]{1,18})");
+    private static final Pattern TEXT =
+            Pattern.compile("([0-9a-f]{32}) (entry|restore) ([0-9]{1,18})(?: from ([1-9][0-9]{0,17}))?");
 
     /**
      * Makes the id from a log entry, so that Raft decides on it. Each entry contains a random number of the leader.
@@ -29,17 +32,18 @@ public record ClusterId(String value, long index, boolean isRestored) {
      * @param entry its bytes
      */
     public static ClusterId ofEntry(long index, byte[] entry) {
-        return new ClusterId(hash(index, entry), index, false);
+        return new ClusterId(hash(index, entry), index, false, 0);
     }
 
     /**
      * Makes the id of a restored cluster.
      *
      * @param index log index of the restored state
+     * @param sourceIndex its log index in the earlier cluster
      * @param seed random bytes
      */
-    public static ClusterId ofRestore(long index, byte[] seed) {
-        return new ClusterId(hash(index, seed), index, true);
+    public static ClusterId ofRestore(long index, long sourceIndex, byte[] seed) {
+        return new ClusterId(hash(index, seed), index, true, sourceIndex);
     }
 
     /** {@return the 16 digits that this cluster shares with the clusters that are restored from its backups} */
@@ -62,7 +66,7 @@ public record ClusterId(String value, long index, boolean isRestored) {
 
     /** {@return this id with the identity of another cluster} */
     public ClusterId withIdentity(String identity) {
-        return new ClusterId(value.substring(0, IDENTITY_START) + identity, index, isRestored);
+        return new ClusterId(value.substring(0, IDENTITY_START) + identity, index, isRestored, sourceIndex);
     }
 
     private static String hash(long index, byte[] bytes) {
@@ -82,12 +86,16 @@ public record ClusterId(String value, long index, boolean isRestored) {
                 ? Optional.of(new ClusterId(
                         parts.group(1),
                         Long.parseLong(parts.group(3)),
-                        parts.group(2).equals("restore")))
+                        parts.group(2).equals("restore"),
+                        parts.group(4) == null ? 0 : Long.parseLong(parts.group(4))))
                 : Optional.empty();
     }
 
     /** {@return the form in the data folder and in messages between nodes} */
     public String text() {
-        return value + (isRestored ? " restore " : " entry ") + index;
+        return value
+                + (isRestored ? " restore " : " entry ")
+                + index
+                + (sourceIndex == 0 ? "" : " from " + sourceIndex);
     }
 }

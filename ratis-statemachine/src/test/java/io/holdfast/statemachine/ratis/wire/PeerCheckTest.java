@@ -69,7 +69,7 @@ class PeerCheckTest {
 
     @Test
     void in_a_restored_cluster_a_vote_without_the_id_does_not_count() throws IOException {
-        identity.learn(ClusterId.ofRestore(1, new byte[0]));
+        identity.learn(ClusterId.ofRestore(1, 1, new byte[0]));
 
         assertThatThrownBy(() -> check.checkReply("n2", from("n2", Optional.empty(), vote("n2"))))
                 .isInstanceOf(WrongPeerException.class);
