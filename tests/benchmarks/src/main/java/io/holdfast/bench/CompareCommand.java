@@ -58,13 +58,15 @@ import picocli.CommandLine.Option;
             "  W14 random-arrivals  --rate locks a second on average, at random times",
             "  W15 quiet-cluster    random-arrivals without a warm-up, after 1 and after",
             "                       10 minutes; name it first, or alone",
+            "  W16 failover         one lease is renewed all the time, while the leader is",
+            "                       killed --kills times, and frozen as often",
             "A JVM compiles code during its first minutes of load. So each load runs until the compilers of servers and"
                     + " callers use less than 5 %% of a core for 10 s (warmUpSeconds); neverQuiet is 1 if --max-warm came first."
                     + " compilerCpuPercent is their part of serverCpuPercent. Only Linux shows the compilers.",
             "",
             "No other programs should run at the same time. DIR keeps the figures of each round in results.jsonl. The"
                     + " printed result includes earlier rounds in DIR if only --rounds differs, so a long comparison can be made in parts.",
-            "With -o json: system, workload (W1 to W15), clients, rounds, then medians (pairsPerSecond, p50Ms, p99Ms …), each also with"
+            "With -o json: system, workload (W1 to W16), clients, rounds, then medians (pairsPerSecond, p50Ms, p99Ms …), each also with"
                     + " Least and Most if there were several rounds.",
             "",
             "Examples:",
@@ -104,7 +106,7 @@ final class CompareCommand implements Callable<Integer> {
             names = "--workloads",
             split = ",",
             description =
-                    "The workloads, by name or as W1 to W15: ${COMPLETION-CANDIDATES} (default: ${DEFAULT-VALUE}).")
+                    "The workloads, by name or as W1 to W16: ${COMPLETION-CANDIDATES} (default: ${DEFAULT-VALUE}).")
     private List<BenchWorkload> workloads = List.of(
             BenchWorkload.DISTINCT_NAMES,
             BenchWorkload.ONE_LOCK,
@@ -167,7 +169,7 @@ final class CompareCommand implements Callable<Integer> {
     @Option(
             names = "--kills",
             defaultValue = "2",
-            description = "Killed leaders in each round of leader-kill (default: ${DEFAULT-VALUE}).")
+            description = "Killed leaders in each round of leader-kill and failover (default: ${DEFAULT-VALUE}).")
     private int kills;
 
     @Option(

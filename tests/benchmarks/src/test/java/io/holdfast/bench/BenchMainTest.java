@@ -41,7 +41,7 @@ class BenchMainTest {
 
         assertThat(parsed.subcommand().matchedOptionValue("--workloads", List.<BenchWorkload>of()))
                 .containsExactly(BenchWorkload.ONE_LOCK, BenchWorkload.WAITERS, BenchWorkload.DISTINCT_NAMES);
-        assertThatThrownBy(() -> BenchMain.commands().parseArgs("profile", "--workloads", "W16"))
-                .hasMessageContaining("'W16' is not a workload; use one of [distinct-names, one-lock, ");
+        assertThatThrownBy(() -> BenchMain.commands().parseArgs("profile", "--workloads", "W17"))
+                .hasMessageContaining("'W17' is not a workload; use one of [distinct-names, one-lock, ");
     }
 }

@@ -37,7 +37,9 @@ public enum BenchWorkload {
     /** Requests are sent at random times, as those of independent programs are. */
     RANDOM_ARRIVALS("W14", "open loop with random arrivals", LockSystem.class),
     /** Random arrivals as the only load since the start, which can be too little for the compilers. */
-    QUIET_CLUSTER("W15", "a quiet cluster after 1 and 10 minutes", LockSystem.class);
+    QUIET_CLUSTER("W15", "a quiet cluster after 1 and 10 minutes", LockSystem.class),
+    /** The time from the failure of the leader to the next renewal of a lease. */
+    FAILOVER("W16", "renewal after a killed and after a frozen leader", LockSystem.Leader.class);
 
     private final String id;
     private final String title;

@@ -89,6 +89,7 @@ public final class WorkloadRun {
             case COLD_START -> coldStart((LockSystem.Leases) system);
             case RANDOM_ARRIVALS -> randomArrivals();
             case QUIET_CLUSTER -> quietCluster();
+            case FAILOVER -> failovers(new Failover((LockSystem.Leader) system));
             case WAITERS -> waitingCallers((LockSystem.Filling) system);
         }
     }
@@ -191,7 +192,7 @@ public final class WorkloadRun {
                 warmUp();
                 Thread killer = Thread.ofPlatform().name("killer").unstarted(() -> {
                     try {
-                        leader.killLeader();
+                        leader.leadership().kill();
                     } catch (Exception e) {
                         throw new IllegalStateException("cannot kill the leader", e);
                     }
@@ -205,6 +206,12 @@ public final class WorkloadRun {
                 tell(BenchWorkload.LEADER_KILL, KILL_CLIENTS, figures);
                 leader.revive();
             }
+        }
+    }
+
+    private void failovers(Failover failover) throws Exception {
+        for (int kill = 0; kill < sizes.kills(); kill++) {
+            tell(BenchWorkload.FAILOVER, 1, failover.run());
         }
     }
 

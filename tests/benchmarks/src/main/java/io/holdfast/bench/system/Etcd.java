@@ -2,6 +2,9 @@ package io.holdfast.bench.system;
 
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
+import io.etcd.jetcd.Lease;
+import io.etcd.jetcd.common.exception.ErrorCode;
+import io.etcd.jetcd.common.exception.EtcdException;
 import io.etcd.jetcd.kv.TxnResponse;
 import io.etcd.jetcd.maintenance.StatusResponse;
 import io.etcd.jetcd.op.Cmp;
@@ -14,8 +17,10 @@ import io.holdfast.statemachine.port.Ports;
 import io.holdfast.support.server.EtcdServers;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -23,6 +28,7 @@ import java.util.concurrent.TimeUnit;
 /** Three etcd nodes. */
 final class Etcd extends EtcdLocks implements LockSystem.Leader {
     private static final int NODES = 3;
+    private static final int RENEWAL_MILLIS = 500;
 
     private final Path folder;
     private final EtcdServers servers;
@@ -99,8 +105,36 @@ final class Etcd extends EtcdLocks implements LockSystem.Leader {
     }
 
     @Override
-    public void killLeader() throws Exception {
-        servers.kill(leader());
+    public Leadership leadership() throws Exception {
+        String leader = leader();
+        return new Leadership(servers.process(leader), () -> {
+            for (String endpoint : servers.endpoints()) {
+                if (!endpoint.equals(leader) && leads(endpoint)) {
+                    return true;
+                }
+            }
+            return false;
+        });
+    }
+
+    /** jetcd has no deadline of its own, so without this one an attempt at a frozen server would never end. */
+    @Override
+    public Callable<Boolean> newLease(Duration ttl) throws Exception {
+        Lease leases = anyClient().getLeaseClient();
+        long id = leases.grant(ttl.toSeconds()).get().getID();
+        return () -> {
+            try {
+                return leases.keepAliveOnce(id)
+                                .get(RENEWAL_MILLIS, TimeUnit.MILLISECONDS)
+                                .getTTL()
+                        > 0;
+            } catch (ExecutionException e) {
+                if (e.getCause() instanceof EtcdException refusal && refusal.getErrorCode() == ErrorCode.NOT_FOUND) {
+                    return false;
+                }
+                throw e;
+            }
+        };
     }
 
     List<String> endpoints() {
@@ -109,13 +143,17 @@ final class Etcd extends EtcdLocks implements LockSystem.Leader {
 
     String leader() throws Exception {
         for (String endpoint : servers.endpoints()) {
-            StatusResponse status =
-                    anyClient().getMaintenanceClient().statusMember(endpoint).get(2, TimeUnit.SECONDS);
-            if (status.getLeader() == status.getHeader().getMemberId()) {
+            if (leads(endpoint)) {
                 return endpoint;
             }
         }
         throw new IllegalStateException("etcd has no leader");
+    }
+
+    private boolean leads(String endpoint) throws Exception {
+        StatusResponse status =
+                anyClient().getMaintenanceClient().statusMember(endpoint).get(2, TimeUnit.SECONDS);
+        return status.getLeader() == status.getHeader().getMemberId();
     }
 
     @Override

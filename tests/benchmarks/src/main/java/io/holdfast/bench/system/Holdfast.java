@@ -2,6 +2,9 @@ package io.holdfast.bench.system;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
 import io.holdfast.client.Acquisition;
 import io.holdfast.client.ClusterStatus;
 import io.holdfast.client.Grant;
@@ -9,6 +12,9 @@ import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.LockRequest;
 import io.holdfast.client.Owner;
 import io.holdfast.client.SessionInfo;
+import io.holdfast.v1.ClusterServiceGrpc;
+import io.holdfast.v1.GetNodeStatusRequest;
+import io.holdfast.v1.GetNodeStatusResponse.Role;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -21,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
@@ -69,6 +76,9 @@ final class Holdfast
 
     /** The clients for further callers, by number from 1. */
     private final Map<Integer, HoldfastClient> others = new ConcurrentHashMap<>();
+
+    /** The connections on which single nodes are asked for their role, by endpoint. */
+    private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
 
     private String[] endpoints = {};
 
@@ -277,11 +287,35 @@ final class Holdfast
     }
 
     @Override
-    public void killLeader() throws IOException {
-        String leader = client().admin().nodes().leader().orElseThrow();
-        ProcessHandle process = process(folder.resolve(leader)).orElseThrow();
-        process.destroyForcibly();
-        var unused = process.onExit().join();
+    public Leadership leadership() {
+        ClusterStatus status = client().admin().nodes();
+        String leader = status.leader().orElseThrow();
+        List<ManagedChannel> followers = status.nodes().stream()
+                .filter(node -> !node.id().equals(leader))
+                .map(node -> channels.computeIfAbsent(
+                        node.endpoint(),
+                        it -> Grpc.newChannelBuilder(it, InsecureChannelCredentials.create())
+                                .build()))
+                .toList();
+        followers.forEach(ManagedChannel::resetConnectBackoff);
+        return new Leadership(
+                process(folder.resolve(leader)).orElseThrow(),
+                () -> followers.stream().anyMatch(Holdfast::leads));
+    }
+
+    private static boolean leads(ManagedChannel node) {
+        return ClusterServiceGrpc.newBlockingStub(node)
+                        .withDeadlineAfter(TIMEOUT)
+                        .withWaitForReady()
+                        .getNodeStatus(GetNodeStatusRequest.getDefaultInstance())
+                        .getRole()
+                == Role.LEADER;
+    }
+
+    @Override
+    public Callable<Boolean> newLease(Duration ttl) throws InterruptedException {
+        String session = client().sessions().open(ttl, "").id();
+        return () -> client().sessions().renew(session);
     }
 
     @Override
@@ -316,6 +350,8 @@ final class Holdfast
         }
         others.values().forEach(HoldfastClient::close);
         others.clear();
+        channels.values().forEach(ManagedChannel::shutdownNow);
+        channels.clear();
         if (!servers().isEmpty()) {
             var unused = run(List.of("down"));
         }

@@ -1,8 +1,10 @@
 package io.holdfast.bench.system;
 
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 
 /**
  * A lock service: its servers on this machine, and its own client library. Thread safe, except for start and stop.
@@ -86,11 +88,32 @@ public interface LockSystem {
 
     /** A lock service that has a leader. */
     interface Leader {
-        /** Kills the process of the leader. */
-        void killLeader() throws Exception;
+        /** {@return the present leader} */
+        Leadership leadership() throws Exception;
+
+        /**
+         * Creates a lease that nothing renews by itself.
+         *
+         * @return an attempt to renew it, which returns false if the lease has ended, and throws without an answer
+         */
+        Callable<Boolean> newLease(Duration ttl) throws Exception;
 
         /** Starts the servers that do not run, and waits until all servers serve. */
         void revive() throws Exception;
+    }
+
+    /**
+     * The server that leads.
+     *
+     * @param process its process
+     * @param isReplaced asks the other servers whether one of them leads now
+     */
+    record Leadership(ProcessHandle process, Callable<Boolean> isReplaced) {
+        /** Kills the process, and waits until it has ended. */
+        public void kill() {
+            process.destroyForcibly();
+            var _ = process.onExit().join();
+        }
     }
 
     /** A lock service that writes its changes to a replicated log. */

@@ -11,9 +11,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.curator.framework.CuratorFramework;
+import org.apache.curator.framework.CuratorFrameworkFactory;
+import org.apache.curator.retry.RetryNTimes;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
 
@@ -22,6 +25,7 @@ final class ZooKeeper extends CuratorLocks implements LockSystem.Leases, LockSys
     private final Path folder;
     private final ZooKeeperServers servers;
     private final Queue<KeeperSession> sessions = new ConcurrentLinkedQueue<>();
+    private final Queue<CuratorFramework> ownSessions = new ConcurrentLinkedQueue<>();
     private final Queue<Thread> renewers = new ConcurrentLinkedQueue<>();
 
     ZooKeeper(Path folder) {
@@ -54,8 +58,35 @@ final class ZooKeeper extends CuratorLocks implements LockSystem.Leases, LockSys
     }
 
     @Override
-    public void killLeader() {
-        servers.kill(servers.leader());
+    public Leadership leadership() {
+        String leader = servers.leader();
+        return new Leadership(
+                servers.process(leader),
+                () -> servers.addresses().stream().anyMatch(it -> !it.equals(leader) && ZooKeeperServers.leads(it)));
+    }
+
+    /** Each request renews a session, but only a write shows that the leader has learned of it. */
+    @Override
+    public Callable<Boolean> newLease(Duration ttl) throws Exception {
+        CuratorFramework session = CuratorFrameworkFactory.builder()
+                .connectString(String.join(",", servers.addresses()))
+                .ensembleTracker(false)
+                .sessionTimeoutMs((int) ttl.toMillis())
+                .connectionTimeoutMs((int) ttl.toMillis())
+                .retryPolicy(new RetryNTimes(0, 0))
+                .build();
+        ownSessions.add(session);
+        session.start();
+        String path = session.create().withMode(CreateMode.EPHEMERAL_SEQUENTIAL).forPath("/kept/lease-");
+        long id = session.getZookeeperClient().getZooKeeper().getSessionId();
+        return () -> {
+            try {
+                var _ = session.setData().forPath(path);
+                return session.getZookeeperClient().getZooKeeper().getSessionId() == id;
+            } catch (KeeperException.NoNodeException _) {
+                return false;
+            }
+        };
     }
 
     /**
@@ -134,6 +165,8 @@ final class ZooKeeper extends CuratorLocks implements LockSystem.Leases, LockSys
     @Override
     public void stop() throws Exception {
         disconnect();
+        ownSessions.forEach(CuratorFramework::close);
+        ownSessions.clear();
         renewers.forEach(Thread::interrupt);
         renewers.clear();
         for (KeeperSession session : sessions) {

@@ -77,9 +77,9 @@ public final class EtcdServers implements AutoCloseable {
         }
     }
 
-    /** Sends SIGKILL to the server with this endpoint. */
-    public void kill(String endpoint) {
-        servers.kill(members.get(endpoints().indexOf(endpoint)).id);
+    /** {@return the process of the server with this endpoint} */
+    public ProcessHandle process(String endpoint) {
+        return servers.process(members.get(endpoints().indexOf(endpoint)).id);
     }
 
     /** {@return the processes that have not ended} */

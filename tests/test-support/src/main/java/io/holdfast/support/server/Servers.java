@@ -74,6 +74,11 @@ public final class Servers {
         Reaper.remove(victim);
     }
 
+    /** {@return the last process of a server} */
+    synchronized ProcessHandle process(String id) {
+        return Objects.requireNonNull(processes.get(id), id).toHandle();
+    }
+
     /** {@return the processes that have not ended} */
     public synchronized List<ProcessHandle> running() {
         return processes.values().stream()

@@ -69,9 +69,19 @@ public final class ZooKeeperServers implements AutoCloseable {
     /** {@return the address of the leader} */
     public String leader() {
         return addresses.stream()
-                .filter(address -> status(address).contains("Mode: leader"))
+                .filter(ZooKeeperServers::leads)
                 .findFirst()
                 .orElseThrow(() -> new IllegalStateException("ZooKeeper has no leader"));
+    }
+
+    /** {@return whether the server with this address leads} */
+    public static boolean leads(String address) {
+        return status(address).contains("Mode: leader");
+    }
+
+    /** {@return the process of the server with this address} */
+    public ProcessHandle process(String address) {
+        return servers.process(name(addresses.indexOf(address) + 1));
     }
 
     private static String status(String address) {
