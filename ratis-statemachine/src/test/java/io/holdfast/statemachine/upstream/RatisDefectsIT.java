@@ -6,43 +6,22 @@ import static org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendRe
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
-import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
-import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
-import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
-import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
-import org.apache.ratis.proto.RaftProtos.TermIndexProto;
-import org.apache.ratis.protocol.ClientId;
-import org.apache.ratis.protocol.Message;
-import org.apache.ratis.protocol.RaftClientReply;
-import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.RaftServerConfigKeys.Read.Option;
 import org.apache.ratis.server.protocol.TermIndex;
-import org.apache.ratis.server.raftlog.RaftLog;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
-import org.awaitility.Awaitility;
-import org.awaitility.core.ConditionFactory;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
@@ -54,22 +33,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
  */
 @Execution(ExecutionMode.CONCURRENT) // each server needs a second to stop
 @Tag("extended") // CI has RatisAssumptionsIT and RatisVersionTest
-class RatisDefectsIT {
-    private static final long NOTHING_COMMITTED = RaftLog.INVALID_LOG_INDEX;
-    private static final LogEntryProto FIRST = configuration(1, 0, "n1", "n2", "n3");
-
-    private RatisGroup group;
-
-    @BeforeEach
-    void createGroup(@TempDir Path folder) {
-        group = new RatisGroup(folder);
-    }
-
-    @AfterEach
-    void stopGroup() throws IOException {
-        group.close();
-    }
-
+class RatisDefectsIT extends RatisFixture {
     @Test
     void report_1_a_longer_request_is_confirmed_but_not_stored() throws Exception {
         startFollower();
@@ -249,114 +213,5 @@ class RatisDefectsIT {
         var reply = answer(request("n1", 1, FIRST, command(1, 1, "a")).setServerRequest(head("n1", "n2")));
 
         assertThat(reply.getResult()).isEqualTo(SUCCESS); // Defect
-    }
-
-    /** Starts n3. It has entry 0 of the leader n1, and does not know whether that is committed. */
-    private RaftServer startFollower() throws Exception {
-        RaftServer follower = group.start("n3");
-        assertThat(answer(heartbeat("n1", "n3", 1).addEntries(FIRST)).getResult())
-                .isEqualTo(SUCCESS);
-        return follower;
-    }
-
-    /** Takes the place of an election timeout: the candidate gets the request with which a leader hands over. */
-    private void elect(String candidate, String leader, TermIndex last) throws IOException {
-        RaftServer.Division division = group.division(candidate);
-        division.getRaftServer()
-                .startLeaderElection(StartLeaderElectionRequestProto.newBuilder()
-                        .setServerRequest(head(leader, candidate))
-                        .setLeaderLastEntry(last.toProto())
-                        .build());
-        await().until(() -> division.getInfo().isLeaderReady());
-    }
-
-    private void write(String server, String value) throws Exception {
-        submit(server, RaftClientRequest.writeRequestType(), value);
-    }
-
-    private String read(String server) throws Exception {
-        return submit(server, RaftClientRequest.readRequestType(), "");
-    }
-
-    private String submit(String id, RaftClientRequest.Type type, String content) throws Exception {
-        RaftServer server = group.division(id).getRaftServer();
-        RaftClientReply reply = server.submitClientRequestAsync(RaftClientRequest.newBuilder()
-                        .setClientId(ClientId.randomId())
-                        .setServerId(server.getId())
-                        .setGroupId(RatisGroup.ID)
-                        .setType(type)
-                        .setMessage(Message.valueOf(content))
-                        .build())
-                .get(30, SECONDS);
-        assertThat(reply.getException()).isNull();
-        return reply.getMessage().getContent().toStringUtf8();
-    }
-
-    private AppendEntriesReplyProto answer(AppendEntriesRequestProto.Builder request) throws Exception {
-        return send(request).get(30, SECONDS);
-    }
-
-    /** Returns when n3 has accepted the request. The reply can come later. */
-    private CompletableFuture<AppendEntriesReplyProto> send(AppendEntriesRequestProto.Builder request)
-            throws IOException {
-        return group.division("n3").getRaftServer().appendEntriesAsync(request.build());
-    }
-
-    private RaftLog log() throws IOException {
-        return group.division("n3").getRaftLog();
-    }
-
-    private List<String> members() throws IOException {
-        return group.division("n3").getRaftConf().getCurrentPeers().stream()
-                .map(peer -> peer.getId().toString())
-                .sorted()
-                .toList();
-    }
-
-    private static ConditionFactory await() {
-        return Awaitility.await().atMost(Duration.ofSeconds(30));
-    }
-
-    private static AppendEntriesRequestProto.Builder request(
-            String leader, long term, LogEntryProto previous, LogEntryProto... entries) {
-        return heartbeat(leader, "n3", term).setPreviousLog(position(previous)).addAllEntries(List.of(entries));
-    }
-
-    private static AppendEntriesRequestProto.Builder heartbeat(String leader, String follower, long term) {
-        return AppendEntriesRequestProto.newBuilder()
-                .setServerRequest(head(leader, follower))
-                .setLeaderTerm(term)
-                .setLeaderCommit(NOTHING_COMMITTED);
-    }
-
-    private static RaftRpcRequestProto.Builder head(String from, String to) {
-        return RaftRpcRequestProto.newBuilder()
-                .setRequestorId(ByteString.copyFromUtf8(from))
-                .setReplyId(ByteString.copyFromUtf8(to))
-                .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(RatisGroup.ID.toByteString()));
-    }
-
-    private static TermIndexProto position(LogEntryProto entry) {
-        return TermIndex.valueOf(entry).toProto();
-    }
-
-    private static LogEntryProto command(long term, long index, String content) {
-        return LogEntryProto.newBuilder()
-                .setTerm(term)
-                .setIndex(index)
-                .setStateMachineLogEntry(StateMachineLogEntryProto.newBuilder()
-                        .setClientId(ClientId.randomId().toByteString())
-                        .setLogData(ByteString.copyFromUtf8(content)))
-                .build();
-    }
-
-    private static LogEntryProto configuration(long term, long index, String... members) {
-        RaftConfigurationProto.Builder configuration = RaftConfigurationProto.newBuilder();
-        RatisGroup.peers(members).forEach(peer -> configuration.addPeers(peer.getRaftPeerProto()));
-        return LogEntryProto.newBuilder()
-                .setTerm(term)
-                .setIndex(index)
-                .setConfigurationEntry(configuration)
-                .build();
     }
 }

@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.conf.Parameters;
@@ -37,10 +38,15 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.RaftServerRpc;
 import org.apache.ratis.server.ServerFactory;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.statemachine.StateMachine;
+import org.apache.ratis.statemachine.StateMachineStorage;
 import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
+import org.apache.ratis.statemachine.impl.SimpleStateMachineStorage;
+import org.apache.ratis.util.LifeCycle;
 import org.apache.ratis.util.TimeDuration;
 
 /**
@@ -69,6 +75,20 @@ final class RatisGroup implements AutoCloseable {
 
     /** Starts a server, or restarts it with the data that it has stored. */
     RaftServer start(String id) throws IOException {
+        RaftServer server = create(id, "n1", "n2", "n3");
+        server.start();
+        return server;
+    }
+
+    /** Starts or restarts a server that is being added, and so has no initial configuration. */
+    RaftServer join(String id) throws IOException {
+        RaftServer server = create(id);
+        server.start();
+        return server;
+    }
+
+    /** Creates a server without starting it. The group closes it, also if its start fails. */
+    RaftServer create(String id, String... members) throws IOException {
         RaftProperties properties = new RaftProperties(settings);
         RaftServerConfigKeys.setStorageDir(
                 properties, List.of(folder.resolve(id).toFile()));
@@ -76,13 +96,12 @@ final class RatisGroup implements AutoCloseable {
         var unused = parameters.put("group", this, RatisGroup.class);
         RaftServer server = RaftServer.newBuilder()
                 .setServerId(RaftPeerId.valueOf(id))
-                .setGroup(RaftGroup.valueOf(ID, peers("n1", "n2", "n3")))
+                .setGroup(RaftGroup.valueOf(ID, peers(members)))
                 .setOption(RaftStorage.StartupOption.RECOVER)
                 .setProperties(properties)
                 .setParameters(parameters)
                 .setStateMachine(new Commands())
                 .build();
-        server.start();
         servers.put(id, server);
         return server;
     }
@@ -121,10 +140,18 @@ final class RatisGroup implements AutoCloseable {
         }
     }
 
-    /** Records the applied commands, answers a query with the last one, and can delay the sync of the log. */
+    /**
+     * Records the applied commands and the loaded snapshots, and answers a query with the last command. A stalled disk
+     * delays the sync of the log, the end of a truncation, and the end of the load of a received snapshot.
+     */
     static final class Commands extends BaseStateMachine implements StateMachine.DataApi {
         final List<String> applied = new CopyOnWriteArrayList<>();
+        final List<Long> loadedSnapshots = new CopyOnWriteArrayList<>();
+        final AtomicInteger snapshotRequests = new AtomicInteger();
+        volatile long lastSyncRequest = RaftLog.INVALID_LOG_INDEX;
+        private final SimpleStateMachineStorage snapshots = new SimpleStateMachineStorage();
         private volatile CompletableFuture<Void> disk = completedFuture(null);
+        private volatile LifeCycle.State state = LifeCycle.State.RUNNING;
 
         void stallDisk() {
             disk = new CompletableFuture<>();
@@ -137,7 +164,58 @@ final class RatisGroup implements AutoCloseable {
         /** Ratis waits for this future before it syncs its log. */
         @Override
         public CompletableFuture<Void> flush(long logIndex) {
+            lastSyncRequest = logIndex;
             return disk;
+        }
+
+        /** Ratis waits for this future after it has truncated its files. */
+        @Override
+        public CompletableFuture<Void> truncate(long logIndex) {
+            return disk;
+        }
+
+        @Override
+        public void initialize(RaftServer server, RaftGroupId groupId, RaftStorage storage) throws IOException {
+            super.initialize(server, groupId, storage);
+            snapshots.init(storage);
+            loadSnapshot();
+        }
+
+        @Override
+        public void pause() {
+            state = LifeCycle.State.PAUSED;
+        }
+
+        @Override
+        public void reinitialize() {
+            state = LifeCycle.State.RUNNING;
+            loadSnapshot();
+            disk.join();
+        }
+
+        private void loadSnapshot() {
+            SnapshotInfo snapshot = snapshots.loadLatestSnapshot();
+            if (snapshot != null) {
+                setLastAppliedTermIndex(snapshot.getTermIndex());
+                loadedSnapshots.add(snapshot.getIndex());
+            }
+        }
+
+        /** Counts the call, and takes no snapshot. */
+        @Override
+        public long takeSnapshot() {
+            snapshotRequests.incrementAndGet();
+            return RaftLog.INVALID_LOG_INDEX;
+        }
+
+        @Override
+        public LifeCycle.State getLifeCycleState() {
+            return state;
+        }
+
+        @Override
+        public StateMachineStorage getStateMachineStorage() {
+            return snapshots;
         }
 
         @Override
