@@ -214,15 +214,28 @@ class LateRequestsIT {
         assertThat(recorder.fatal.getFirst()).endsWith("truncation at log index 1 failed");
     }
 
-    @ParameterizedTest
-    @CsvSource({"4, 1", "5, 3"})
-    void only_a_log_that_contradicts_a_snapshot_is_truncated(long term, long nextIndex) throws IOException {
-        append("n1", term, -1, members(term, 0, "n1", "n2"), members(term, 1, "n1", "n2"), members(term, 2, "n1"));
+    @Test
+    void a_log_that_contradicts_a_snapshot_is_truncated() throws IOException {
+        append("n1", 4, -1, members(4, 0, "n1", "n2"), members(4, 1, "n1", "n2"), members(4, 2, "n1"));
 
         assertThat(install(piece("n2", 6, 1, members(0, 0, "n1", "n2")))).isEqualTo(InstallSnapshotResult.SUCCESS);
 
         assertThat(ratis.getDivision(RaftSettings.groupId(config)).getRaftLog().getNextIndex())
-                .isEqualTo(nextIndex);
+                .isEqualTo(1);
+    }
+
+    @Test
+    void a_log_that_contains_the_end_of_a_snapshot_is_committed_instead_and_can_be_continued() throws IOException {
+        append("n1", 5, -1, members(5, 0, "n1", "n2"), members(5, 1, "n1", "n2"), members(5, 2, "n1"));
+
+        assertThat(install(last(piece("n1", 5, 1, members(0, 0, "n1", "n2")))))
+                .isEqualTo(InstallSnapshotResult.ALREADY_INSTALLED);
+
+        assertThat(memberIds()).as("the later members, which are not committed").containsExactly(ID, "n1");
+        AppendEntriesReplyProto next = append("n1", 5, -1, members(5, 3, "n1", "n3"));
+        assertThat(next.getMatchIndex()).isEqualTo(3);
+        assertThat(next.getFollowerCommit()).isEqualTo(1);
+        assertThat(recorder.fatal).isEmpty();
     }
 
     @Test

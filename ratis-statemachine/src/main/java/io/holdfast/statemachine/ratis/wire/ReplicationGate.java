@@ -18,6 +18,7 @@ import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcReplyProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 import org.apache.ratis.server.protocol.RaftServerProtocol;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
@@ -52,6 +53,9 @@ import org.slf4j.LoggerFactory;
  *   <li>Ratis keeps a log that reaches beyond a new snapshot, even if it contradicts the snapshot. As the leader, this
  *       node would send those entries to others. Therefore this class first truncates the log, and Ratis then deletes
  *       the rest.
+ *   <li>If the log agrees with a new snapshot and reaches beyond it, Ratis keeps the later entries, but forgets that it
+ *       has written them, and closes the node at the next entry. Such a log needs no snapshot. Therefore this class
+ *       commits it up to the end of the snapshot, and Ratis then answers that it has the snapshot already.
  *   <li>Until a truncation has ended, Ratis counts the removed entries as stored. It would commit new entries with
  *       their indexes, which it has only in memory. Therefore heartbeats commit nothing meanwhile, and a candidate asks
  *       for votes only after this class has finished all earlier requests.
@@ -96,9 +100,6 @@ final class ReplicationGate {
     // Whether Ratis works on entries that can cause a truncation.
     private volatile boolean mayReplaceEntries;
 
-    // The log index of the last installed snapshot, and the last entry that was on the disk at that time.
-    private long installedIndex = -1;
-    private long storedAtInstallation = -1;
     private boolean isSnapshotForced = true;
 
     ReplicationGate(RaftServerProtocol ratis, LocalLog local, FolderSync folders, StoredLog log) {
@@ -131,7 +132,7 @@ final class ReplicationGate {
             mayReplaceEntries = !local.isFollower() || contradictsLog(request);
             AppendEntriesReplyProto reply = store(withSafeCommitIndex(request));
             boolean isStored = reply.getResult() == AppendResult.SUCCESS;
-            if (isStored && storedIndex() < reply.getMatchIndex()) {
+            if (isStored && log.lastIndex() < reply.getMatchIndex()) {
                 throw new BusyException();
             }
             if (isStored) {
@@ -240,15 +241,6 @@ final class ReplicationGate {
     }
 
     /**
-     * When Ratis installs a snapshot, it keeps later entries, but forgets that they are on the disk. It does not write
-     * them again.
-     */
-    private long storedIndex() throws IOException {
-        long index = log.lastIndex();
-        return index == installedIndex ? Math.max(index, storedAtInstallation) : index;
-    }
-
-    /**
      * Stores a piece of a snapshot.
      *
      * @return the reply; for a repeated piece the same as before
@@ -258,6 +250,9 @@ final class ReplicationGate {
     InstallSnapshotReplyProto install(InstallSnapshotRequestProto request) throws IOException {
         enter(MAX_WAIT);
         try {
+            if (isUncommittedInLog(request)) {
+                var _ = append(commitOfSnapshot(request));
+            }
             InstallSnapshotReplyProto reply = local.withFixedTerm(() -> installInThisTerm(request));
             if (request.getSnapshotChunk().getDone() && !isSnapshotForced) {
                 folders.forceSnapshot();
@@ -267,6 +262,26 @@ final class ReplicationGate {
         } finally {
             busy.unlock();
         }
+    }
+
+    /** {@return whether the log has the last entry of the snapshot, and Ratis does not know that it is committed} */
+    private boolean isUncommittedInLog(InstallSnapshotRequestProto request) throws IOException {
+        TermIndexProto last = request.getSnapshotChunk().getTermIndex();
+        return local.termAt(last.getIndex()) == last.getTerm() && local.commitIndex() < last.getIndex();
+    }
+
+    /**
+     * {@return a heartbeat that commits the last entry of the snapshot} It does not end the start of a joining node.
+     */
+    private static AppendEntriesRequestProto commitOfSnapshot(InstallSnapshotRequestProto request) {
+        TermIndexProto last = request.getSnapshotChunk().getTermIndex();
+        return AppendEntriesRequestProto.newBuilder()
+                .setServerRequest(request.getServerRequest())
+                .setLeaderTerm(request.getLeaderTerm())
+                .setPreviousLog(last)
+                .setLeaderCommit(last.getIndex())
+                .setInitializing(true)
+                .build();
     }
 
     private InstallSnapshotReplyProto installInThisTerm(InstallSnapshotRequestProto request) throws IOException {
@@ -288,13 +303,16 @@ final class ReplicationGate {
             throw new IOException(
                     "piece " + piece.getRequestIndex() + " of the snapshot is not the next one that this node expects");
         }
+        if (isUncommittedInLog(request)) {
+            throw new BusyException(); // the entry is not on the disk yet, so the heartbeat has not committed it
+        }
         truncateIfContradicted(TermIndex.valueOf(piece.getTermIndex()));
         if (piece.getRequestIndex() == 0) {
             abandonTransfer();
         }
         forgetTransfer(); // until Ratis has stored it
         hasPieces = true;
-        long stored = storedIndex();
+        var _ = log.lastIndex(); // throws after a failed write or truncation
         LogEntryProto members = usableMembers(request);
         if (members != null) {
             folders.saveMembers(piece.getTermIndex().getIndex(), members);
@@ -305,8 +323,6 @@ final class ReplicationGate {
             if (members != null) {
                 local.useMembersOfSnapshot(members);
             }
-            installedIndex = piece.getTermIndex().getIndex();
-            storedAtInstallation = stored;
             isSnapshotForced = false;
             hasPieces = false;
         } else if (reply.getResult() == InstallSnapshotResult.ALREADY_INSTALLED) {
@@ -338,7 +354,9 @@ final class ReplicationGate {
 
     /**
      * {@return the members that replace those of this node if the piece completes the snapshot; null if they stay} A
-     * piece contains the leader's newest members at the time of sending, not those at the index of the snapshot.
+     * piece contains the leader's newest members at the time of sending, not those at the index of the snapshot. If
+     * this node has later members from the same leader, its log contains the end of the snapshot, and is committed up
+     * to there by now.
      */
     private @Nullable LogEntryProto usableMembers(InstallSnapshotRequestProto request) throws IOException {
         if (!request.hasLastRaftConfigurationLogEntryProto()) {
@@ -346,10 +364,7 @@ final class ReplicationGate {
         }
         LogEntryProto members = request.getLastRaftConfigurationLogEntryProto();
         long snapshotIndex = request.getSnapshotChunk().getTermIndex().getIndex();
-        long own = local.membersIndex();
-        if (!request.getSnapshotChunk().getDone()
-                || local.commitIndex() >= snapshotIndex
-                || (own > members.getIndex() && local.termAt(own) == request.getLeaderTerm())) {
+        if (!request.getSnapshotChunk().getDone() || local.commitIndex() >= snapshotIndex) {
             return null;
         }
         if (members.getIndex() > snapshotIndex && !local.hasMembersAt(snapshotIndex)) {

@@ -208,16 +208,12 @@ class ReplicationGateTest {
     }
 
     @Test
-    void entries_that_were_on_the_disk_before_an_older_snapshot_was_installed_are_confirmed() throws Exception {
-        disk.countDown();
-        log = () -> 5;
-        gate.install(piece("a", 0, true));
-        log = () -> 0; // the index of the snapshot
+    void a_snapshot_whose_last_entry_is_in_the_log_but_cannot_be_committed_yet_is_not_installed() {
+        ownMembers = 3;
 
-        assertThat(gate.append(entries(5)).getMatchIndex()).isEqualTo(5);
-        assertThatThrownBy(() -> gate.append(entries(6))).isInstanceOf(ReplicationGate.BusyException.class);
-        log = () -> 3; // a new leader has replaced them
-        assertThatThrownBy(() -> gate.append(entries(5))).isInstanceOf(ReplicationGate.BusyException.class);
+        assertThatThrownBy(() -> gate.install(piece("a", 0, true))).isInstanceOf(ReplicationGate.BusyException.class);
+
+        assertThat(calls).containsExactly("0 entries");
     }
 
     @Test
@@ -286,15 +282,6 @@ class ReplicationGateTest {
         gate.install(withMembers(piece("a", 1, true), 30));
 
         assertThat(calls).containsExactly("a0", "members 0 saved for 0", "a1", "members 0", "snapshot forced");
-    }
-
-    @Test
-    void a_late_piece_of_the_present_leader_does_not_change_members_that_are_not_committed_yet() throws Exception {
-        ownMembers = 31;
-
-        gate.install(withMembers(piece("a", 0, true), 30));
-
-        assertThat(calls).containsExactly("a0", "snapshot forced");
     }
 
     private static InstallSnapshotRequestProto withMembers(InstallSnapshotRequestProto piece, long index) {
