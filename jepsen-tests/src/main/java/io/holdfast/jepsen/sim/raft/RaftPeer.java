@@ -402,6 +402,11 @@ public final class RaftPeer {
         }
         hear(install);
         Snapshot snapshot = install.snapshot();
+        if (snapshot.index() > commit
+                && snapshot.index() <= log.lastIndex()
+                && log.termOf(snapshot.index()) == snapshot.term()) {
+            commitUpTo(snapshot.index()); // as ReplicationGate does
+        }
         boolean isNeeded = snapshot.index() > commit;
         Runnable stored = () -> {
             if (install.term() == term) {

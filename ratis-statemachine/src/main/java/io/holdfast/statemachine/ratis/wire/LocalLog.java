@@ -32,9 +32,6 @@ interface LocalLog {
     /** {@return term of the entry at this log index; −1 if the log has none} */
     long termAt(long index) throws IOException;
 
-    /** {@return whether the entry at this log index is a list of members} */
-    boolean hasMembersAt(long index) throws IOException;
-
     /** Changes the log and the members in memory, on this thread. The reply waits for the disk. */
     CompletableFuture<AppendEntriesReplyProto> beginAppend(AppendEntriesRequestProto request) throws IOException;
 
@@ -89,12 +86,6 @@ interface LocalLog {
             public long termAt(long index) throws IOException {
                 TermIndex entry = server.getDivision(groupId).getRaftLog().getTermIndex(index);
                 return entry == null ? -1 : entry.getTerm();
-            }
-
-            @Override
-            public boolean hasMembersAt(long index) throws IOException {
-                LogEntryProto entry = server.getDivision(groupId).getRaftLog().get(index);
-                return entry != null && entry.hasConfigurationEntry();
             }
 
             @Override

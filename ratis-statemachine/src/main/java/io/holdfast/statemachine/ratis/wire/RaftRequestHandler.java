@@ -230,7 +230,8 @@ final class RaftRequestHandler {
         RaftServer.Division node = nodeForLeader(request.getLeaderTerm());
         try {
             InstallSnapshotReplyProto reply = RaftTrace.installing(request, () -> replication.install(request));
-            if (request.getSnapshotChunk().getDone() && reply.getResult() == InstallSnapshotResult.SUCCESS) {
+            if (reply.getResult() == InstallSnapshotResult.ALREADY_INSTALLED
+                    || (request.getSnapshotChunk().getDone() && reply.getResult() == InstallSnapshotResult.SUCCESS)) {
                 copy.reach(TermIndex.valueOf(request.getSnapshotChunk().getTermIndex()));
             }
             return reply;

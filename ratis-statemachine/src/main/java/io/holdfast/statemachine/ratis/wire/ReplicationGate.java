@@ -258,6 +258,9 @@ final class ReplicationGate {
                 folders.forceSnapshot();
                 isSnapshotForced = true;
             }
+            if (reply.getResult() == InstallSnapshotResult.ALREADY_INSTALLED) {
+                folders.forceLog(); // the reply confirms entries
+            }
             return reply;
         } finally {
             busy.unlock();
@@ -304,7 +307,8 @@ final class ReplicationGate {
                     "piece " + piece.getRequestIndex() + " of the snapshot is not the next one that this node expects");
         }
         if (isUncommittedInLog(request)) {
-            throw new BusyException(); // the entry is not on the disk yet, so the heartbeat has not committed it
+            // The heartbeat has not committed the entry, for example because a write or a truncation is running.
+            throw new BusyException();
         }
         truncateIfContradicted(TermIndex.valueOf(piece.getTermIndex()));
         if (piece.getRequestIndex() == 0) {
@@ -367,7 +371,7 @@ final class ReplicationGate {
         if (!request.getSnapshotChunk().getDone() || local.commitIndex() >= snapshotIndex) {
             return null;
         }
-        if (members.getIndex() > snapshotIndex && !local.hasMembersAt(snapshotIndex)) {
+        if (members.getIndex() > snapshotIndex) {
             // With their own index, Ratis would drop them when the entries after the snapshot arrive, and return to
             // the members from before the snapshot. No leader has other members at that index, because a snapshot
             // always ends with an entry of commands.

@@ -44,7 +44,7 @@ class ReplicationGateTest {
                 isWriting.countDown();
                 awaitDisk();
             }
-            calls.add(request.getEntriesCount() + " entries");
+            calls.add(request.getEntriesCount() + " entries" + (request.getInitializing() ? ", initializing" : ""));
             return AppendEntriesReplyProto.newBuilder()
                     .setMatchIndex(request.getEntriesCount())
                     .setFollowerCommit(request.getLeaderCommit())
@@ -125,11 +125,6 @@ class ReplicationGateTest {
         @Override
         public CompletableFuture<?> truncate(long index) {
             return truncation;
-        }
-
-        @Override
-        public boolean hasMembersAt(long index) {
-            return false;
         }
     }
 
@@ -213,7 +208,7 @@ class ReplicationGateTest {
 
         assertThatThrownBy(() -> gate.install(piece("a", 0, true))).isInstanceOf(ReplicationGate.BusyException.class);
 
-        assertThat(calls).containsExactly("0 entries");
+        assertThat(calls).as("a joining node must not vote yet").containsExactly("0 entries, initializing");
     }
 
     @Test
