@@ -421,7 +421,8 @@ class HostsIT {
     void new_addresses_for_all_members() throws IOException {
         bootCluster();
 
-        bed.hosts().forEach(host -> host.run("sudo systemctl stop holdfast"));
+        bed.type("holdfast cluster transfer-leader n1");
+        List.of(3, 2, 1).forEach(host -> bed.host(host).run("sudo systemctl stop holdfast"));
         List.of(1, 2, 3).forEach(this::changeIpAddress);
         bed.changeDns("s/lock-/node-/");
         admitNodes(bed, "10.0.1.1, 10.0.1.2, 10.0.1.3");
