@@ -380,8 +380,7 @@ final class KubernetesIT {
         }
         run(BACKUP_CLAIM);
         run(blocks.get(1));
-        // The nodes of the last release begin a cluster by themselves.
-        run(tag.equals(version()) ? blocks.get(2) : "kubectl rollout status statefulset holdfast -n holdfast");
+        run(blocks.get(2));
         grant();
     }
 
