@@ -217,7 +217,7 @@ final class Hold implements SnapshotRecord, Holders {
 
     /** Announces to a holder that its hold ends after a grace period. */
     static final class RevocationNotice extends Expirable {
-        /** Changes when the hold is converted. */
+        /** The hold that will end. A conversion replaces it with the converted hold. */
         Hold hold;
 
         final String reason;
@@ -247,7 +247,9 @@ final class Hold implements SnapshotRecord, Holders {
         /** The requests that these holds answer: the acquire that got them, and later acquires of the same session. */
         List<RequestIdentity> requests;
 
-        /** The {@link #hashOf} the locks in the last request; 0 if that came below feature level 9. */
+        /**
+         * The result of {@link #hashOf} for the locks of the last request; 0 if it was applied below feature level 9.
+         */
         int hash;
 
         HoldSet(List<RequestIdentity> requests, int hash) {
@@ -262,7 +264,10 @@ final class Hold implements SnapshotRecord, Holders {
             return (int) digest.value() | 1;
         }
 
-        /** Whether a request for these locks can be a copy of the last one. Some of them can have ended. */
+        /**
+         * Whether a request for these locks can be a retry of the last request. That is possible even if some holds of
+         * the set have ended since.
+         */
         boolean wasGrantedAs(List<RequestedLock> requested) {
             return hash == 0 ? matches(requested) : hash == hashOf(requested) && isPartOf(requested);
         }

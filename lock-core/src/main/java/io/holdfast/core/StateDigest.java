@@ -11,7 +11,7 @@ final class StateDigest {
 
     static long of(State state) {
         Digest digest = new Digest();
-        // Without the applied index: a restored store has the same state at a higher index.
+        // The digest leaves out the applied index, because a restored store has the same state at a higher index.
         digest.add(state.clockNanos())
                 .add(state.lastToken())
                 .add(state.lastSequence())
@@ -33,7 +33,8 @@ final class StateDigest {
         }
         state.keyspaces.forEach((id, keyspace) -> {
             long ofKeyspace = keyspace.digest();
-            // An unused keyspace does not count, because older versions do not have it.
+            // The digest leaves out an unused keyspace, so that it equals the digest of an older version that does not
+            // have this keyspace.
             if (ofKeyspace != 0) {
                 digest.add(id).add(ofKeyspace);
             }
@@ -84,7 +85,8 @@ final class StateDigest {
     private static void addTo(Digest digest, LeaseState lease) {
         digest.add(lease.owner()).add(lease.sequence).add(lease.deadlineNanos()).add(lease.ttlNanos());
         digest.add(lease.label()).add(lease.holds().size()).add(lease.waits().size());
-        // Older versions have no principals.
+        // The digest leaves out an empty principal, so that it equals the digest of an older version without
+        // principals.
         if (!lease.principal().isEmpty()) {
             digest.add(lease.principal());
         }

@@ -62,7 +62,8 @@ final class StateRecords {
         forgotten.add(new Changes.Range(new ImageKey.OfEvent(1), new ImageKey.OfEvent(state.events.firstOrdinal())));
         return new Changes(
                 state.image(),
-                // The thread that writes the snapshot sorts, because no entry is applied during this method.
+                // Leave the sorting to the thread that writes the snapshot. No log entry can be applied while this
+                // method runs, so it must be fast.
                 ComputedList.concat(List.of(
                         ComputedList.sortedLater(ofLocks, Comparator.comparing(Image::key)),
                         ofRequests,
@@ -88,7 +89,8 @@ final class StateRecords {
             Stream<Image> histories = Stream.of(
                             state.finished.images(), state.endedSessions.images(), state.events.images())
                     .flatMap(it -> it);
-            // Not one flatMap over all: its iterator would create all records of a stream at once.
+            // Use concat instead of one flatMap over all streams. The iterator of a flatMap would create all records of
+            // an inner stream at once.
             Stream<Image> all = Stream.concat(sessionImages, Stream.concat(holds, Stream.concat(waiters, histories)));
             for (Map.Entry<String, HostedKeyspace> keyspace : state.keyspaces.entrySet()) {
                 all = Stream.concat(
@@ -103,7 +105,10 @@ final class StateRecords {
                 .map(it -> new Image.OfKeyspace(keyspace, it.getKey(), it.getValue()));
     }
 
-    /** A waiter for several locks is in several queues, but has one record: that of its first lock. */
+    /**
+     * Returns the records of a lock's delay and waiters. A waiter for several locks is in several queues, but has only
+     * one record, which is returned for its first lock.
+     */
     private static Stream<? extends SnapshotRecord> delayAndWaiters(Lock lock) {
         Stream<QueuedWaiter> waiters =
                 lock.queue.all().stream().filter(waiter -> waiter.firstName().equals(lock.name));

@@ -67,12 +67,17 @@ final class StoreRoom {
                 : new StoreShare(principal, state.limits, bytes(), state.bytesByPrincipal.of(principal));
     }
 
-    /** Refuses about this size of a lock or session if it would exceed a memory limit. Smaller ones can still fit. */
+    /**
+     * Refuses a new lock or session of this estimated size if it would exceed a memory limit. A smaller one may still
+     * fit afterwards.
+     */
     Optional<Outcome> refusalOfBytes(String principal, long bytes) {
         return bytes <= freeBytes() ? refusalOfShare(principal, Use.LOCK, bytes) : Optional.of(full());
     }
 
-    /** {@return the bytes that a lock of this size lacks below the memory limits; at most 0 if it fits} */
+    /**
+     * {@return how many bytes must be freed so that a lock of this size fits the memory limits; at most 0 if it fits}
+     */
     long missingBytes(String principal, long bytes) {
         return bytes - Math.min(freeBytes(), share(principal).freeForPrincipal(Use.LOCK));
     }
@@ -131,7 +136,7 @@ final class StoreRoom {
         };
     }
 
-    /** Rounds up. A store whose limit is 0 counts as one of 1 MiB. */
+    /** Returns a size as a percentage of the memory limit, rounded up. A limit of 0 counts as 1 MiB. */
     int percentOfStore(long bytes) {
         return (int) Math.ceilDiv(100 * bytes, (long) Math.max(1, state.limits.most(Limit.STORE_MIB)) << MIB_SHIFT);
     }
@@ -152,7 +157,8 @@ final class StoreRoom {
 
     /** Refuses to create locks if they would exceed a limit. Names of existing locks do not count. */
     Optional<Outcome> refusalOfNewLocks(List<LockName> names) {
-        // A namespace cannot have more locks than the whole store.
+        // Fast path: no namespace has more locks than the whole store. If the total is within both limits, the
+        // namespaces need not be counted.
         int most = state.locks.size() + names.size();
         if (state.featureLevel() < ReplayLevels.LIMITS
                 || (most <= state.limits.most(Limit.LOCKS) && most <= state.limits.most(Limit.LOCKS_PER_NAMESPACE))) {

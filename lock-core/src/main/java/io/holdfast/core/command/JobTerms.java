@@ -27,7 +27,8 @@ public record JobTerms(
      * @param endMillis the next scheduled time
      * @param startMillis the time of this start, within the period
      * @param graceMillis the job is overdue if no run has begun this long after the end; 0 for never
-     * @param toleranceMillis a run of another host counts for this period too if it began this close to this start
+     * @param toleranceMillis a run of another host also takes this period if that run began less than this time before
+     *     or after this start
      * @param repeatsFailed whether the start runs also if a run of its period has failed
      * @param marker the end of the name of the lock with which version 0.8.0 marks the period; can be empty
      */

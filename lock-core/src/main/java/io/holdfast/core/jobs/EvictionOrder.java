@@ -13,8 +13,9 @@ import java.util.TreeSet;
  * deletes its own records.
  *
  * <p>The principal with the most bytes loses a record. If one namespace has most of these bytes, it is a record of that
- * namespace. Watched jobs go last, and jobs with a period or a pause before them. Any other job stays as long after its
- * last start as it was in use before it.
+ * namespace. Jobs that can become overdue are deleted last, and jobs with a period or a pause just before them. The
+ * other jobs are ordered by the time of their last use plus the time for which they have been in use. For example, a
+ * job that has run for a month and last ran yesterday is kept longer than a job that ran only once, today.
  */
 final class EvictionOrder {
     private static final Comparator<JobRecord> FIRST_TO_GO = Comparator.comparing(JobRecord::isWatched)

@@ -66,7 +66,10 @@ public final class JobKeyspace implements HostedKeyspace {
     /** The work of a command, which copies one record a few times. */
     private static final int WORK = 500;
 
-    /** Bounds the search for a run within its time limit, if a job has very many waiting starts (invariant I8). */
+    /**
+     * The maximum number of open runs that are examined to find one that is within its time limit. This bounds the work
+     * for a job with very many waiting starts (invariant I8).
+     */
     private static final int MAX_EXAMINED_RUNS = 1_000;
 
     private final KeyspaceLocks locks;
@@ -111,7 +114,10 @@ public final class JobKeyspace implements HostedKeyspace {
         return job.hasFailed() && !job.isPaused(nowMillis);
     }
 
-    /** {@return whether a job has missed its time} It has not while it is paused, or runs within its time limit. */
+    /**
+     * {@return whether a job is overdue} A job is never overdue while it is paused, or while one of its runs is within
+     * its time limit.
+     */
     public boolean isOverdue(JobRecord job, long nowMillis) {
         return job.isPastDue(nowMillis) && !job.isPaused(nowMillis) && !runsWithinTimeLimit(job.name(), nowMillis);
     }
@@ -168,13 +174,17 @@ public final class JobKeyspace implements HostedKeyspace {
         return start.period()
                 .flatMap(period -> job.taken()
                         .runOf(period, start.host())
-                        // A run that knows no periods only has a time of the leader's clock.
+                        // A run whose client sent no period has only a start time by the leader's clock, so find it by
+                        // that time.
                         .or(() -> Stream.concat(running(job.name()).stream(), job.runs().stream())
                                 .filter(it -> period.contains(it.startMillis() + PeriodMarkers.EARLY_MILLIS))
                                 .findFirst()));
     }
 
-    /** {@return the hold that shows a host with version 0.8.0 that the period of this marker is taken} */
+    /**
+     * {@return the simulated hold of a marker lock, if the record has taken the marker's period} This hold tells a host
+     * with version 0.8.0 not to run the job; see {@link PeriodMarkers}.
+     */
     public Optional<HoldView> markerHold(LockName name) {
         return name.isPeriodMarker()
                 ? store.job(PeriodMarkers.jobOf(name))
@@ -198,7 +208,8 @@ public final class JobKeyspace implements HostedKeyspace {
         LockName name = terms.name().orElse(acquire.name());
         long now = locks.wallTimeMillis();
         boolean isSkipped = skips(name, terms, now);
-        // A scheduled time is not missed if an earlier run still works within its time limit.
+        // The scheduled time of this start does not count as missed if the start is skipped, or if an earlier run is
+        // still within its time limit.
         if (terms.period().isPresent() && (isSkipped || runsWithinTimeLimit(name, now))) {
             JobRecord job = touch(name, acquire.principal(), terms);
             var unused = store.put(job.with(job.timetable().after(terms.period().get(), now)));
@@ -317,17 +328,21 @@ public final class JobKeyspace implements HostedKeyspace {
         RecordedRun ended = open.run().ended(how, code, locks.wallTimeMillis());
         boolean isSuccess = how == RunEnd.SUCCESS || (how == RunEnd.FINISHED && !hasPeriods());
         JobRecord job = recordOf(open);
-        // The other hosts may have skipped their starts, so nothing else would report this scheduled time.
+        // The job has not run, so the timetable must wait for this scheduled time again. The other hosts may have
+        // skipped their starts, and the job would otherwise not become overdue.
         if (how == RunEnd.NO_LOCK && open.period().isPresent()) {
             job = job.with(job.timetable().reopening(open.period().get(), locks.wallTimeMillis()));
         }
-        // The output must not take the room that the result needs.
+        // If the record does not fit with the error output, store the result without the output.
         if (!store.put(job.with(ended, isSuccess, errorOutput)) && !errorOutput.isEmpty()) {
             var unused = store.put(job.with(ended, isSuccess, ""));
         }
     }
 
-    /** {@return the record of a run} If it was deleted during the run, it gets the terms of that run again. */
+    /**
+     * {@return the record of a run's job} If the record was deleted during the run, it is recreated from the terms of
+     * that run.
+     */
     private JobRecord recordOf(OpenRun run) {
         return store.job(run.job()).isEmpty() && run.terms().isPresent()
                 ? withLockOf(run, touch(run.job(), run.principal(), run.terms().get()))
@@ -344,7 +359,8 @@ public final class JobKeyspace implements HostedKeyspace {
         if (terms.period().isPresent()) {
             Period period = terms.period().get();
             if (period.graceMillis() != 0 && !job.timetable().hasScheduleOf(period)) {
-                job = job.expecting(0); // the schedule replaces it
+                // The new schedule replaces the expected time between two successes.
+                job = job.expecting(0);
             }
             job = job.with(job.timetable().adopting(period, locks.wallTimeMillis()));
         }

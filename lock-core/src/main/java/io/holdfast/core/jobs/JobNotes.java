@@ -7,8 +7,8 @@ import io.holdfast.core.model.HeapSizes;
  *
  * @param lock the lock of its latest start; empty if that has the name of the job
  * @param pausedUntilMillis until when its starts are skipped; 0 if it was never paused
- * @param watchFromMillis the end of a pause or the time of an acknowledgement, from which the expected time counts; 0
- *     if it counts from the last success
+ * @param watchFromMillis the end of a pause or the time of an acknowledgement, from which the expected time between two
+ *     successes is measured; 0 if it is measured from the last success
  * @param isAcknowledged whether somebody has acknowledged its problem since the end of its latest run
  * @param errorOutput what its latest failed run has reported; can be empty
  */

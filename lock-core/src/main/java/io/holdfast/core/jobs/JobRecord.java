@@ -49,7 +49,7 @@ public record JobRecord(
     /** A job is overdue after its expected time and this part of it, because the duration of its runs varies. */
     private static final int SLACK_DIVISOR = 10;
 
-    /** A time in the record that is this far in the future is from a clock that was wrong. */
+    /** If a time in the record is more than this far in the future, it was set by a clock that was wrong. */
     private static final long WRONG_CLOCK_MILLIS = 86_400_000;
 
     /**
@@ -124,7 +124,11 @@ public record JobRecord(
                 : lastSuccess.map(RecordedRun::endMillis).orElse(expected.sinceMillis);
     }
 
-    /** After a clock has been set back, the record shows no run at the true time, so that counts as missed too. */
+    /**
+     * Returns whether the job has missed a scheduled time or an expected success. That is also the case if the record's
+     * times are more than a day in the future. The clock has then been set back, and the record shows no run at the
+     * true time.
+     */
     boolean isPastDue(long nowMillis) {
         return hasMissedSchedule(nowMillis)
                 || nowMillis > dueByExpectation()
@@ -140,7 +144,7 @@ public record JobRecord(
         return expected.everyMillis != 0 || timetable.isWatched();
     }
 
-    /** {@return until when the record decides whether a start runs; 0 if it never does} */
+    /** {@return the time until which a pause or a taken period can make a start skip; 0 if there is neither} */
     long decidesUntilMillis() {
         return taken.latest().stream()
                 .mapToLong(TakenPeriods.Taken::endMillis)

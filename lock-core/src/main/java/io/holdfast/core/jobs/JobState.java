@@ -8,9 +8,9 @@ public enum JobState {
     OVERDUE,
     /** A run holds the lock. */
     RUNNING,
-    /** Somebody has acknowledged its problem, and no run has ended since. */
+    /** Somebody has acknowledged that the job has failed or is overdue, and no run has ended since. */
     ACKNOWLEDGED,
-    /** Its starts are skipped, and it counts neither as failed nor as overdue. */
+    /** Starts of the job are skipped, and the job counts neither as failed nor as overdue. */
     PAUSED,
     /** No run has begun. */
     NOT_RUN,

@@ -81,8 +81,8 @@ final class JobStore {
     }
 
     /**
-     * Stores a record also in a full store, because its period would otherwise run twice. The growth is bounded,
-     * because the limits have admitted the hold of its run.
+     * Stores a record even if the store is full. Otherwise a taken period would not be recorded, and the job could run
+     * twice in it. The growth is bounded, because the hold of the run was granted within the limits.
      */
     void putInAnyCase(JobRecord job) {
         var unused = put(job, true);
@@ -127,7 +127,8 @@ final class JobStore {
     }
 
     /**
-     * Deletes records of a principal that nobody watches and no start needs. Returns whether that has freed the bytes.
+     * Deletes records of a principal to free some bytes, and returns whether enough were freed. A record is never
+     * deleted here if its job can become overdue, is paused, or has taken a period that has not ended.
      */
     boolean evictOwn(String principal, long bytes) {
         long goal = evictions.bytesOf(principal) - bytes;

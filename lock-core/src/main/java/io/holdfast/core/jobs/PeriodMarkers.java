@@ -20,7 +20,8 @@ final class PeriodMarkers {
     /** A start can be this much before its scheduled time. */
     static final long EARLY_MILLIS = 10_000;
 
-    // A marker lasts for one more period, within these limits. Hosts calculate the start of its run from its TTL.
+    // A marker lasts until the end of its period plus a margin. The margin is the length of the period, but within
+    // these limits. A simulated marker needs the same TTL, because hosts calculate the start of the run from it.
     private static final long MIN_MARGIN_MILLIS = 60_000;
     private static final long MAX_MARGIN_MILLIS = 86_400_000;
 
@@ -41,7 +42,10 @@ final class PeriodMarkers {
         return new LockName(name.substring(0, name.lastIndexOf('@', name.lastIndexOf('@') - 1)));
     }
 
-    /** {@return the hold that a marker would have} The run of a cron expression holds each marker until its end. */
+    /**
+     * {@return the simulated hold of a marker, if a run has taken its period} A period without a marker of its own,
+     * such as that of a cron expression, makes all markers of the job look held until shortly before the period ends.
+     */
     static Optional<HoldView> holdOf(LockName marker, JobRecord job, long nowMillis) {
         String period = marker.value().substring(job.name().value().length() + 1);
         return job.taken().latest().stream()

@@ -14,7 +14,7 @@ import java.util.Optional;
  *
  * @param latest the latest runs that had a period, newest first
  * @param olderMillis the latest start of the runs before those; all periods up to it count as taken. 0 if there is none
- * @param unscheduledMillis when the latest run began whose client knows no periods; 0 if there is none
+ * @param unscheduledMillis the start time of the latest run whose client sent no period; 0 if there is none
  */
 public record TakenPeriods(List<Taken> latest, long olderMillis, long unscheduledMillis) {
     static final TakenPeriods NONE = new TakenPeriods(List.of(), 0, 0);
@@ -34,7 +34,9 @@ public record TakenPeriods(List<Taken> latest, long olderMillis, long unschedule
      */
     public record Taken(long beginMillis, long endMillis, long startMillis, String marker, RecordedRun run) {
         private boolean countsFor(Period period, String host) {
-            // A scheduler does not make a start twice, so a run of the same host in another period was another start.
+            // A run counts if it began in the period. A run that began just outside of it counts only if it is from
+            // another host, whose clock can differ. A scheduler does not make the same start twice, so such a run of
+            // the same host belongs to another scheduled time.
             return period.contains(startMillis)
                     || (Math.abs(startMillis - period.startMillis()) < period.toleranceMillis()
                             && !host.equals(run.host()));
@@ -89,7 +91,10 @@ public record TakenPeriods(List<Taken> latest, long olderMillis, long unschedule
         return new TakenPeriods(latest, olderMillis, startMillis);
     }
 
-    /** {@return a copy in which the run with a token has changed} If its job has never begun, the period is open. */
+    /**
+     * {@return a copy in which the run with this token is replaced} If the new result says that the job never began,
+     * the run is removed, so that another start can take its period.
+     */
     TakenPeriods changed(long token, RecordedRun run) {
         List<Taken> all = latest.stream()
                 .map(it -> it.run.token() == token ? it.with(run) : it)

@@ -4,8 +4,8 @@ import io.holdfast.core.command.JobTerms.Period;
 import io.holdfast.core.model.HeapSizes;
 
 /**
- * The schedule of a job, and the first scheduled time that has had no run. Later times need no record: the job is
- * overdue from that time until its next run, whose host tells the time after it.
+ * The schedule of a job, and the first scheduled time that has had no run. Later scheduled times are not stored. If the
+ * job misses this time, it stays overdue until its next run, and the host of that run reports the next scheduled time.
  *
  * @param schedule as in {@link Period}; empty if no start had a period
  * @param zone as in {@link Period}
@@ -16,7 +16,7 @@ import io.holdfast.core.model.HeapSizes;
 public record Timetable(String schedule, String zone, long nextMillis, long graceMillis, long setAtMillis) {
     static final Timetable NONE = new Timetable("", "", 0, 0, 0);
 
-    /** If a time is further ahead of the leader's clock, one of the two clocks is wrong. */
+    /** If a time is more than this far ahead of the leader's clock, one of the two clocks is wrong. */
     private static final long MAX_SKEW_MILLIS = 3_600_000;
 
     private static final int RECORD_BYTES = 48;
@@ -33,18 +33,22 @@ public record Timetable(String schedule, String zone, long nextMillis, long grac
         return schedule.equals(period.schedule()) && zone.equals(period.zone());
     }
 
-    /** {@return a copy with the schedule of a start, which does not have to run} */
+    /** {@return a copy with the schedule of a start} The schedule is adopted even if that start does not run. */
     Timetable adopting(Period period, long nowMillis) {
         if (hasScheduleOf(period) && isWatched() && period.graceMillis() != 0 && !isAhead(setAtMillis, nowMillis)) {
             return this;
         }
-        // A host whose clock is a year ahead must not stop the watch for a year.
+        // If the host's clock is far ahead, subtract its error. Otherwise a clock that is a year ahead would keep the
+        // job from becoming overdue for a year.
         long error = isAhead(period.startMillis(), nowMillis) ? period.startMillis() - nowMillis : 0;
         long next = period.graceMillis() == 0 ? 0 : period.endMillis() - error;
         return new Timetable(period.schedule(), period.zone(), next, period.graceMillis(), nowMillis);
     }
 
-    /** {@return a copy in which this period needs no further run} A late host does not move the time back. */
+    /**
+     * {@return a copy that waits for the scheduled time after this period} A late report of an earlier period does not
+     * move the next scheduled time back.
+     */
     Timetable after(Period period, long nowMillis) {
         return !isWatched()
                         || !hasScheduleOf(period)
@@ -61,7 +65,10 @@ public record Timetable(String schedule, String zone, long nextMillis, long grac
                 : this;
     }
 
-    /** {@return a copy that waits for another scheduled time; with 0, for none until the next start} */
+    /**
+     * {@return a copy that waits for another scheduled time} With 0, the job cannot miss a scheduled time until it
+     * starts again.
+     */
     Timetable waitingFor(long millis, long nowMillis) {
         return graceMillis == 0 ? this : new Timetable(schedule, zone, millis, graceMillis, nowMillis);
     }

@@ -378,7 +378,7 @@ final class SortedSetCommands {
         return single ? new RedisReply.Array(items) : new RedisReply.Pairs(items);
     }
 
-    /** Removes members for {@code ZMPOP}, whose reply has a list for each, also in RESP2. */
+    /** Removes members for {@code ZMPOP}. The reply has a separate list for each member, even in RESP2. */
     static RedisReply popPairs(RedisRequest request, String key, boolean highest, long count) {
         List<String> command = List.of(highest ? "zpopmax" : "zpopmin", key);
         List<Member> popped = byRank(request, members(request, command), 0, count - 1, highest);

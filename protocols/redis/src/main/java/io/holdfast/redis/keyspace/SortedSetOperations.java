@@ -146,7 +146,7 @@ final class SortedSetOperations {
         return zeroIfUndefined(one + other);
     }
 
-    /** Redis takes 0 for infinity minus infinity, and for infinity times 0. */
+    /** Replaces NaN with 0, as Redis does for infinity minus infinity, and for infinity times 0. */
     private static double zeroIfUndefined(double score) {
         return Double.isNaN(score) ? 0 : score;
     }

@@ -398,7 +398,10 @@ final class StringCommands {
         return new RedisReply.Bulk(sum);
     }
 
-    /** {@return the sum of a stored number and an argument} The error is for a stored text that is no number. */
+    /**
+     * {@return the sum of a stored number and an increment} If the stored text is not a number, the command fails with
+     * the message {@code error}.
+     */
     static String addFloats(RedisRequest request, String stored, String error, String increment) {
         request.budget().chargeScan(stored.length());
         request.budget().chargeWork(RedisNumbers.workOfReading(stored) + RedisNumbers.workOfReading(increment));

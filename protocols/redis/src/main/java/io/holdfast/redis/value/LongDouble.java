@@ -52,7 +52,10 @@ public final class LongDouble {
         return approximate == 0 || isHexadecimal ? new BigDecimal(approximate) : rounded(new BigDecimal(text), budget);
     }
 
-    /** The time for the arithmetic grows with the square of the number of digits. */
+    /**
+     * Returns the units of work for a number with this many digits. The time for the arithmetic grows with the square
+     * of the number of digits.
+     */
     private static long workOf(long digits) {
         return WORK_PER_NUMBER + 8 * digits + digits * digits / 8;
     }
@@ -63,8 +66,8 @@ public final class LongDouble {
             return BigDecimal.ZERO;
         }
         budget.chargeWork(workOf(exact.precision() + Math.abs((long) exact.scale())));
-        // After this shift the number has more whole bits than are kept, because a decimal place is less than four
-        // bits.
+        // Shift the number left until its integer part has more bits than are kept. Four bits for each decimal place
+        // are enough.
         int spare = SIGNIFICANT_BITS + 4 * Math.max(0, exact.scale());
         int shift = spare
                 + SIGNIFICANT_BITS

@@ -38,7 +38,8 @@ public final class NameRange {
         }
 
         /**
-         * {@return whether the range has this member, as far as this bound decides} The side is -1 for the lower one.
+         * {@return whether a member is on the permitted side of this bound} {@code side} is -1 if this is the lower
+         * bound, and 1 if it is the upper bound.
          */
         boolean admits(Budget budget, String member, int side) {
             budget.chargeWork(1 + Math.min(name.length(), member.length()) / 8);
@@ -48,8 +49,8 @@ public final class NameRange {
     }
 
     /**
-     * {@return the members from the first one in the range up to the first one beyond it} As in Redis, these are all in
-     * the range only if all members have the same score.
+     * {@return the members from the first one in the range up to, but without, the first one beyond it} As in Redis,
+     * the result is exactly the range only if all members of the set have the same score.
      */
     public <T> List<T> select(NavigableSet<T> members, Function<T, String> nameOf, boolean reverse, Budget budget) {
         List<T> selected = new ArrayList<>();
